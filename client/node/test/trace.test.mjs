@@ -20,10 +20,14 @@ const PROGRAM = `
 import {appendFileSync} from 'node:fs';
 import {trace} from '@opentelemetry/api';
 import {NodeTracerProvider} from '@opentelemetry/sdk-trace-node';
-import {serve, task} from '${new URL('../index.js', import.meta.url)}';
+import {currentRun, serve, task} from '${new URL('../index.js', import.meta.url)}';
 
 const add = task('add', () => trace.getTracer('app').startSpan('inner').end());
 const bug = task('bug', () => null.x);
+const flow = task('flow', async () => {
+    await currentRun().step('first', async () => trace.getTracer('app').startSpan('in step').end());
+    await currentRun().step('second', async () => JSON.parse('{')).catch(() => {});
+});
 new NodeTracerProvider({spanProcessors: [{onStart() {}, onEnd: (s) =>
     appendFileSync('${at('spans')}', JSON.stringify([s.name, {
         id: s.spanContext().spanId, parent: s.parentSpanContext?.spanId, ...s.status,
@@ -34,13 +38,14 @@ if (process.env.STINT_WORKER) {
 } else {
     const jobs = await Promise.all([add.delay(), bug.delay()]); // they go together
     await jobs[0].result({timeout: 60});
+    await (await flow.delay()).result({timeout: 60});
     await jobs[1].result({timeout: 60}).catch(() => {});
 }`;
 
 test('a run is linked to its queueing', () => {
     const entry = {child: [process.execPath, at('app.mjs')]};
     writeFileSync(at('app.mjs'), PROGRAM);
-    writeFileSync(at('worker.json'), JSON.stringify({tasks: {add: entry, bug: entry}}));
+    writeFileSync(at('worker.json'), JSON.stringify({tasks: {add: entry, bug: entry, flow: entry}}));
     server.worker('--config', at('worker.json'));
     execFileSync(process.execPath, [at('app.mjs')],
                  {env: {...process.env, STINT_URL: server.url}});
@@ -53,4 +58,9 @@ test('a run is linked to its queueing', () => {
     assert.equal(spans.inner.parent, run.id);
     assert.equal(spans['run bug'].parent, spans['queue bug'].id);
     assert.match(spans['run bug'].message, /properties of null/);
+    assert.deepEqual([queue, run].map((span) => span['messaging.operation.name']), ['queue', 'run']);
+    assert.deepEqual([run, spans['run bug'], spans['step first'], spans['step second']].map(
+        (span) => span['error.type']), [undefined, 'TypeError', undefined, 'SyntaxError']);
+    assert.equal(spans['step second'].parent, spans['run flow'].id);
+    assert.equal(spans['in step'].parent, spans['step first'].id);
 });

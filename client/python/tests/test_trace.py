@@ -22,6 +22,21 @@ async def seen():
             "%x" % span.links[0].context.span_id]
 
 
+@stint.task
+def two_steps():
+    run = stint.current_run()
+    run.step("first", int, "1")
+    try:
+        run.step("second", int, "x")
+    except stint.StepFailed:
+        pass
+    own = trace.get_current_span()
+    return [own.attributes["messaging.operation.name"],
+            *([span.name, span.attributes.get("error.type")]
+              for span in spans.get_finished_spans()
+              if span.parent == own.context)]
+
+
 class Trace(WithServer):
     def test_a_run_is_linked_to_its_queueing(self):
         worker_start(self.addCleanup, self.server, "test_trace", ["seen"])
@@ -37,6 +52,19 @@ class Trace(WithServer):
                              ("queue seen", request.context))
             self.assertEqual(got, ["run seen", "%x" % request.context.trace_id,
                                    *["%x" % sent.context.span_id] * 2])
+
+    def test_each_step_has_a_span(self):
+        worker_start(self.addCleanup, self.server, "test_trace", ["two_steps"])
+        self.assertEqual(
+            self.client.queue_and_wait("two_steps")["result"],
+            ["run", ["step first", None], ["step second", "ValueError"]])
+
+    def test_a_refused_task_fails_its_span(self):
+        with self.assertRaises(stint.Refused):
+            self.client.queue_task("f", group="no group")
+        attributes = spans.get_finished_spans()[-1].attributes
+        self.assertEqual(attributes["messaging.operation.name"], "queue")
+        self.assertRegex(attributes["error.type"], r"^stint\..*Refused$")
 
     def test_tasks_that_go_together_have_their_own_spans(self):
         async def main():

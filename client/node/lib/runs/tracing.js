@@ -48,22 +48,29 @@ function isTracing() {
     return globalThis[REGISTRY]?.trace !== undefined;
 }
 
+/** @param {any} span @param {any} err */
+function spanFail(span, err) {
+    span.recordException(err instanceof Error ? err : 'no Error was thrown');
+    span.setStatus({code: ERROR, message: err?.message});
+    span.setAttribute('error.type', (err instanceof Error && err.constructor.name) || '_OTHER');
+}
+
 // Calls body(span) in a new span about tasks: [{function, group}, …].
 function within(operation, tasks, {parent, ...options}, body) {
     const shared = (key) => tasks.every((task) => task[key] === tasks[0][key])
         ? tasks[0][key] : undefined;
+    const name = operation === 'send' ? 'queue' : 'run';
     const attributes = {
         'messaging.system': 'stint', 'messaging.operation.type': operation,
-        'messaging.destination.name': shared('group'),
+        'messaging.operation.name': name, 'messaging.destination.name': shared('group'),
         'messaging.batch.message_count': tasks.length > 1 ? tasks.length : undefined};
     return globalThis[REGISTRY].trace.getTracer('stint').startActiveSpan(
-        `${operation === 'send' ? 'queue' : 'run'} ${shared('function') ?? 'tasks'}`,
+        `${name} ${shared('function') ?? 'tasks'}`,
         {...options, attributes}, parent, async (span) => {
             try {
                 return await body(span);
             } catch (err) {
-                span.recordException(err instanceof Error ? err : 'no Error was thrown');
-                span.setStatus({code: ERROR, message: err?.message});
+                spanFail(span, err);
                 throw err;
             } finally {
                 span.end();
@@ -113,4 +120,26 @@ function traceRun(runs, body) {
     });
 }
 
-module.exports = {isTracing, traceQueue, traceRun};
+/** Returns `call`, which calls the function of a step in a new span, and `end`, which ends that
+ * span. It does not touch what the function returns: a thenable may start its work at each `then`.
+ * @param {string} id of the task @param {string} name @param {(step: any) => unknown} fn
+ * @returns {{call: (step: any) => unknown, end: (failure?: {cause: unknown}) => void} | undefined} */
+function traceStep(id, name, fn) {
+    if (!isTracing())
+        return undefined;
+    const attributes = {'messaging.message.id': id, 'stint.step': name};
+    let span;
+    return {
+        call: (step) => globalThis[REGISTRY].trace.getTracer('stint').startActiveSpan(
+            `step ${name.split('#')[0]}`, {attributes}, (started) => {
+                span = started;
+                return fn(step);
+            }),
+        end(failure) {
+            if (failure !== undefined)
+                spanFail(span, failure.cause);
+            span.end();
+        }};
+}
+
+module.exports = {isTracing, traceQueue, traceRun, traceStep};

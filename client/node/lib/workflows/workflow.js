@@ -13,6 +13,7 @@ const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/store
 const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
+const {traceStep} = require('../runs/tracing.js');
 const {followed} = require('./branches/cut_off_steps.js');
 const {restEnd} = require('./branches/failed_alls.js');
 const {LOOK_MS, isOneDue, longestFired, outcomeNote, timersOf} = require('./branches/outside_awaits.js');
@@ -681,8 +682,9 @@ class Workflow {
             };
             const take = (value) => schema === undefined ? complete(plainText(run, name, value))
                 : typedText(run, schema, name, value).then(complete);
+            const traced = traceStep(run.id, name, fn);
             try {
-                const value = this.#call(within, fn, take);
+                const value = this.#call(within, traced?.call ?? fn, take);
                 if (this.journal.open.size > 1 && tookMs() >= BLOCKED_MS)
                     this.#blockNote(name);
                 const taking = typeof value?.then === 'function' ? value : take(value);
@@ -691,6 +693,7 @@ class Workflow {
             } catch (err) {
                 cause = {cause: err};
             }
+            traced?.end(cause);
             const rest = cause && restEnd(within);
             if (rest !== undefined)
                 await rest;

@@ -14,9 +14,37 @@ _NO_SPAN = contextlib.nullcontext()
 Tasks = Iterable[Mapping[str, Any]]
 
 
-def _attributes(operation: str, group: str) -> dict[str, Any]:
-    return {"messaging.system": "stint", "messaging.operation.type": operation,
+def _attributes(name: str, kind: str, group: str) -> dict[str, Any]:
+    return {"messaging.system": "stint", "messaging.operation.name": name,
+            "messaging.operation.type": kind,
             "messaging.destination.name": group}
+
+
+@contextlib.contextmanager
+def _started(trace: Any, *args: Any, **options: Any) -> Iterator[Any]:
+    """Yields a new current span, which notes the class of an exception."""
+    with trace.get_tracer("stint").start_as_current_span(
+            *args, **options) as span:
+        try:
+            yield span
+        except Exception as e:
+            span.set_attribute("error.type", (
+                "%s.%s" % (type(e).__module__, type(e).__qualname__)
+            ).removeprefix("builtins."))
+            raise
+
+
+@contextlib.contextmanager
+def _cancellable(trace: Any, run: _run.Run, *args: Any,
+                 **options: Any) -> Iterator[None]:
+    """Starts a span that fails if the run has been cancelled."""
+    with _started(trace, *args, **options) as span:
+        try:
+            yield
+        finally:
+            if run.cancel_reason:
+                span.set_status(trace.StatusCode.ERROR, run.cancel_reason)
+                span.set_attribute("error.type", run.cancel_reason)
 
 
 def sending(tasks: Tasks) -> contextlib.AbstractContextManager[Tasks]:
@@ -30,10 +58,10 @@ def _sending(trace: Any, tasks: Tasks) -> Iterator[Tasks]:
     tasks = [dict(t) for t in tasks]  # a generator may reuse its dict
     first = tasks[0] if len(tasks) == 1 else {}
     groups = {str(t.get("group", t.get("group_name", "main"))) for t in tasks}
-    with trace.get_tracer("stint").start_as_current_span(
-            "queue %s" % first.get("function", "tasks"),
-            kind=trace.SpanKind.PRODUCER, attributes=_attributes(
-                "send", groups.pop() if len(groups) == 1 else "")) as span:
+    group = groups.pop() if len(groups) == 1 else ""
+    with _started(trace, "queue %s" % first.get("function", "tasks"),
+                  kind=trace.SpanKind.PRODUCER,
+                  attributes=_attributes("queue", "send", group)) as span:
         at = span.get_span_context()
         own = "00-%032x-%016x-%02x" % (at.trace_id, at.span_id, at.trace_flags)
         if at.is_valid:
@@ -47,8 +75,15 @@ def running() -> Any:
     return _span(trace) if trace else _NO_SPAN
 
 
-@contextlib.contextmanager
-def _span(trace: Any) -> Iterator[None]:
+def stepping(run: _run.Run, name: str) -> Any:
+    """Returns the context for the function of a step."""
+    trace = sys.modules.get("opentelemetry.trace")
+    return _NO_SPAN if not trace else _cancellable(
+        trace, run, "step " + name.partition("#")[0],
+        attributes={"messaging.message.id": run.id, "stint.step": name})
+
+
+def _span(trace: Any) -> Any:
     run, senders = _run.current_run(), []
     for one in run.runs or [run]:
         if one.task.get("traceparent"):
@@ -58,14 +93,9 @@ def _span(trace: Any) -> Iterator[None]:
                 trace.SpanContext(id, span, True, trace.TraceFlags(flags)))
     parent = (trace.NonRecordingSpan(senders[0]) if len(senders) == 1
               else trace.INVALID_SPAN)
-    with trace.get_tracer("stint").start_as_current_span(
-            "run " + run.function, trace.set_span_in_context(parent),
-            trace.SpanKind.CONSUMER, links=list(map(trace.Link, senders)),
-            attributes={**_attributes("process", run.group),
-                        "messaging.message.id": run.id,
-                        "stint.attempt": run.attempt}) as own:
-        try:
-            yield
-        finally:
-            if run.cancel_reason:
-                own.set_status(trace.StatusCode.ERROR, run.cancel_reason)
+    return _cancellable(
+        trace, run, "run " + run.function, trace.set_span_in_context(parent),
+        trace.SpanKind.CONSUMER, links=list(map(trace.Link, senders)),
+        attributes={**_attributes("run", "process", run.group),
+                    "messaging.message.id": run.id,
+                    "stint.attempt": run.attempt})

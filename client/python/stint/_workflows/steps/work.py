@@ -17,7 +17,7 @@ from ..._base.errors import StepFailed
 from ..._connection import testing_switch
 from ..._functions.registry import handlers, uses_step_options
 from ..._functions.typed_values import Codec
-from ..._runs import outcome
+from ..._runs import outcome, tracing
 from ..._runs.exits import exit_code
 from ..branches import failed_gathers, lost_races
 from ..branches.thread_waits import TO_THREAD, threaded_by, unless_leaving
@@ -112,7 +112,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                                              or flow.run._is_guest):
             asyncio.get_running_loop().call_soon(turns.append, None)
         try:
-            returned = await _call(flow, manner, name, rules, fn, args, vars)
+            with tracing.stepping(flow.run, name):
+                returned = await _call(flow, manner, name, rules, fn, args,
+                                       vars)
             text, value = "null", None
             if returned is not None:
                 text, found, value = stored_form(flow, fn, name, returned)
