@@ -255,7 +255,7 @@ static void worker_states_show(struct metric_writer *e,
     X("troubles", METRIC_GAUGE, n_troubles, 1,                                 \
       "Causes that keep it from doing all of its work.")                       \
     X("resident_memory_bytes", METRIC_GAUGE, rss_kb, 1024,                     \
-      "Memory of its process.")                                                \
+      "Memory of all its processes.")                                          \
     X("reconnects", METRIC_COUNTER, reconnects, 1,                             \
       "Its connection came back.")                                             \
     X("leases_lost", METRIC_COUNTER, leases_lost, 1,                           \

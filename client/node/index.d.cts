@@ -941,7 +941,7 @@ export interface WorkerStatus {
     reaper_calls: number;
     /** How much of its concurrency is in use. The tasks of a call that collects count once. */
     busy: number;
-    /** The memory that its process uses. */
+    /** The memory that it and the processes that it has started use. */
     rss_kb: number;
     /** Its up to 20 longest runs. */
     runs: {id: string, function: string, since: string}[];

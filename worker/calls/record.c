@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "err.h"
-#include "run/base/proc_file.h"
+#include "run/base/proc_tree.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -18,7 +18,7 @@
 
 int64_t record_rss_kb(void)
 {
-    return proc_file_rss(getpid()) / 1024;
+    return proc_tree_rss(getpid()) / 1024;
 }
 
 static json_t *record_run(const struct held *h)

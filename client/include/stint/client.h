@@ -1012,7 +1012,7 @@ struct stint_worker_status {
     int64_t reaped;
     /* How many of `calls` it has made as the reaper. */
     int64_t reaper_calls;
-    /* The memory that its process uses now. */
+    /* The memory that it and the processes that it has started use now. */
     int64_t rss_kb;
     /* Its longest runs, at most 20, as a JSON array of objects with "id",
      * "function" and "since" (RFC 3339). */

@@ -4,6 +4,7 @@ target_sources(stintworker PRIVATE
   echo.c
   pause.c
   proc_file.c
+  proc_tree.c
   quantity.c
   quiet_write.c
   string_list.c)
