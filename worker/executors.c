@@ -70,6 +70,7 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
                                  .log = &sw->log,
                                  .echo = sw->echo,
                                  .log_output = sw->w.log_output,
+                                 .log_records = sw->w.log_records,
                                  .start_timeout_ms = sw->start_timeout_ms,
                                  .pools = pools,
                                  .find = config_find_function,
@@ -124,7 +125,7 @@ int executors_open(stint_worker *sw, struct stint_err *err)
     int n_processes = config_count(c, EXECUTOR_PROGRAM) +
                       config_count(c, EXECUTOR_CHILDREN) +
                       config_count(c, EXECUTOR_FORKS);
-    sw->echo = echo_new(sw->base, STDOUT_FILENO, &sw->log);
+    sw->echo = echo_new(sw->base, STDOUT_FILENO, &sw->log, sw->w.log_records);
     if (sw->echo == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
     if ((n_processes > 0 || sw->config_path != NULL) &&

@@ -149,6 +149,7 @@ stint_worker *stint_worker_new(const struct stint_worker_options *options,
     sw->log_limit.clock = clock_mono_ms;
     sw->log = (struct log){o.log, o.log_arg, &sw->log_limit};
     sw->w.log_runs = o.log_runs;
+    sw->w.log_records = o.log_records;
     sw->announces = o.announce;
     sw->w.log = &sw->log;
     if (options_read(sw, &o, err) == 0) {

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "utf8.h"
@@ -17,14 +18,14 @@ static const int lines_max[] = {[STINT_LOG_ERROR] = 20,
 /* ---- A line -------------------------------------------------------------- */
 
 struct line {
-    char text[LOG_LINE_MAX + 1];
-    size_t len;
+    char *text; /* max + 1 bytes */
+    size_t len, max;
 };
 
 /* All of it or nothing, with `spare` bytes left behind it. */
 static int line_add(struct line *l, const char *s, size_t len, size_t spare)
 {
-    if (l->len + len + spare > LOG_LINE_MAX)
+    if (l->len + len + spare > l->max)
         return -1;
     memcpy(l->text + l->len, s, len);
     l->len += len;
@@ -49,11 +50,11 @@ static int is_plain(const char *s)
 }
 
 /* As a JSON string. What is no character becomes "?". */
-static void line_add_quoted(struct line *l, const char *text)
+static void line_add_quoted(struct line *l, const char *text, size_t max)
 {
     const unsigned char *s = (const unsigned char *)text;
     size_t start = l->len, n;
-    for (; *s != '\0' && l->len - start < LOG_VALUE_MAX; s += n) {
+    for (; *s != '\0' && l->len - start < max; s += n) {
         char escape[8];
         const char *as = escape;
         size_t len = char_len((const char *)s);
@@ -87,23 +88,43 @@ static void line_add_field(struct line *l, const struct log_field *f)
     const char *text = f->type == LOG_TEXT ? f->text : number;
     int quoted = f->type == LOG_TEXT && text != NULL && !is_plain(text);
     if (text == NULL || (size_t)n >= sizeof(key) ||
-        l->len + (size_t)n + (quoted ? 8 : strlen(text)) > LOG_LINE_MAX)
+        l->len + (size_t)n + (quoted ? 8 : strlen(text)) > l->max)
         return;
     (void)line_add(l, key, (size_t)n, 0);
     if (!quoted)
         (void)line_add(l, text, strlen(text), 0);
     else if (line_add(l, "\"", 1, 1) == 0)
-        line_add_quoted(l, text);
+        line_add_quoted(l, text, LOG_VALUE_MAX);
+}
+
+/* Returns a longer copy of the line with the field, or NULL. */
+static char *line_with_long(const struct line *from, const struct log_field *f)
+{
+    size_t len = strlen(f->text);
+    size_t cut = len > LOG_LONG_MAX ? len - LOG_LONG_MAX : 0;
+    /* An escape has at most 6 bytes. */
+    struct line l = {.max = from->len + strlen(f->key) + 6 * (len - cut) + 16};
+    if ((l.text = malloc(l.max + 1)) == NULL)
+        return NULL;
+    l.len = (size_t)snprintf(l.text, l.max, "%s %s=\"%s", from->text, f->key,
+                             cut > 0 ? "..." : "");
+    line_add_quoted(&l, f->text + cut, l.max);
+    l.text[l.len] = '\0';
+    return l.text;
 }
 
 static void log_hand_on(const struct log *log, enum stint_log_level level,
                         const struct log_field *fields)
 {
-    struct line l = {.len = 0};
-    for (const struct log_field *f = fields; f->key != NULL; f++)
+    char text[LOG_LINE_MAX + 1];
+    struct line l = {.text = text, .max = LOG_LINE_MAX};
+    const struct log_field *f = fields;
+    for (; f->key != NULL && f->type != LOG_LONG; f++)
         line_add_field(&l, f);
-    l.text[l.len] = '\0';
-    log->fn(level, l.text, log->arg);
+    text[l.len] = '\0';
+    char *longer = f->text != NULL ? line_with_long(&l, f) : NULL;
+    log->fn(level, longer != NULL ? longer : text, log->arg);
+    free(longer);
 }
 
 /* ---- The limit ----------------------------------------------------------- */

@@ -12,9 +12,10 @@
 #include <stdint.h>
 #include <stint/stint.h>
 
-#define LOG_LINE_MAX  1000 /* bytes; fields that do not fit are cut or left */
-#define LOG_VALUE_MAX 300  /* bytes of a text */
-#define LOG_KINDS_MAX 64   /* told apart by the limit; there are fewer */
+#define LOG_LINE_MAX  1000  /* bytes; fields that do not fit are cut or left */
+#define LOG_VALUE_MAX 300   /* bytes of a text */
+#define LOG_LONG_MAX  16000 /* bytes of a log_long, which adds to its line */
+#define LOG_KINDS_MAX 64    /* told apart by the limit; there are fewer */
 
 /* So many lines of an event and level a second are handed on; what is over is
  * counted, and told by `event=suppressed of=WORD lines=N` when that second is
@@ -37,7 +38,7 @@ struct log {
     struct log_limit *limit; /* NULL: none */
 };
 
-enum log_type { LOG_TEXT, LOG_N, LOG_S };
+enum log_type { LOG_TEXT, LOG_N, LOG_S, LOG_LONG };
 struct log_field {
     const char *key; /* NULL: the last */
     const char *text;
@@ -50,6 +51,8 @@ struct log_field {
 #define log_text(key, s)  {key, s, 0, LOG_TEXT}
 #define log_n(key, value) {key, NULL, value, LOG_N}
 #define log_s(key, ms)    {key, NULL, ms, LOG_S}
+/* A text of which the last LOG_LONG_MAX bytes are kept. It must come last. */
+#define log_long(key, s) {key, s, 0, LOG_LONG}
 #define log_n_if(is_there, key, value)                                         \
     {key, NULL, value, (is_there) ? LOG_N : LOG_TEXT}
 

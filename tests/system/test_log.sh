@@ -57,10 +57,17 @@ assert isinstance(start["4711"]["fence"], int), start
 good, bad = report["4711"], report["bad31"]
 assert (good["level"], good["status"]) == ("debug", "COMPLETED"), good
 assert isinstance(good["run_s"], float), good
-assert (bad["level"], bad["status"]) == ("info", "FAILED"), bad
+assert (bad["level"], bad["status"]) == ("warn", "FAILED"), bad
 assert bad["exit_status"] == 3 and "canary-err" in bad["error"], bad
 END
 ok "each line is JSON, with every run"
+for words in "worker --log json --no-such-option" "broker --log=json --listen nowhere" \
+    "worker --log json --config $tmp/missing.json" "worker --log json --celery missing"; do
+    # shellcheck disable=SC2086
+    "$STINT" $words 2>"$tmp/ending" && fail "$words has not failed"
+    equal "$words ends with JSON" error "$(python3 -c 'import json, sys
+print(*{json.loads(line)["level"] for line in sys.stdin})' <"$tmp/ending")"
+done
 grep -q canary-arg "$tmp"/*.log && fail "an argument is in a log"
 grep -q canary-err "$tmp/text.log" && fail "what a task wrote is in a log"
 ok "nothing of what tasks are given is in it"

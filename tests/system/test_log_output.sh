@@ -39,6 +39,22 @@ contains "and all else if it is alone" '{"raw": "e"}' \
     "$("$STINT" task-status e --output)"
 grep -q 'event=report id=d .*error="error d"' one.log || fail "no error logged"
 
+serve records --python x --log json
+long=$(seq -s ' ' 1000)
+queue j1 shared "[\"fail\", \"$long\"]"
+queue j2 shared '["say", "j2\nstint: a warning\nand more", "go"]'
+ends FAILED j1
+ends COMPLETED j2
+leave
+once records "stderr j2" "frame j2"
+equal "with --log json, Stint writes nothing there" 0 \
+    "$(grep -c -e traceback -e '^stint: ' records.out)"
+equal "a failed run is one record" "warn j1 traceback $long" "$(python3 -c 'import json, sys
+for o in map(json.loads, sys.stdin):
+    if o["event"] == "report":
+        print(o["level"], o["id"], o["traceback"])' <records.log)"
+contains "and so is a warning" '"event":"message","text":"a warning"' "$(<records.log)"
+
 serve off --python x --log-output off
 queue f alone '["say", "quiet", "go"]'
 ends COMPLETED f

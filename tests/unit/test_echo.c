@@ -32,7 +32,7 @@ static void setup(struct fixture *f)
     *f = (struct fixture){.base = event_base_new(), .log = {on_log, f, NULL}};
     assert_int_equal(pipe(f->fds), 0);
     assert_int_equal(fcntl(f->fds[0], F_SETFL, O_NONBLOCK), 0);
-    f->echo = echo_new(f->base, f->fds[1], &f->log);
+    f->echo = echo_new(f->base, f->fds[1], &f->log, 0);
 }
 
 static void teardown(struct fixture *f)

@@ -265,7 +265,7 @@ int held_may_show_error(const struct worker *w, const struct held *h,
 
 enum stint_log_level held_failure_level(const struct worker *w)
 {
-    return w->is_attached ? STINT_LOG_WARN : STINT_LOG_INFO;
+    return w->is_attached || w->log_records ? STINT_LOG_WARN : STINT_LOG_INFO;
 }
 
 void held_note_end(struct worker *w, const struct held *h,
@@ -278,6 +278,7 @@ void held_note_end(struct worker *w, const struct held *h,
     /* The estimate of Redis's clock may have gone back during a short run. */
     int64_t run_ms =
         worker_redis_ms(w) - (h->run.deadline_wall_ms - h->run.timeout_ms);
+    int may_show = held_may_show_error(w, h, r);
     log_at(w->log, is_well ? STINT_LOG_DEBUG : held_failure_level(w),
            log_event("report"), log_text("id", h->run.id),
            log_text("function", h->run.function),
@@ -288,5 +289,6 @@ void held_note_end(struct worker *w, const struct held *h,
            log_n("attempt", h->run.attempt),
            log_n_if(r->has_exit == 1, "exit_status", r->exit_status),
            log_n_if(r->has_exit == 2, "signal", r->signal),
-           log_text("error", held_may_show_error(w, h, r) ? r->error : NULL));
+           log_text("error", may_show ? r->error : NULL),
+           log_long("traceback", may_show ? r->traceback : NULL));
 }

@@ -87,6 +87,7 @@ void collection_free(struct collection *c)
         free(m->error);
         free(m->error_class);
         free(m->cause);
+        free(m->traceback);
     }
     json_decref(c->run.task);
     pthread_mutex_destroy(&c->lock);
@@ -147,6 +148,8 @@ static int member_settle(struct member *m, enum member_state state,
         m->end.error_class = m->error_class =
             text_copy(end->error_class, ERROR_BYTES_MAX);
         m->end.cause = m->cause = text_copy(end->cause, CAUSE_BYTES_MAX);
+        m->end.traceback = m->traceback =
+            text_copy(end->traceback, OUTPUT_BYTES_MAX);
     }
     pthread_mutex_unlock(&m->collection->lock);
     return was_open;

@@ -26,9 +26,9 @@ struct member {
     size_t line_at;               /* where its task is in `lines` */
     /* Under the lock: */
     enum member_state state;
-    struct run_result end; /* unless it is open; texts in the next four */
-    char *result, *error, *error_class, *cause; /* owned, or NULL */
-    struct capture log;                         /* its own output */
+    struct run_result end; /* unless it is open; texts in the next five */
+    char *result, *error, *error_class, *cause, *traceback; /* owned, or NULL */
+    struct capture log;                                     /* its own output */
 };
 
 struct collection {

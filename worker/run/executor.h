@@ -69,6 +69,7 @@ struct run_result {
     size_t output_len;
     const char *error;       /* why it did not complete */
     const char *error_class; /* the class of its exception */
+    const char *traceback;   /* of that exception */
     const char *cause;       /* a copy of that, for its workflow */
     enum retry_advice retry;
     /* The timeout of a step has failed it, so the task ends as TIMEOUT. */
@@ -275,6 +276,7 @@ struct executor_options {
     int n_threads;
     const struct log *log; /* may be NULL */
     struct echo *echo;     /* may be NULL */
+    int log_records;       /* The log gets tracebacks, and the echo does not. */
     /* These two apply to pools that do not set their own. A timeout of 0 means
      * no limit. */
     enum echo_mode log_output;

@@ -510,6 +510,7 @@ struct worker {
     const struct log *log;     /* borrowed */
     int log_runs;              /* It logs the start and end of each run. */
     int is_attached;           /* It works within an application. */
+    int log_records;           /* as in struct stint_worker_options */
     enum echo_mode log_output; /* for functions that set none */
     int has_loaded;         /* The code of one of its functions has loaded. */
     int is_disabled;        /* It takes no new tasks. */

@@ -112,6 +112,7 @@ int cmd_broker_run(const struct command *c, int argc, char **argv)
         {"log", OPTION_TEXT, &form},
         {"log-level", OPTION_TEXT, &level},
     };
+    log_messages_follow(argc, argv);
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     for (int i = 0; i < LISTS; i++) {

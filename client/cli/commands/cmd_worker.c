@@ -421,6 +421,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     /* nohup replaces the terminal by an input that cannot be read. */
     is_under_nohup = (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY;
     closed_streams_fill();
+    log_messages_follow(argc, argv);
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     g.level = g.child.level != NULL ? g.child.level : "info";
@@ -476,6 +477,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
             g.child.attach == INT64_MIN;
         o.log = log_print;
         o.log_arg = &how;
+        o.log_records = how.is_json;
         o.log_runs = how.most == STINT_LOG_DEBUG ? 2 : 0;
         int is_attached = g.child.attach != INT64_MIN;
         int64_t wait_ms = redis_wait_ms(&o, is_attached);

@@ -69,8 +69,7 @@ int celery_ask(struct celery *celery, struct child_flags *f,
     const json_t *answer = celery->answer =
         application_ask(child_flags_celery(f, "describe"));
     if (answer == NULL) {
-        fprintf(stderr, "stint: cannot load the Celery application %s\n",
-                f->celery);
+        message("cannot load the Celery application %s", f->celery);
         return EXIT_FAILED;
     }
     application_apply(answer, o, groups);

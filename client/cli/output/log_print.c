@@ -4,9 +4,13 @@
 #include <string.h>
 
 #include "cli.h"
+#include "text/log.h"
 #include "time/clock.h"
 
 static const char *const levels[] = {"error", "warn", "info", "debug"};
+
+/* The standard error belongs to the process, and so does this. */
+static int takes_messages;
 
 int log_level_find(const char *name)
 {
@@ -72,4 +76,29 @@ void log_print(enum stint_log_level level, const char *line, void *arg)
         fprintf(stderr, "time=%s level=%s %s\n", text, levels[level], line);
     }
     funlockfile(stderr);
+}
+
+void log_messages_follow(int argc, char **argv)
+{
+    for (int i = 0; i < argc; i++)
+        if (!strncmp(argv[i], "--log=", strlen("--log=")))
+            log_form_find(argv[i] + strlen("--log="), &takes_messages);
+        else if (!strcmp(argv[i], "--log") && i + 1 < argc)
+            log_form_find(argv[++i], &takes_messages);
+}
+
+int log_takes_messages(void)
+{
+    return takes_messages;
+}
+
+void log_message(const char *text)
+{
+    static const char warning[] = "warning: ";
+    struct log_print how = {STINT_LOG_WARN, 1};
+    const struct log log = {log_print, &how, NULL};
+    int is_warning = !strncmp(text, warning, strlen(warning));
+    log_at(&log, is_warning ? STINT_LOG_WARN : STINT_LOG_ERROR,
+           log_event("message"),
+           log_long("text", is_warning ? text + strlen(warning) : text));
 }

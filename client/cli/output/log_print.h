@@ -18,4 +18,12 @@ int log_form_find(const char *name, int *is_json);
 /* A stint_log_fn; arg: a struct log_print. */
 void log_print(enum stint_log_level level, const char *line, void *arg);
 
+/* If the arguments of a daemon have --log json, all later calls of message()
+ * print records of that log. Call it first, so that this also holds for a
+ * wrong option. */
+void log_messages_follow(int argc, char **argv);
+int log_takes_messages(void);
+/* Prints a text of any length as such a record. */
+void log_message(const char *text);
+
 #endif

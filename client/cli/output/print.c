@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "log_print.h"
 #include "text/json_text.h"
 
 static void memory_lack(void)
@@ -47,6 +48,10 @@ void message(const char *format, ...)
     va_start(ap, format);
     vsnprintf(text, sizeof text, format, ap);
     va_end(ap);
+    if (log_takes_messages()) {
+        log_message(text);
+        return;
+    }
     flockfile(stderr);
     fputs("stint: ", stderr);
     text_print(stderr, text);

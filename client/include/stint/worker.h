@@ -224,8 +224,9 @@ enum stint_log_level {
 /* Receives one line of the log, on the worker's thread.
  *
  * A line has the form `event=WORD key=value ...`. It is UTF-8 without control
- * characters, and has at most 1,000 bytes. A value that is not plain is quoted
- * like a JSON string. An unquoted value that looks like a number is one.
+ * characters, and has at most 1,000 bytes, unless log_records is set. A value
+ * that is not plain is quoted like a JSON string. An unquoted value that looks
+ * like a number is one.
  *
  * At most 20 lines a second come for each event and level, or 500 at
  * STINT_LOG_DEBUG. The line `event=suppressed of=WORD lines=N` counts the rest.
@@ -301,6 +302,11 @@ struct stint_worker_options {
     /* The version of the code that the worker runs, such as "v2.3.1": 1 to 64 of
      * A-Za-z0-9_.+-. NULL means STINT_RELEASE, and "" means none. */
     const char *release;
+    /* With 1, the log has all that Stint itself writes, for a program that reads
+     * it. A failed run is one line at STINT_LOG_WARN, with the last 16,000 bytes
+     * of its traceback. Lines of tasks that begin with "stint: " are logged,
+     * too. Neither is then copied to the standard output. */
+    int log_records;
 };
 #define STINT_WORKER_OPTIONS_INIT                                              \
     {sizeof(struct stint_worker_options),                                      \
@@ -325,7 +331,8 @@ struct stint_worker_options {
      NULL,                                                                     \
      0,                                                                        \
      STINT_OUTPUT_OFF,                                                         \
-     NULL}
+     NULL,                                                                     \
+     0}
 
 /* A worker, which takes tasks from Redis and runs them. */
 typedef struct stint_worker stint_worker;

@@ -22,6 +22,7 @@
 struct echo {
     int fd;
     const struct log *log;
+    int logs_own;
     struct event *room;
     struct buf lines;
     size_t at;         /* the first byte that is not written */
@@ -98,7 +99,7 @@ static int room_make(struct echo *e, size_t len)
 }
 
 /* Takes whole lines. */
-static void lines_add(struct echo *e, const char *data, size_t len)
+static void lines_keep(struct echo *e, const char *data, size_t len)
 {
     if (room_make(e, len) && buf_add(&e->lines, data, len) == 0) {
         lines_write(e, 0);
@@ -109,6 +110,26 @@ static void lines_add(struct echo *e, const char *data, size_t len)
     if (e->n_told == 0)
         dropped_tell(e);
     lines_write(e, 0);
+}
+
+/* Takes whole lines, and picks out those that Stint's packages have written. */
+static void lines_add(struct echo *e, char *data, size_t len)
+{
+    static const char own[] = "stint: ";
+    char *kept = data, *end = data + len;
+    for (char *at = data, *next; e->logs_own && at < end; at = next) {
+        next = (char *)memchr(at, '\n', (size_t)(end - at)) + 1;
+        if (strncmp(at, own, strlen(own)) != 0)
+            continue;
+        if (at > kept)
+            lines_keep(e, kept, (size_t)(at - kept));
+        kept = next;
+        next[-1] = '\0';
+        log_warn(e->log, log_event("message"),
+                 log_long("text", at + strlen(own)));
+    }
+    if (end > kept)
+        lines_keep(e, kept, (size_t)(end - kept));
 }
 
 /* ---- Lines --------------------------------------------------------------- */
@@ -180,13 +201,15 @@ void echo_drop(struct echo_line *line)
 
 /* ---- Start and end ------------------------------------------------------- */
 
-struct echo *echo_new(struct event_base *base, int fd, const struct log *log)
+struct echo *echo_new(struct event_base *base, int fd, const struct log *log,
+                      int logs_own)
 {
     struct echo *e = calloc(1, sizeof(*e));
     if (e == NULL)
         return NULL;
     e->fd = fd;
     e->log = log;
+    e->logs_own = logs_own;
     buf_init(&e->lines, ECHO_BYTES_MAX);
     e->room = event_new(base, fd, EV_WRITE, on_room, e);
     if (e->room != NULL)

@@ -30,8 +30,10 @@ struct echo_line {
     int is_held; /* whole lines wait here, too, while there is room */
 };
 
-/* Borrows fd and log. NULL: out of memory. */
-struct echo *echo_new(struct event_base *base, int fd, const struct log *log);
+/* Borrows fd and log. With logs_own, a line that begins with "stint: " goes to
+ * the log instead. NULL: out of memory. */
+struct echo *echo_new(struct event_base *base, int fd, const struct log *log,
+                      int logs_own);
 /* Writes what is left, as long as the reader takes it. NULL: does nothing. */
 void echo_free(struct echo *e);
 

@@ -235,9 +235,18 @@ static void output_echo(struct pool_run *e, const struct run *run,
                  json_string_length(text));
 }
 
+/* Passes a traceback to the log, or else to the worker's standard output. */
+static void traceback_pass(struct pool_run *e, const struct run *run,
+                           const json_t *text, struct run_result *result)
+{
+    if (e->pool->pools->o.log_records)
+        result->traceback = json_string_value(text);
+    else
+        output_echo(e, run, text);
+}
+
 static void output_add(struct pool_run *e, const json_t *text)
 {
-    output_echo(e, e->run, text);
     if (json_is_string(text))
         capture_add(e->is_concurrent ? &e->output
                                      : resident_capture(&e->place->resident),
@@ -249,6 +258,7 @@ void pool_run_on_output(struct pool_run *e, const struct json_t *frame,
                         const char *json)
 {
     (void)json;
+    output_echo(e, e->run, json_object_get(frame, "text"));
     output_add(e, json_object_get(frame, "text"));
 }
 
@@ -259,13 +269,16 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
     int is_failed = strcmp(type, "failed") == 0;
     const json_t *text =
         json_object_get(frame, is_failed ? "traceback" : "text");
-    output_echo(e, m->run, text);
+    if (!is_failed)
+        output_echo(e, m->run, text);
     if (json_is_string(text))
         member_log(m, json_string_value(text), json_string_length(text));
     if (e->ending != RUN_COMPLETED || !(is_failed || strcmp(type, "done") == 0))
         return;
     struct run_result r = is_failed ? result_of_failed(frame, error)
                                     : result_of_done(json, error);
+    if (is_failed)
+        traceback_pass(e, m->run, text, &r);
     member_answer(m, &r);
 }
 
@@ -420,6 +433,7 @@ void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
         (e->ending == RUN_TIMEOUT || e->run->is_recalled))
         e->ending = RUN_COMPLETED;
     resident_drain(r);
+    traceback_pass(e, e->run, json_object_get(frame, "traceback"), &result);
     output_add(e, json_object_get(frame, "traceback"));
     buf_init(&tail, STDERR_SHOWN);
     if (r->has_capture)
