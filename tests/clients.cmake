@@ -27,7 +27,7 @@ function(python_test name)
 endfunction()
 
 set(of_celery test_celery_parts test_celery_tasks test_celery_workers
-  test_celery_servers)
+  test_celery_servers test_celery_launcher)
 set(of_testing test_annotations test_children test_event_order test_failed_gathers
   test_generated_defaults test_lost_races test_mocked_tasks test_races
   test_open_branches
@@ -38,7 +38,7 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
 # system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
   ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry
-  test_step_closures)
+  test_step_closures test_celery_addons test_celery_airflow)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()
@@ -62,6 +62,8 @@ foreach(version 5.3 5.7)
   endforeach()
 endforeach()
 python_test(test_celery_move WITH celery-5.7 celery-django PYTHON ${python})
+python_test(test_celery_addons WITH celery-5.7 celery-addons PYTHON ${python})
+python_test(test_celery_airflow WITH airflow PYTHON ${python})
 python_test(django_5.2 WITH django-5.2 PYTHON ${python}
   MODULES test_django)
 foreach(version 6.0 6.1)

@@ -41,7 +41,7 @@ set(long_tests
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
   "node/.*_runtimes-.*"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
-  "python/test_celery_.*_5.3" python/django_6.0
+  "python/test_celery_(.*_5.3|airflow)" python/django_6.0
   "install/(.*_all|tutorial_.*|test_bare_root)" "drivers/.*" hiredis-new/build
   fuzzing "released/c328de18/.*"
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"

@@ -127,7 +127,7 @@ static void signal_stop(int number)
 }
 
 /* A signal to all processes reaches an attached worker twice: directly, and
- * through its application. It counts only once. */
+ * through its application. It counts only once, also under `celery worker`. */
 static void signal_stop_attached(int number, siginfo_t *info, void *context)
 {
     static atomic_int lead; /* the application's signals, less the others */
@@ -482,7 +482,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         int is_attached = g.child.attach != INT64_MIN;
         int64_t wait_ms = redis_wait_ms(&o, is_attached);
         status = g.supervise ? worker_supervise(&o, wait_ms)
-                             : worker_serve(&o, wait_ms, is_attached);
+                             : worker_serve(&o, wait_ms,
+                                            is_attached || celery.is_launched);
     }
     words_free_copies(&groups);
     words_free(&asked_groups);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* client/python/stint/celery/__main__.py writes the answer that this reads. */
+/* `described` in client/python/stint/celery/_node.py makes the answer that this
+ * reads. */
 #include "worker_celery.h"
 
 #include <inttypes.h>
@@ -66,8 +67,12 @@ int celery_ask(struct celery *celery, struct child_flags *f,
                struct stint_worker_options *o, const char *log_form,
                struct words *groups)
 {
+    /* `celery worker` has loaded the application, and passes the answer. */
+    const char *launch = getenv("STINT_CELERY_LAUNCH");
+    celery->is_launched = launch != NULL;
     const json_t *answer = celery->answer =
-        application_ask(child_flags_celery(f, "describe"));
+        launch != NULL ? json_loads(launch, 0, NULL)
+                       : application_ask(child_flags_celery(f, "describe"));
     if (answer == NULL) {
         message("cannot load the Celery application %s", f->celery);
         return EXIT_FAILED;

@@ -12,6 +12,7 @@ struct json_t;
 struct celery {
     struct json_t *answer;
     char max_rss[32];
+    int is_launched; /* by `celery worker`, which passes its signals on */
 };
 
 /* Loads the application in a process that ends at once, and fills those members

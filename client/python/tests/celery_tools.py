@@ -66,16 +66,38 @@ class Worker:
         return self.process.wait(WAIT_S)
 
 
+class Python(Worker):
+    """A program in Python, in a process group of its own. It finds `stint`."""
+
+    def __init__(self, *words, settings="{}", **env):
+        self.file = pathlib.Path(tempfile.mkstemp(dir=FOLDER)[1])
+        paths = {"PATH": os.path.dirname(os.path.abspath(shutil.which(STINT))),
+                 "PYTHONPATH": str(HERE)}
+        with open(self.file, "w") as log:
+            self.process = subprocess.Popen(
+                [sys.executable, *words], cwd=HERE, stdout=log, stderr=log,
+                start_new_session=True, env={
+                    **os.environ, "C_FORCE_ROOT": "1", "SETTINGS": settings,
+                    **env, **{name: first + ":" + os.environ.get(name, "")
+                              for name, first in paths.items()}})
+
+
 class Case(unittest.TestCase):
     worker = None
+    wait_s = WAIT_S
 
     def start(self, *words, **more):
         self.worker = Worker(*words, **more)
         self.addCleanup(self.worker.end)
         return self.worker
 
+    def python(self, *words, **more):
+        self.worker = Python(*words, **more)
+        self.addCleanup(self.worker.end)
+        return self.worker
+
     def until(self, holds):
-        end = time.monotonic() + WAIT_S
+        end = time.monotonic() + self.wait_s
         while not (value := holds()):
             worker = self.worker
             if time.monotonic() > end or worker and worker.process.poll():

@@ -18,7 +18,10 @@ from celery.schedules import crontab, schedule
 from stint._connection.url import Url
 from stint.celery import Worker, _beat, _endings, _names, _unheeded
 from stint.celery._node import connect, shares_of
+from stint.celery._schedules import Schedules
 from stint.celery._url import url_of
+
+CLEANUP = "celery.backend_cleanup"
 
 
 def app_with(**settings):
@@ -93,10 +96,21 @@ class Switch(unittest.TestCase):
             Worker(app).__enter__()
 
     def test_wrong_options_are_refused(self):
-        for options in {"stint_queues": "mail"}, {"stint_queue": ["mail"]}:
+        for options in ({"stint_queues": 5}, {"stint_queues": "[mail"},
+                        {"stint_queue": ["mail"]}):
             with self.assertRaisesRegex(ImproperlyConfigured, "stint_queues"):
                 app_with(broker_url="redis://", broker_transport_options=options
                          ).send_task("t")
+
+    def test_settings_may_be_strings(self):
+        for text in "mail, b", '["mail", "b"]':
+            app = app_with(broker_transport_options={"stint_queues": text})
+            self.assertEqual(shares_of(app, []), ["mail", "b", "beat.shop"])
+        self.assertEqual([_beat.is_wanted(app_with(stint_beat=text))
+                          for text in ("False", "0", "true", "")],
+                         [False, False, True, True])
+        with self.assertRaisesRegex(ImproperlyConfigured, "true or false"):
+            _beat.is_wanted(app_with(stint_beat="never"))
 
     def test_a_worker_serves_the_chosen_queues_and_no_schedules(self):
         app = app_with(broker_transport_options={"stint_queues": ["mail"]})
@@ -142,6 +156,15 @@ class Beat(unittest.TestCase):
                           (crontab(nowfun=datetime.datetime.now), "nowfun")):
             with self.assertRaisesRegex(ImproperlyConfigured, why):
                 self.declared(when)
+
+    def test_old_results_are_deleted_only_beside_other_ticks(self):
+        own = {"beat_schedule": {"e": {"task": "t", "schedule": 5}}}
+        for settings, names in (({}, []),
+                                ({"stint_beat": True}, [CLEANUP]),
+                                (own, [CLEANUP, "e"])):
+            app = app_with(result_backend="disabled", **settings)
+            self.assertEqual([entry.name for entry in Schedules(
+                app, ["celery"], True, False).entries], names)
 
     def test_another_scheduler_keeps_its_work(self):
         self.assertTrue(_beat.is_wanted(app_with()))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """`stint worker --celery` starts this twice. With `describe`, it prints what
 the worker has to know of the application's settings. With `serve`, it is the
-worker's child."""
+worker's child. Under `celery worker`, only `serve` is needed."""
 from __future__ import annotations
 
 import argparse
@@ -9,30 +9,71 @@ import json
 import os
 import sys
 import traceback
-from typing import Any
+from collections.abc import Callable
+from typing import Any, NoReturn
 
 from celery.app.utils import find_app
 from celery.exceptions import ImproperlyConfigured
+from celery.utils.nodenames import default_nodename, gethostname
 
-from ._node import connect, shares_of
+from . import _launch
+from ._node import described
 from ._process import serve
-from ._url import url_of
 
 _LEVELS = {"error": "ERROR", "warn": "WARNING", "info": "INFO",
            "debug": "DEBUG"}
-_POOLS_THAT_WAIT = ("threads", "gevent", "eventlet")
 
 
-def _described(app: Any, queues: list[str]) -> dict[str, Any]:
-    conf = app.conf
-    concurrency = str(1 if conf.worker_pool == "solo"
-                      else conf.worker_concurrency)
-    return {"url": url_of(connect(app)),
-            "groups": shares_of(app, queues),
-            "concurrency": int(concurrency) if concurrency.isdigit() else 0,
-            "has_threads": conf.worker_pool in _POOLS_THAT_WAIT,
-            "max_tasks": int(conf.worker_max_tasks_per_child or 0),
-            "max_rss_kb": int(conf.worker_max_memory_per_child or 0)}
+def _serve_launched(given: argparse.Namespace, launch: _launch.Launch) -> None:
+    def serve_it(app: Any) -> None:
+        _launch.apply_settings(app, launch)
+        serve(app, launch["hostname"], _LEVELS[given.log_level], given.queues,
+              is_launched=True)
+
+    def serve_and_exit(app: Any) -> NoReturn:
+        """No process must go on with the script."""
+        status = _status_of(lambda: serve_it(app))
+        for stream in sys.stdout, sys.stderr:
+            stream.flush()
+        os._exit(status)
+
+    sys.path[:], sys.argv[:] = launch["path"], launch["argv"]
+    app = None if given.app == _launch.SCRIPT else find_app(given.app)
+    if not _launch.is_complete(app, launch):
+        _launch.run_script(launch, serve_and_exit)
+    serve_it(app)
+
+
+def _do(given: argparse.Namespace) -> None:
+    if launch := _launch.take():
+        _serve_launched(given, launch)
+    elif given.job == "serve":
+        serve(find_app(given.app),
+              default_nodename(given.name and "%s@%s" % (given.name,
+                                                         gethostname())),
+              _LEVELS[given.log_level], given.queues)
+    else:
+        with os.fdopen(os.dup(1), "w") as answer:
+            os.dup2(2, 1)  # the import may print
+            json.dump(described(find_app(given.app), given.queues, {}), answer)
+        os._exit(0)  # the import may have started threads
+
+
+def _status_of(job: Callable[[], None]) -> int:
+    """Does the job, and returns the exit status."""
+    try:
+        job()
+    except SystemExit as end:
+        if not isinstance(end.code, str):
+            return end.code or 0
+        print(end.code, file=sys.__stderr__)
+    except ImproperlyConfigured as why:
+        print("stint:", why, file=sys.__stderr__)
+    except Exception:
+        traceback.print_exc(file=sys.__stderr__)
+    else:
+        return 0
+    return 1
 
 
 def main() -> None:
@@ -45,20 +86,7 @@ def main() -> None:
     parser.add_argument("--queues", action="extend", default=[],
                         type=lambda text: text.split(","))
     given = parser.parse_args()
-    try:
-        if given.job == "serve":
-            serve(find_app(given.app), given.name, _LEVELS[given.log_level],
-                  given.queues)
-            return
-        with os.fdopen(os.dup(1), "w") as answer:
-            os.dup2(2, 1)  # the import may print
-            json.dump(_described(find_app(given.app), given.queues), answer)
-        os._exit(0)  # the import may have started threads
-    except ImproperlyConfigured as why:
-        print("stint:", why, file=sys.__stderr__)
-    except Exception:
-        traceback.print_exc(file=sys.__stderr__)
-    sys.exit(1)
+    sys.exit(_status_of(lambda: _do(given)))
 
 
 main()

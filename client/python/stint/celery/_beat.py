@@ -18,6 +18,7 @@ from celery.exceptions import ImproperlyConfigured
 
 from .. import Run
 from . import _names
+from ._settings import flag_of
 from ._switch import chosen_queues
 
 _DEFAULT_SCHEDULERS = ("celery.beat:PersistentScheduler",
@@ -39,13 +40,15 @@ class _Scheduler(beat.Scheduler):  # type: ignore[misc]
             raise
 
 
-def is_wanted(app: Any) -> bool:
+def is_wanted(app: Any, has_beat: bool = False) -> bool:
     """Another scheduler, as that of django-celery-beat, needs `celery beat`.
-    So does an application that moves only some of its queues."""
-    conf = app.conf
-    by_default = (conf.beat_scheduler in _DEFAULT_SCHEDULERS
-                  and chosen_queues(conf.broker_transport_options) is None)
-    return bool(conf.get("stint_beat", by_default))
+    So does an application that moves only some of its queues. `has_beat` says
+    that the team has kept Celery's commands."""
+    conf, setting = app.conf, flag_of(app, "stint_beat")
+    if setting is not None:
+        return setting
+    return (not has_beat and conf.beat_scheduler in _DEFAULT_SCHEDULERS
+            and chosen_queues(conf.broker_transport_options) is None)
 
 
 def entries_of(app: Any) -> list[Any]:
@@ -53,6 +56,14 @@ def entries_of(app: Any) -> list[Any]:
     scheduler.merge_inplace(app.conf.beat_schedule)
     scheduler.install_default_entries(scheduler.schedule)
     return sorted(scheduler.schedule.values(), key=lambda entry: entry.name)
+
+
+def entries_for_workers(app: Any) -> list[Any]:
+    """Beat adds an entry that deletes old results. A team without entries of
+    its own may never have run beat, and so may count on keeping those."""
+    if app.conf.beat_schedule or flag_of(app, "stint_beat"):
+        return entries_of(app)
+    return []
 
 
 def owner_for(app: Any, queue: Any) -> str:

@@ -17,15 +17,15 @@ from celery.worker import state as worker_state
 
 from . import _message, _revoking, _sending
 from ._request import request_of
+from ._url import address_of
 
 if TYPE_CHECKING:
     from ._node import Node
 
 LISTED_MAX = 1000  # tasks of a group in a reply
 _NOT_SUPPORTED = (
-    "add_consumer", "autoscale", "cancel_consumer", "disable_events",
-    "election", "enable_events", "heartbeat", "pool_grow", "pool_restart",
-    "pool_shrink", "time_limit")
+    "add_consumer", "autoscale", "cancel_consumer", "election", "pool_grow",
+    "pool_restart", "pool_shrink", "time_limit")
 
 
 def _request(node: Node, task: dict[str, Any]) -> Any:
@@ -77,8 +77,12 @@ def query_task(state: Any, ids: Any, **_: Any) -> dict[str, Any]:
 
 def stats(state: Any, **_: Any) -> dict[str, Any]:
     node = state.consumer
+    address = address_of(node.channel.connection.client)
     return {"pid": os.getpid(), "clock": str(node.app.clock), "total": {},
             "uptime": round(time.monotonic() - node.began),
+            "broker": {"transport": "redis", "port": address["port"],
+                       "hostname": address["hostname"],
+                       "virtual_host": str(address["db"])},
             "pool": {"implementation": "stint", "processes": [],
                      "max-concurrency": node.row()["concurrency"]}}
 
@@ -127,6 +131,28 @@ def rate_limit(state: Any, task_name: str, rate_limit: Any, **_: Any) -> Any:
     return control.ok("new rate limit set successfully")
 
 
+def enable_events(state: Any, **_: Any) -> Any:
+    """Flower asks every few seconds."""
+    events = state.consumer.events
+    if events.enabled:
+        return control.ok("task events already enabled")
+    events.enable(True)
+    events.send_heartbeat()
+    return control.ok("task events enabled")
+
+
+def disable_events(state: Any, **_: Any) -> Any:
+    events = state.consumer.events
+    if not events.enabled:
+        return control.ok("task events already disabled")
+    events.enable(False)
+    return control.ok("task events disabled")
+
+
+def heartbeat(state: Any, **_: Any) -> None:
+    state.consumer.events.send_heartbeat(is_asked=True)
+
+
 def shutdown(state: Any, **_: Any) -> Any:
     node = state.consumer
     node.broker.client.command("terminate", worker=node.row()["name"])
@@ -135,8 +161,9 @@ def shutdown(state: Any, **_: Any) -> Any:
 
 def handlers() -> dict[str, Callable[..., Any]]:
     ours: tuple[Callable[..., Any], ...] = (
-        active, active_queues, query_task, rate_limit, revoke,
-        revoke_by_stamped_headers, scheduled, shutdown, stats, terminate)
+        active, active_queues, disable_events, enable_events, heartbeat,
+        query_task, rate_limit, revoke, revoke_by_stamped_headers, scheduled,
+        shutdown, stats, terminate)
     return {**control.Panel.data, **{one.__name__: one for one in ours},
             "reserved": lambda *_, **__: [],
             **dict.fromkeys(_NOT_SUPPORTED, lambda *_, **__: control.nok(

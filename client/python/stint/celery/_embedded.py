@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import threading
 import uuid
 from collections.abc import Sequence
@@ -29,6 +30,7 @@ class Worker:
 
         from ._listening import Listener
         from ._node import Node, connect
+        from ._unheeded import waiting_tasks
 
         app, name = self._app, "celery-" + uuid.uuid4().hex[:12]
         url = url_of(connect(app))  # first, because it refuses other brokers
@@ -38,10 +40,13 @@ class Worker:
         node = Node(app, anon_nodename(), name, self._queues)
         node.make_bootsteps()
         node.register()
+        for text in waiting_tasks(app):
+            logging.getLogger("stint.celery").warning("Stint lacks %s.", text)
         node.build_tracers()
         listener, ends = Listener(node), threading.Event()
         with contextlib.ExitStack() as stack:
             stack.callback(node.disconnect)
+            stack.callback(node.events.send_offline)
             listener.declare()
             node.serve_entries()
             thread = threading.Thread(target=listener.run, daemon=True,

@@ -21,7 +21,13 @@ from celery.exceptions import TimeLimitExceeded
 
 from .. import NotFound
 from . import _duplicates, _message
-from ._request import request_of, tell_failure, tell_revoked, tell_timeout
+from ._request import (
+    request_of,
+    send_received,
+    tell_failure,
+    tell_revoked,
+    tell_timeout,
+)
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -58,6 +64,8 @@ def _announce(node: Node, task: dict[str, Any],
         else:
             backend.mark_as_failure(context.id, error, request=context)
         return
+    if not task["worker"]:
+        send_received(request)
     if status in ("STOPPED", "EXPIRED"):
         if chain := request._context.chain:
             _duplicates.revoke_with_chain(

@@ -18,6 +18,7 @@ from celery import signals
 from celery.utils.collections import AttributeDict
 
 from . import _bodies, _commands, _endings, _moving, _names
+from ._events import HEARTBEAT_S
 from ._message import Message
 from ._node import Node, connect
 from ._outages import close_databases
@@ -25,7 +26,6 @@ from ._revoked_before import RevokedBefore
 
 TICK_S = 1.0
 RESTORE_S = 10.0   # between looks for messages that Celery's dead workers held
-HEARTBEAT_S = 2.0  # between two signals heartbeat_sent, as in Celery
 SWEEP_S = 15.0     # between looks for big bodies that no task needs
 UNSENT_S = 60.0    # between looks for ticks that nobody sends
 REMIND_S = 600.0   # between warnings about messages that were refused
@@ -77,6 +77,7 @@ class Listener:
             self._node.schedules.remind(self._node.broker)
         if self._is_due(HEARTBEAT_S):
             signals.heartbeat_sent.send(sender=self._node)
+            self._node.events.send_heartbeat()
         if self._is_due(SWEEP_S):
             broker = self._node.broker
             for group in self._node.groups[:-1]:

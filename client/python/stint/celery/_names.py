@@ -32,6 +32,10 @@ def group_of(queue_name: str) -> str:
     return _fitted(queue_name, _NOT_OF_GROUPS, 128)
 
 
+def worker_of(node_name: str) -> str:
+    return _fitted(node_name, _NOT_OF_GROUPS, 100)
+
+
 def name_of_queue(queue: Any) -> str:
     """A Broadcast has another name in each process, so its exchange counts."""
     is_fanout = queue.exchange is not None and queue.exchange.type == "fanout"

@@ -32,10 +32,15 @@ from . import (
     _unheeded,
 )
 from ._broker import Broker
+from ._events import Events
 from ._running import Delivery, guard
 from ._schedules import Schedules
+from ._settings import flag_of
 from ._time_limits import limit_of
 from ._transport import Transport
+from ._url import url_of
+
+_POOLS_THAT_WAIT = ("threads", "gevent", "eventlet")
 
 _log = logging.getLogger("stint.celery")
 # What each function does. Stint's registry lasts as long as the process, in
@@ -76,6 +81,23 @@ def shares_of(app: Any, names: Sequence[str]) -> list[str]:
               for i, name in enumerate(names) if name in names[:i])]
 
 
+def described(app: Any, queues: Sequence[str],
+              overrides: dict[str, Any]) -> dict[str, Any]:
+    """Returns what client/cli/commands/worker_celery.c has to know of the
+    settings."""
+    def setting(name: str) -> Any:
+        return overrides.get(name, app.conf.get(name))
+
+    concurrency = str(1 if setting("worker_pool") == "solo"
+                      else setting("worker_concurrency"))
+    return {"url": url_of(connect(app)),
+            "groups": shares_of(app, queues),
+            "concurrency": int(concurrency) if concurrency.isdigit() else 0,
+            "has_threads": setting("worker_pool") in _POOLS_THAT_WAIT,
+            "max_tasks": int(setting("worker_max_tasks_per_child") or 0),
+            "max_rss_kb": int(setting("worker_max_memory_per_child") or 0)}
+
+
 def _serve(name: str, module: str, timeout: float,
            perform: Callable[[], Any], *, runs_once: bool = False) -> None:
     def function(*_args: Any, **_vars: Any) -> Any:
@@ -91,6 +113,7 @@ def _serve(name: str, module: str, timeout: float,
 
 class Node:
     pool_cls = "prefork"  # Celery's fix-up for Django asks
+    is_launched = False   # by `celery worker`
 
     def __init__(self, app: Any, hostname: str, worker: str,
                  queues: Sequence[str]) -> None:
@@ -105,6 +128,7 @@ class Node:
         self.queues = queues_of(app, queues)
         self.began = time.monotonic()
         self.is_revoked = _revoking.Check()
+        self.events = Events(app, hostname, lambda: self.channel)
         #: Set it to have the listener look for ended tasks at once.
         self.may_have_endings = threading.Event()
         #: Celery's name of each function.
@@ -112,7 +136,7 @@ class Node:
         #: Newer releases of Celery do all for a hard time limit in on_timeout.
         self.fails_at_timeout = "task_failure" in inspect.unwrap(
             Request.on_timeout).__code__.co_names
-        self._broker: tuple[int, Any, Broker] | None = None
+        self._broker: tuple[int, Any, Any] | None = None
         self._lock = threading.Lock()
         #: True once a run has passed its hard time limit in this process.
         self.has_timed_out = False
@@ -126,7 +150,8 @@ class Node:
         app = self.app
         self.accept = prepare_accept_content(app.conf.accept_content)
         self.is_utc: bool = app.uses_utc_timezone()
-        self.reruns_lost = bool(app.conf.get("stint_rerun_lost_tasks"))
+        self.reruns_lost = bool(flag_of(app, "stint_rerun_lost_tasks"))
+        self.events.follow_the_setting()
         self.groups = groups_of(app, self.queues)
         app.conf.include = tuple({*app.conf.include, *(  # as Celery's worker
             type(one).__module__ for one in app.tasks.values())})
@@ -136,13 +161,14 @@ class Node:
             self.moved = [queue for queue in self.queues
                           if _switch.has_moved(own, queue)]
         for name, one in app.tasks.items():
-            self._register_task(name, one)
-        self.schedules = Schedules(app, self.groups[:-1], self.is_switched)
+            self.names[_names.function_of(name)] = name
+            if _unheeded.can_run(one):
+                self._register_task(name, one)
+        self.schedules = Schedules(app, self.groups[:-1], self.is_switched,
+                                   self.is_launched)
 
     def _register_task(self, name: str, one: Any) -> None:
-        function = _names.function_of(name)
-        self.names[function] = name
-        _serve(function, type(one).__module__,
+        _serve(_names.function_of(name), type(one).__module__,
                _sending.timeout_of(limit_of(one, "time_limit"))
                or _sending.NO_TIMEOUT_S,
                lambda: Delivery(self, one, current_run()).perform(),
@@ -174,20 +200,26 @@ class Node:
     # ---- Redis --------------------------------------------------------------
 
     @property
-    def broker(self) -> Broker:
+    def channel(self) -> Any:
+        """This process's channel of our transport."""
         with self._lock:
             if self._broker is None or self._broker[0] != os.getpid():
                 connection = connect(self.app)
                 connection.ensure_connection(max_retries=0)
                 self._broker = (os.getpid(), connection,
-                                connection.default_channel.broker)
+                                connection.default_channel)
             return self._broker[2]
+
+    @property
+    def broker(self) -> Broker:
+        broker: Broker = self.channel.broker
+        return broker
 
     def disconnect(self) -> None:
         if self._broker is not None:
-            _, connection, broker = self._broker
+            _, connection, channel = self._broker
             self._broker = None
-            broker.client.close()
+            channel.broker.client.close()
             connection.release()
 
     def is_named(self, worker: str) -> bool:
@@ -258,5 +290,6 @@ class Node:
                 "stint_queues lacks %s, so the application sends those tasks to"
                 " `celery worker`. This worker runs only those that Stint has "
                 "already.", ", ".join(map(_names.name_of_queue, left)))
-        if text := _unheeded.warning_for(self.app, early, self.queues):
+        if text := _unheeded.warning_for(self.app, early, self.queues,
+                                         has_beat=self.is_launched):
             _log.warning("%s", text)

@@ -26,7 +26,6 @@ from redis import RedisError
 
 from celery import _state, platforms, signals
 from celery.app import trace
-from celery.utils.nodenames import default_nodename, gethostname
 
 from .. import Unreachable, on_start, on_stop, run
 from .._worker import preload
@@ -50,14 +49,14 @@ def _after_fork() -> None:
     util._run_after_forkers()
 
 
-def _load(app: Any, name: str | None, level: str,
-          queues: Sequence[str]) -> Node:
+def _load(app: Any, hostname: str, level: str, queues: Sequence[str],
+          is_launched: bool) -> Node:
     """Sends the signals of Celery's start in their order."""
-    hostname = default_nodename(name and "%s@%s" % (name, gethostname()))
     early = early_settings(app)
     app.loader.init_worker()
     trace.setup_worker_optimizations(app, hostname)
     node = Node(app, hostname, os.environ["STINT_WORKER"], queues)
+    node.is_launched = is_launched
     signals.celeryd_init.send(
         sender=hostname, instance=node, conf=app.conf,
         options={"hostname": hostname, "queues": list(queues),
@@ -76,7 +75,7 @@ def _load(app: Any, name: str | None, level: str,
     return node
 
 
-def _take_index(file: int) -> None:
+def _take_index(file: int) -> int:
     """Numbers this process as Celery's pool does. It locks the first byte of
     the file that is free, and the kernel frees that when the process ends."""
     for index in itertools.count():
@@ -86,6 +85,7 @@ def _take_index(file: int) -> None:
     for module in billiard, multiprocessing:
         process: Any = module.current_process()
         process.index, process.name = index, "ForkPoolWorker-%d" % (index + 1)
+    return index
 
 
 def _add_hooks(node: Node) -> None:
@@ -104,7 +104,7 @@ def _add_hooks(node: Node) -> None:
     def start() -> None:
         signal.signal(signal.SIGTERM, on_sigterm)
         _after_fork()
-        _take_index(indexes)
+        node.events.take_index(_take_index(indexes))
         _state._set_task_join_will_block(True)
         node.app.loader.init_worker_process()
         node.build_tracers()
@@ -147,6 +147,7 @@ def _listen(node: Node, listener: Listener, parent: int, channel: int,
         teller.join()
         node.app.loader.shutdown_worker()
         signals.worker_shutdown.send(sender=node)
+        node.events.send_offline()
         logging.shutdown()
     finally:
         os._exit(0)
@@ -197,10 +198,11 @@ class _ListenerProcess:
                 time.sleep(0.01)
 
 
-def serve(app: Any, name: str | None, level: str,
-          queues: Sequence[str]) -> None:
-    """Runs tasks until the worker ends."""
-    node = _load(app, name, level, queues)
+def serve(app: Any, hostname: str, level: str, queues: Sequence[str], *,
+          is_launched: bool = False) -> None:
+    """Runs tasks until the worker ends. `is_launched` says that `celery worker`
+    has started it."""
+    node = _load(app, hostname, level, queues, is_launched)
     listener = Listener(node)
     # The limits have to hold for the first task. If Redis is away, no task
     # comes, and the listener declares them.

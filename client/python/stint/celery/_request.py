@@ -36,7 +36,19 @@ def request_of(node: Node, message: Message, **callbacks: Any) -> Any:
                      properties.get("delivery_info"), properties,
                      message["headers"], accept=node.accept),
         app=node.app, task=task, hostname=node.hostname, utc=node.is_utc,
-        **callbacks)
+        eventer=node.events, **callbacks)
+
+
+def send_received(request: Any) -> None:
+    """Only this event tells a monitor the task's name and arguments."""
+    if request.eventer.enabled:
+        request.send_event(
+            "task-received", name=request.name, args=request.argsrepr,
+            kwargs=request.kwargsrepr, root_id=request.root_id,
+            parent_id=request.parent_id,
+            retries=request.request_dict.get("retries", 0),
+            eta=request.eta and request.eta.isoformat(),
+            expires=request.expires and request.expires.isoformat())
 
 
 def tell_failure(request: Any, error: BaseException, *,
@@ -57,6 +69,8 @@ def tell_failure(request: Any, error: BaseException, *,
         sender=request.task, task_id=request.id, exception=error,
         args=request.args, kwargs=request.kwargs, traceback=info.traceback,
         einfo=info)
+    request.send_event("task-failed", exception=repr(error),
+                       traceback=info.traceback)
 
 
 def hard_limit(request: Any) -> float | None:

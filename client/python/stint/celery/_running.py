@@ -53,6 +53,7 @@ from ._outages import close_databases, patiently
 from ._request import (
     hard_limit,
     request_of,
+    send_received,
     tell_failure,
     tell_revoked,
     tell_timeout,
@@ -336,6 +337,8 @@ class Delivery:
                                                   request=context)
                 self.is_told = True
             self._fail(_text_of(e))
+        if self.state.get("started") == self.run.run_id:  # no run has had it
+            send_received(self.request)
 
     def _is_pardoned(self) -> bool:
         return _revoking.was_stopped(self.node.broker, self.run.group,
@@ -381,6 +384,7 @@ class Delivery:
 
     def _call(self) -> str | None:
         pid = os.getpid()
+        self.node.events.count_start()
         try:
             value, info, seconds, shown = self._trace()
         except _time_limits.HardLimit:
@@ -398,6 +402,7 @@ class Delivery:
                 self.is_told = True
             self._end_failed(_text_of(e))
         finally:
+            self.node.events.count_end()
             worker_state.task_ready(self.request)
         self.request.on_success((1, value, seconds) if info
                                 else (0, shown, seconds))
@@ -440,6 +445,8 @@ class Delivery:
         self._receive()
         if "started" in state:
             if self._is_settled(state["started"]):
+                self.request.send_event("task-succeeded", result=None,
+                                        runtime=None)
                 return None
             self._save(**{**self.state, "started": run.run_id, "late": False})
         _duplicates.tell_replaced(self.node.broker, self.task.backend,

@@ -23,6 +23,7 @@ from .. import NoRetry, NotFound, Run
 from . import _beat, _names, _stored, _ticks
 from ._broker import Broker
 from ._message import Message
+from ._settings import flag_of
 from ._skipping import Skipped
 from ._ticks import BEAT, WORKERS, Tick
 
@@ -78,15 +79,18 @@ def _without_advice() -> Iterator[None]:
 
 
 class Schedules:
-    def __init__(self, app: Any, groups: list[str], is_switched: bool) -> None:
+    def __init__(self, app: Any, groups: list[str], is_switched: bool,
+                 is_launched: bool) -> None:
         """`groups` are those of the worker's queues. Raises
         ImproperlyConfigured."""
         self._app, self._is_switched = app, is_switched
+        self._is_launched = is_launched
         self._served = {_names.owner_of(app, group) for group in groups}
         self._is_wanted = is_switched and _beat.is_wanted(app)
-        # With tasks in that database, the default moves nothing either way.
-        self._stay = (self._is_wanted and app.conf.get("stint_beat") is None
-                      and _ask(_stored.has_tasks, True))
+        # Under `celery worker`, or with tasks in the database of
+        # django-celery-beat, the default moves nothing either way.
+        self._stay = (self._is_wanted and flag_of(app, "stint_beat") is None
+                      and (is_launched or _ask(_stored.has_tasks, True)))
         self._by_owner: dict[str, list[dict[str, Any]]] = {
             owner: [] for owner in self._served}
         self._of_beat: list[Any] = []
@@ -105,7 +109,7 @@ class Schedules:
                 self._by_owner.setdefault(_beat.owner_of(app, entry), [])
 
     def _take_entries(self) -> None:
-        self.entries = _beat.entries_of(self._app)
+        self.entries = _beat.entries_for_workers(self._app)
         for entry in self.entries:
             owner = _beat.owner_of(self._app, entry)
             self._by_owner.setdefault(owner, []).append(
@@ -188,10 +192,11 @@ class Schedules:
                 _names.beat_of(self._app))
 
     def _advise(self) -> None:
-        if self._stay and not self.entries:
-            _log.warning(
-                "django-celery-beat has periodic tasks, so Stint leaves the "
-                "schedules to `celery beat`, which must go on.")
+        if self._stay:
+            if not self._is_launched:
+                _log.warning(
+                    "django-celery-beat has periodic tasks, so Stint leaves the"
+                    " schedules to `celery beat`, which must go on.")
         elif self._is_switched and not self._is_wanted:
             _log.warning("Stint leaves the schedules to `celery beat`, which "
                          "must go on.")
@@ -208,9 +213,10 @@ class Schedules:
         is_first = self._began is None
         now = _ticks.now_of(broker)
         had = broker.client.schedules(group=_names.beat_of(self._app))
-        if self._stay and had and is_first and not self.entries:
+        if self._stay and had and is_first:
+            self._stay = False
             self._take_entries()
-        if self.entries or not self._stay:
+        if not self._stay:
             self._recall_owners(broker)
             with _without_advice():
                 changes = list(self._sync(broker))
@@ -263,7 +269,7 @@ class Schedules:
     def remind(self, broker: Broker) -> None:
         """Warns if beat has not taken over the entries that workers have left
         to it."""
-        if self.entries or not self._is_switched:
+        if self._is_wanted and not self._stay or not self._is_switched:
             return
         now = _ticks.now_of(broker)
         if late := [entry.name for entry in self._of_beat

@@ -1,21 +1,19 @@
 # SPDX-License-Identifier: MIT
-"""Says which queues have moved to Stint, and tells whoever has made only half
-of the move: a `celery worker` whose queue has moved, and a sender whose queue
-has no worker."""
+"""Says which queues have moved to Stint, and warns a sender whose queue has no
+worker there."""
 from __future__ import annotations
 
 import logging
-import sys
 import time
 from collections.abc import Mapping
 from typing import Any
 
-from celery import signals
 from celery.exceptions import ImproperlyConfigured
 
 from .. import Error
 from . import _names
 from ._broker import Broker
+from ._settings import names_in
 
 REMIND_S = 60.0  # between a sender's looks for the workers of a queue
 _OPTIONS = ("stint_queues", "stint_url")
@@ -31,53 +29,20 @@ def chosen_queues(options: Mapping[str, Any] | None) -> list[str] | None:
             raise ImproperlyConfigured(
                 "broker_transport_options has %s, but Stint knows only %s there"
                 % (name, " and ".join(_OPTIONS)))
-    names = (options or {}).get("stint_queues")
-    if names is None:
+    given = (options or {}).get("stint_queues")
+    if given is None:
         return None
-    if not (isinstance(names, (list, tuple, set, frozenset))
-            and all(isinstance(name, str) for name in names)):
+    names = names_in(given)
+    if names is None:
         raise ImproperlyConfigured(
             'stint_queues must be a list of names, such as ["mail"]')
-    return list(names)
+    return names
 
 
 def has_moved(connection: Any, queue: Any) -> bool:
     """Tells if this connection of kombu sends the queue's tasks to Stint."""
     takes = getattr(connection.transport, "takes", None)
     return takes is not None and bool(takes(_names.name_of_queue(queue)))
-
-
-def _refuse_worker(app: Any) -> None:
-    """Celery logs the exceptions of a receiver, but lets SystemExit pass."""
-    with app.connection_for_read() as connection:
-        moved = ",".join(
-            _names.option_for(queue)
-            for queue in app.amqp.queues.consume_from.values()
-            if has_moved(connection, queue))
-    if moved:
-        print("stint: `celery worker` would get no task of %s, because "
-              "broker_transport sends those to Stint. They need `stint worker "
-              "--celery APP --group %s`. To keep other queues on this worker, "
-              "name the queues that move in broker_transport_options = "
-              '{"stint_queues": [...]}, and the others with -Q.'
-              % (moved, moved), file=sys.__stderr__, flush=True)
-        raise SystemExit(1)
-
-
-def _check_worker(instance: Any = None, **_: Any) -> None:
-    """Celery's worker has imported the transport before it sends this."""
-    if hasattr(instance, "blueprint"):  # Stint's worker has none
-        _refuse_worker(instance.app)
-
-
-def _check_worker_of_tests(sender: Any = None, **_: Any) -> None:
-    """The worker of Celery's fixtures does not send celeryd_after_setup."""
-    if hasattr(sender, "Blueprint") and not hasattr(sender, "emit_banner"):
-        _refuse_worker(sender.app)
-
-
-signals.celeryd_after_setup.connect(_check_worker)
-signals.worker_init.connect(_check_worker_of_tests)
 
 
 class Reminder:
@@ -99,5 +64,6 @@ class Reminder:
         if not row["workers"]:
             _log.warning(
                 "The tasks of the queue %s wait in Stint, where no worker "
-                "serves them. `celery worker` does not see them. Start `stint "
-                "worker --celery APP --group %s`.", queue, queue)
+                "serves them. Start `celery worker -Q %s` with the same "
+                "settings, or `stint worker --celery APP --group %s`.", queue,
+                queue, queue)

@@ -13,19 +13,27 @@ import functools
 import heapq
 import logging
 from collections.abc import Callable, Iterable, Iterator
+from contextvars import ContextVar
 from datetime import datetime, timedelta, timezone
 from typing import Any, NamedTuple
 
-from celery import beat
+import billiard
+import click
+
+from celery import _state, beat
 from celery.utils.saferepr import saferepr
 from celery.utils.time import maybe_make_aware
 
 from . import _beat
 from ._broker import Broker
+from ._message import Message
 
 BEAT, WORKERS = "beat", "workers"
 NOBODY = "nobody"  # beat has begun to wait for the first tick at that time
 KEEP_S = 3 * 365 * 86400
+
+# True while a scheduler sends an entry whose tick has been looked at.
+_is_claimed = ContextVar("stint.celery.tick", default=False)
 
 _log = logging.getLogger("stint.celery")
 
@@ -165,10 +173,67 @@ def _optionally() -> Iterator[None]:
                      "noted: %r", why)
 
 
+def _is_left_out(broker: Broker, entry: Any) -> bool:
+    if claim(broker, entry, Tick(BEAT, datetime.now(timezone.utc))):
+        return False
+    beat.info("A worker of Stint has sent this tick of %s.", entry.name)
+    return True
+
+
+def _is_from_beat(headers: dict[str, Any]) -> bool:
+    """Only newer releases of Celery's own scheduler mark their messages."""
+    if headers.get("retries") or headers.get("parent_id"):
+        return False
+    context = click.get_current_context(silent=True)
+    return bool(headers.get("celery_beat_task")
+                or context and context.command.name == "beat"
+                or billiard.current_process().name == "Beat")  # of -B
+
+
+def is_repeated(broker: Broker, message: Message) -> bool:
+    """Claims a tick in the transport, which every scheduler has to pass. There
+    only the task and its arguments show the entry."""
+    headers = message["headers"]
+    if _is_claimed.get() or not _is_from_beat(headers):
+        return False
+    with _optionally():
+        same = [entry for app in list(_state._get_active_apps())
+                if app.configured for entry in _beat.entries_of(app)
+                if is_sent_as(entry, headers)]
+        return len(same) == 1 and _is_left_out(broker, same[0])
+    return False
+
+
+def _claiming(plain: Callable[..., Any]) -> Callable[..., Any]:
+    """Claims a tick before the transport does. Here its entry is certain, and
+    no signal or lock of the application has seen the task yet."""
+    @functools.wraps(plain)
+    def apply_async(scheduler: Any, entry: Any, *args: Any, **more: Any) -> Any:
+        with _optionally():
+            broker = None if _is_claimed.get() else _broker_of(scheduler)
+            if (broker and list(_shared(scheduler.app, [entry]))
+                    and _is_left_out(broker, entry)):
+                if more.get("advance", True):  # or the entry would stay due
+                    scheduler.reserve(entry)
+                return scheduler.app.AsyncResult("left-out")  # beat logs its id
+        token = _is_claimed.set(True)
+        try:
+            return plain(scheduler, entry, *args, **more)
+        finally:
+            _is_claimed.reset(token)
+
+    return apply_async
+
+
+def _with_subclasses(base: type) -> set[Any]:
+    return {base}.union(*map(_with_subclasses, base.__subclasses__()))
+
+
 @functools.cache
 def share_with_beat() -> None:
-    """Changes the base class of all schedulers of `celery beat`."""
-    plain_tick, plain_apply = beat.Scheduler.tick, beat.Scheduler.apply_async
+    """Changes the schedulers of `celery beat`. A subclass may have a copy of
+    the base's method, as Sentry gives one to RedBeat's."""
+    plain_tick = beat.Scheduler.tick
 
     @functools.wraps(plain_tick)
     def tick(scheduler: Any, *args: Any, **more: Any) -> Any:
@@ -182,15 +247,7 @@ def share_with_beat() -> None:
                             _retime(scheduler, entry)
         return plain_tick(scheduler, *args, **more)
 
-    @functools.wraps(plain_apply)
-    def apply_async(scheduler: Any, entry: Any, *args: Any, **more: Any) -> Any:
-        with _optionally():
-            broker = _broker_of(scheduler)
-            if broker and list(_shared(scheduler.app, [entry])) and not claim(
-                    broker, entry, Tick(BEAT, datetime.now(timezone.utc))):
-                beat.info("A worker of Stint has sent this tick of %s.",
-                          entry.name)
-                return scheduler.app.AsyncResult("left-out")  # beat logs its id
-        return plain_apply(scheduler, entry, *args, **more)
-
-    beat.Scheduler.tick, beat.Scheduler.apply_async = tick, apply_async
+    beat.Scheduler.tick = tick
+    for one in _with_subclasses(beat.Scheduler):
+        if "apply_async" in vars(one):
+            one.apply_async = _claiming(one.apply_async)

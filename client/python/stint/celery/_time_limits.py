@@ -23,7 +23,10 @@ class HardLimit(BaseException):
 def limit_of(task: Any, name: str) -> float | None:
     """Returns the time_limit or the soft_time_limit of a task. Older releases
     of Celery do not copy the application's default into the task."""
-    limit: float | None = getattr(task, name) or task.app.conf["task_" + name]
+    limit: float | str | None = (getattr(task, name)
+                                 or task.app.conf["task_" + name])
+    if isinstance(limit, str):  # from an ini file or the environment
+        return float(limit or 0) or None
     return limit
 
 

@@ -63,6 +63,10 @@ class Channel(kombu_redis.Channel):  # type: ignore[misc]
         """Celery does not declare the exchange of a Broadcast. kombu would take
         it for a direct one, and drop the message."""
         message = _message.upgraded(message)
+        if _message.is_task(message) and "celery.beat" in sys.modules:
+            from ._ticks import is_repeated
+            if is_repeated(self.broker, message):
+                return None
         if (exchange and exchange not in self.state.exchanges
                 and _message.is_task(message)):
             task = _sending.definition_of(message["headers"]["task"])

@@ -39,8 +39,6 @@ TABLE = {
     "Stint decides how many tasks a worker takes in advance":
         "worker_prefetch_multiplier worker_disable_prefetch "
         "worker_enable_prefetch_count_reduction worker_eta_task_limit",
-    "Workers send no events. Use Stint's dashboard and metrics":
-        "worker_send_task_events",
     "Use --shutdown":
         "worker_soft_shutdown_timeout worker_enable_soft_shutdown_on_idle",
     "Name the worker's own queue with --group": "worker_direct",
@@ -52,7 +50,7 @@ TABLE = {
     "Stint has no pool of eventlet":
         "eventlet_pool_started eventlet_pool_preshutdown "
         "eventlet_pool_postshutdown eventlet_pool_apply",
-    "Stint does not read Celery's command line":
+    "Stint's worker does not get the options that the application adds":
         "user_options user_preload_options",
 }
 _ADVICE = {name: advice for advice, names in TABLE.items()
@@ -67,8 +65,8 @@ HEEDED = frozenset("""
     worker_enable_remote_control worker_hijack_root_logger worker_log_color
     worker_log_datefmt worker_log_format worker_max_memory_per_child
     worker_max_tasks_per_child worker_pool worker_redirect_stdouts
-    worker_redirect_stdouts_level worker_state_db worker_task_log_datefmt
-    worker_task_log_format""".split())
+    worker_redirect_stdouts_level worker_send_task_events worker_state_db
+    worker_task_log_datefmt worker_task_log_format""".split())
 # Stint behaves as these values ask.
 _AS_STINT = {"queue_order_strategy": "round_robin",
              "broker_connection_retry_on_startup": True,
@@ -119,9 +117,20 @@ def _parts(app: Any) -> Iterator[str]:
         yield "the bootsteps " + " and ".join(steps)
     if any(app.user_options.values()):
         yield "user_options"
-    for name, task in app.tasks.items():
-        if task.Strategy != Task.Strategy:
-            yield "the Strategy of " + name
+
+
+def can_run(task: Any) -> bool:
+    """A Strategy decides how Celery's worker calls the function. That of
+    celery-batches passes it a list of requests."""
+    return bool(task.Strategy == Task.Strategy)
+
+
+def waiting_tasks(app: Any) -> Iterator[str]:
+    if names := [name for name, one in app.tasks.items() if not can_run(one)]:
+        yield ("the Strategy of %s: Stint cannot run such a task, so its calls "
+               "wait. Route it to a queue that stint_queues leaves to Celery's "
+               "worker. If it works without its Strategy, set that to %r in "
+               "task_annotations" % (", ".join(names), Task.Strategy))
 
 
 def _soft_limits(app: Any) -> Iterator[str]:
@@ -146,15 +155,17 @@ def _late_changes(app: Any, early: dict[str, str],
                % (", ".join(_names(queues)), ",".join(wanted)))
 
 
-def warning_for(app: Any, early: dict[str, str], queues: Sequence[Any]) -> str:
+def warning_for(app: Any, early: dict[str, str], queues: Sequence[Any], *,
+                has_beat: bool = False) -> str:
     """Returns the warning, or "". `early` is what `early_settings` returned
-    when the worker read them, and `queues` are those that it serves."""
+    when the worker read them, and `queues` are those that it serves.
+    `has_beat` is as for _beat.is_wanted."""
     found: dict[str, list[str]] = {}
     for name in (*_settings(app), *_signals(), *_parts(app)):
-        if _beat.is_wanted(app) or not name.startswith("beat_"):
+        if not name.startswith("beat_") or _beat.is_wanted(app, has_beat):
             found.setdefault(_ADVICE.get(name, _OTHERWISE), []).append(name)
-    lines = [*_late_changes(app, early, queues), *_soft_limits(app), *(
-        "%s: %s" % (", ".join(names), advice)
-        for advice, names in found.items())]
+    lines = [*waiting_tasks(app), *_late_changes(app, early, queues),
+             *_soft_limits(app), *("%s: %s" % (", ".join(names), advice)
+                                   for advice, names in found.items())]
     return "These have no effect on Stint:" + "".join(
         "\n- %s." % line for line in lines) if lines else ""
