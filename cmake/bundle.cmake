@@ -26,3 +26,32 @@ install(CODE "set(program [[$<TARGET_FILE:stint-bundled>]])
   set(strip [[${CMAKE_STRIP}]])
   include([[${PROJECT_SOURCE_DIR}/cmake/bundle/install.cmake]])"
   COMPONENT bundle EXCLUDE_FROM_ALL)
+
+# The component `static` is bin/stint and licenses/, for hosts without glibc. It
+# links the same objects again. Those of libstint become one object first, which
+# hides their private names from the program, as the shared library does. Of the
+# public functions, the program has stint_code_text a second time.
+add_custom_command(OUTPUT libstint.o
+  COMMAND ${CMAKE_LINKER} -r -o libstint.o $<TARGET_OBJECTS:stintcore>
+          $<TARGET_OBJECTS:stintworker> $<TARGET_OBJECTS:stintreaper>
+  COMMAND ${CMAKE_OBJCOPY} --localize-hidden --localize-symbol=stint_code_text libstint.o
+  DEPENDS stint COMMAND_EXPAND_LISTS VERBATIM)
+add_executable(stint-static EXCLUDE_FROM_ALL $<TARGET_OBJECTS:stint-cli>
+  $<TARGET_OBJECTS:stinthttp> libstint.o cmake/bundle/name_services.c)
+set(stint_static_map ${PROJECT_BINARY_DIR}/static/stint.map)
+# Here the flags come after CMake's own -pie, and the last one counts.
+target_link_libraries(stint-static PRIVATE
+  stint_build -static-pie -Wl,-Map=${stint_static_map}
+  ${hiredis_STATIC_LDFLAGS} ${libevent_openssl_STATIC_LDFLAGS}
+  ${libevent_STATIC_LDFLAGS} ${jansson_STATIC_LDFLAGS} ${openssl_STATIC_LDFLAGS}
+  ${seal_STATIC_LDFLAGS} ${zlib_STATIC_LDFLAGS} ${ncursesw_STATIC_LDFLAGS} crypt m)
+set_target_properties(stint-static PROPERTIES
+  OUTPUT_NAME stint RUNTIME_OUTPUT_DIRECTORY static SKIP_BUILD_RPATH ON)
+
+install(TARGETS stint-static RUNTIME DESTINATION bin
+        COMPONENT static EXCLUDE_FROM_ALL)
+install(FILES LICENSE DESTINATION licenses RENAME stint
+        COMPONENT static EXCLUDE_FROM_ALL)
+install(CODE "set(map [[${stint_static_map}]])
+  include([[${PROJECT_SOURCE_DIR}/cmake/bundle/install_static.cmake]])"
+  COMPONENT static EXCLUDE_FROM_ALL)

@@ -83,5 +83,5 @@ alpine_check() {
     exits "$1 on Alpine" 127 unshare -rm sh -c \
         'mount -t tmpfs none /etc && touch /etc/alpine-release && exec "$@"' - \
         "${plainly[@]}" "${@:2}" --version
-    contains "it says what to do" "run workers in an image such as" "$errout"
+    contains "it says what to do" "the wheel for musllinux" "$errout"
 }

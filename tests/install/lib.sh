@@ -37,10 +37,12 @@ builds_share() {
         CCACHE_BASEDIR=$tmp CCACHE_NOHASHDIR=1 STINT_BUILD_DIR=build/dist CFLAGS=-Werror
 }
 
-# packages_find: sets $wheel and $archive to what build.sh has left in $dist
+# packages_find: sets $wheel, $archive and $platform_archive to what build.sh has left in $dist
 packages_find() {
     wheel=$(echo "$dist"/stint_queue-*-py3-none-manylinux*.whl)
     archive=$(echo "$dist"/stint-[0-9]*.tgz)
+    # shellcheck disable=SC2034
+    platform_archive=$(compgen -G "$dist/stint-linux-*.tgz" | grep -v -e '-musl-[^/]*$')
     [ -f "$wheel" ] && [ -f "$archive" ] ||
         fail "$dist lacks a package. The test install/build makes them."
 }

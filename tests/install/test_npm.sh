@@ -34,7 +34,7 @@ fi
 
 by_npm "git+file://$checkout" "${without_tools[@]}"
 client_alone "npm without build tools" "$stint" hiredis
-quietly npm install --no-save --offline "$dist"/stint-linux-*.tgz
+quietly npm install --no-save --offline "$platform_archive"
 application_run "the platform's package beside the client" own
 
 rm "$tmp/path/uname"

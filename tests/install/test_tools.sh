@@ -206,11 +206,11 @@ case_npm() {
         Object.keys({...p.dependencies, ...p.optionalDependencies, ...p.peerDependencies})
             .filter((name) => name.includes("stint")).join()')"
     application_run "npm" own
-    program=$(echo "$PWD"/node_modules/stint/program/*)
+    program=$(echo "$PWD"/node_modules/stint/program/*-musl)
+    program=${program%-musl}
     self_contained "the archive" "$program"
     glibc_check "the archive" "$program"
     trust_check "the archive" "$stint"
-    alpine_check "npm's stint" "$stint"
     launcher_check "npm's stint" "$stint"
     hosted_check "the archive" node stream.mjs
 
@@ -231,6 +231,14 @@ case_npm() {
     equal "their results" "3 3" "$out"
 
     esbuild_check
+}
+
+# client_pack: sets $client to the archive as another platform would have built it
+client_pack() {
+    client=$tmp/client.tgz
+    [ ! -e "$client" ] || return 0
+    tar xf "$archive" -C "$tmp" --exclude=package/program
+    tar czf "$client" -C "$tmp" package
 }
 
 next_check() {
@@ -260,14 +268,20 @@ case_pnpm() {
     local main=(node main.mjs) serve=("$stint" worker --node tasks.mjs)
     project_enter pnpm "$new"
     ln -sf "$(command -v sed)" "$(command -v dirname)" "$tmp/path" # for pnpm's launcher
-    quietly node "$node_tools/pnpm/bin/pnpm.mjs" add --store-dir "$tmp/pnpm" \
-        --config.update-notifier=false --config.minimum-release-age="$age" "$archive"
+    local add=(node "$node_tools/pnpm/bin/pnpm.mjs" add --store-dir "$tmp/pnpm"
+        --config.update-notifier=false --config.minimum-release-age="$age")
+    quietly "${add[@]}" "$archive"
     application_run "pnpm" own
     exits "pnpm passes the exit status on" 2 node "$node_tools/pnpm/bin/pnpm.mjs" stint no-such-command
     with_worker "Vitest" node "$node_tools/.bin/vitest" run vitest.test --testTimeout 300000
     quietly node webpack.cjs "$tmp/webpack"
     bundle_run "webpack" "$tmp/webpack" js
     next_check
+
+    client_pack
+    project_enter pnpm-apart "$new"
+    quietly "${add[@]}" "$client" "$platform_archive"
+    application_run "pnpm with the platform's package" own
 }
 
 case_yarn() {
@@ -282,6 +296,11 @@ case_yarn() {
     application_run "Yarn" own
     exits "Yarn passes the exit status on" 2 "${plainly[@]}" "${yarn[@]}" stint no-such-command
     launcher_ends TERM "${yarn[@]}" stint worker
+
+    local name=${platform_archive##*/}
+    client_pack
+    quietly "${yarn[@]}" add "stint@file:$client" "${name%-*}@file:$platform_archive"
+    application_run "Yarn with the platform's package" own
 }
 
 # ---- Python -----------------------------------------------------------------------

@@ -37,8 +37,8 @@ def _absence() -> str:
                 "installed.\nRun workers in a container, or on Windows in WSL "
                 "2. See docs/install.md.")
     if os.path.exists("/etc/alpine-release"):
-        return ("the program needs glibc, which Alpine lacks, so run workers "
-                "in an image such as python:slim.")
+        return ("only the client is installed, not the program. On Alpine, "
+                "install the wheel for musllinux. See docs/install.md.")
     try:
         with open(os.path.join(_HERE, "absent.txt")) as f:
             why = f.read().strip()

@@ -12,6 +12,12 @@ const path = require('node:path');
 const OWN_FOLDER = typeof __filename === 'string' && /lib[\\/]base[\\/]files\.js$/.test(__filename)
     ? __filename.slice(0, -'base/files.js'.length) : null;
 
+/** Jest hands out a subclass of Module, whose loader refuses the import() in wasmoon.
+ * @param {string} place */
+function createRequire(place) {
+    return (Object.getPrototypeOf(Module)?.createRequire ?? Module.createRequire)(place);
+}
+
 /** Returns what load() returns, or null if the module or file that it wants is not there.
  * @template T @param {() => T} load @returns {T | null} */
 function unlessMissing(load) {
@@ -46,29 +52,35 @@ function luaText(name) {
  * take it along: the two in WebAssembly read files that lie beside their code.
  * @param {'@bokuweb/zstd-wasm' | 'ioredis' | 'redis' | 'wasmoon-lua5.1'} name */
 function optionalPackage(name) {
-    // Jest hands out a subclass of Module, whose loader refuses the import() in wasmoon.
-    const createRequire = Object.getPrototypeOf(Module)?.createRequire ?? Module.createRequire;
     const from = (place) => unlessMissing(() => createRequire(place)(name));
     return from(path.resolve(process.argv[1] ?? 'program')) ?? (OWN_FOLDER && from(__filename));
 }
 
 // ---- The program ------------------------------------------------------------
-// Finds the program that came with this package, as bin/stint does.
+// Finds the program that came with this package, or with that of the platform.
+
+/** @type {Record<string, string[]>} npm's name of each processor, and the loader of its glibc */
+const MACHINES = {x86_64: ['x64', '/lib64/ld-linux-x86-64.so.2'],
+                  aarch64: ['arm64', '/lib/ld-linux-aarch64.so.1']};
 
 /** @returns {string} such as linux-x64 */
 function platformName() {
-    const cpu = {x86_64: 'x64', aarch64: 'arm64'}[machine()] ?? machine();
-    return `${process.platform}-${cpu}${existsSync('/etc/alpine-release') ? '-musl' : ''}`;
+    const [cpu, loader] = MACHINES[machine()] ?? [machine(), '/'];
+    const lacksGlibc = !existsSync(loader) || existsSync('/etc/alpine-release');
+    return `${process.platform}-${cpu}${process.platform === 'linux' && lacksGlibc ? '-musl' : ''}`;
 }
 
 /** @returns {string | undefined} */
 function ownProgram() {
     if (OWN_FOLDER === null)
         return undefined;
-    // Installed from a git URL, this package is the folder client/node of stint.
-    const installed = path.dirname(OWN_FOLDER).replace(/\/client\/node$/, '');
-    return [path.join(OWN_FOLDER, '../program', platformName(), 'bin/stint'),
-            path.join(installed, `../stint-${platformName()}`, 'bin/stint')].find(existsSync);
+    const own = path.join(OWN_FOLDER, '../program', platformName(), 'bin/stint');
+    if (existsSync(own))
+        return own;
+    // With pnpm and Yarn, only the application may see what it has installed.
+    const from = (place) => unlessMissing(
+        () => createRequire(place).resolve(`stint-${platformName()}/bin/stint`));
+    return from(__filename) ?? from(path.resolve(process.argv[1] ?? 'program')) ?? undefined;
 }
 
 module.exports = {OWN_FOLDER, luaText, optionalPackage, ownProgram, platformName};
