@@ -6,6 +6,7 @@ target_sources(stinthttp PRIVATE
   api_batches.c
   api_breaker.c
   api_copy.c
+  api_counts.c
   api_cron.c
   api_errors.c
   api_events.c
@@ -25,4 +26,5 @@ target_sources(stinthttp PRIVATE
   api_tasks.c
   api_timeline.c
   api_troubles.c
-  api_workers.c)
+  api_workers.c
+  api_workflows.c)

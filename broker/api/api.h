@@ -70,6 +70,7 @@ bool input_refuse(struct http_call *c, const char *name, const char *format,
 
 /* api_service.c */
 API_HANDLER(overview);
+API_HANDLER(memory);
 API_HANDLER(doctor);
 API_HANDLER(fsck);
 API_HANDLER(quarantine);
@@ -110,6 +111,10 @@ API_HANDLER(troubles);
 /* api_backlog.c */
 API_HANDLER(backlog);
 
+/* api_counts.c */
+API_HANDLER(counts);
+/* api_workflows.c */
+API_HANDLER(workflows);
 /* api_kinds.c */
 API_HANDLER(kinds);
 /* api_errors.c */

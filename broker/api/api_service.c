@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The overview, doctor, fsck, the quarantine and the OpenAPI description. */
+/* The overview, Redis's memory, doctor, fsck, the quarantine and the OpenAPI
+ * description. */
 #include <stdio.h>
 #include <string.h>
 
@@ -67,6 +68,18 @@ int api_overview(stint *s, struct http_call *c, struct stint_err *err)
     if (g.missing)
         json_put(o, "missing", json_incref(g.missing));
     api_groups_free(&g);
+    call_json(c, 200, o);
+    return 0;
+}
+
+int api_memory(stint *s, struct http_call *c, struct stint_err *err)
+{
+    int64_t used_bytes, max_bytes;
+    if (stint_memory_use(s, &used_bytes, &max_bytes, err))
+        return -1;
+    json_t *o = json_new_object();
+    json_put(o, "used_bytes", json_of_number(used_bytes));
+    json_put(o, "max_bytes", json_of_number(max_bytes));
     call_json(c, 200, o);
     return 0;
 }

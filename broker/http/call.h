@@ -73,6 +73,8 @@ const char *call_user(const struct http_call *c); /* "" : nobody */
 const char *call_csrf(const struct http_call *c); /* of the session; "": none */
 const char *call_namespace(const struct http_call *c);
 const char *call_base_path(const struct http_call *c); /* "/stint", or "" */
+/* Returns what the broker has gathered of each function: metrics/trends.h. */
+struct trends *call_trends(const struct http_call *c);
 /* Returns whether --hide names this field. */
 bool call_hides(const struct http_call *c, const char *field);
 

@@ -8,4 +8,5 @@ target_sources(stinthttp PRIVATE
   metrics_late.c
   metrics_schedules.c
   metrics_troubles.c
-  snapshot.c)
+  snapshot.c
+  trends.c)

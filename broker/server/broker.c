@@ -226,6 +226,8 @@ static void server_on_tick(int64_t now_ms, void *arg)
     streams_tick(&s->streams, now_ms);
     log_settle(&s->log, 0);
     shared_tick(&s->shared, now_ms);
+    if (!s->is_stopping)
+        trends_tick(&s->trends, s->async, now_ms);
     if (!s->is_stopping && s->conns.n < HTTP_CONNS_MAX + HTTP_CONNS_SPARE)
         for (size_t i = 0; i < s->n_listeners; i++)
             evconnlistener_enable(s->listeners[i]);
@@ -349,6 +351,7 @@ static void server_close(struct server *s)
         evhttp_free(s->http);
     conns_close(&s->conns);
     shared_close(&s->shared);
+    trends_close(&s->trends);
     broker_config_close(&s->config);
     for (int i = 0; i < 3; i++)
         if (s->signals[i] != NULL)

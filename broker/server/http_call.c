@@ -247,6 +247,11 @@ const char *call_csrf(const struct http_call *c)
     return c->session.csrf;
 }
 
+struct trends *call_trends(const struct http_call *c)
+{
+    return &c->server->trends;
+}
+
 const char *call_namespace(const struct http_call *c)
 {
     return c->server->name_space;

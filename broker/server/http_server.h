@@ -15,6 +15,7 @@
 #include "broker.h"
 #include "http/call.h"
 #include "http/conn.h"
+#include "metrics/trends.h"
 #include "service_manager.h"
 #include "shared_answers.h"
 #include "stream.h"
@@ -35,6 +36,7 @@ struct server {
     stint_async *async;
     struct streams streams;
     struct shared shared;
+    struct trends trends;
     stint_duties *duties;
     struct webhooks *hooks;  /* NULL: none */
     int has_resigned;        /* 1: another does them, or will */

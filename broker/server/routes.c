@@ -8,6 +8,7 @@
 #include "handle.h"
 #include "http/target.h"
 #include "metrics/metrics.h"
+#include "metrics/trends.h"
 
 static const struct route routes[] = {
     {"GET", "/healthz", ROLE_NONE, ROUTE_OPEN | ROUTE_INLINE, handle_healthz},
@@ -22,6 +23,7 @@ static const struct route routes[] = {
      autoscale_get},
     {"GET", "/api/v1/openapi.json", ROLE_READ, 0, api_openapi},
     {"GET", "/api/v1/overview", ROLE_READ, ROUTE_SHARED, api_overview},
+    {"GET", "/api/v1/memory", ROLE_READ, ROUTE_SHARED, api_memory},
     {"GET", "/api/v1/troubles", ROLE_READ, ROUTE_SHARED, api_troubles},
     {"GET", "/api/v1/doctor", ROLE_ADMIN, 0, api_doctor},
     {"GET", "/api/v1/audit", ROLE_ADMIN, 0, handle_audit},
@@ -97,6 +99,10 @@ static const struct route routes[] = {
      api_errors},
     {"GET", "/api/v1/backlog", ROLE_READ, ROUTE_SHARED, api_backlog},
     {"GET", "/api/v1/kinds", ROLE_READ, ROUTE_SHARED, api_kinds},
+    {"GET", "/api/v1/counts", ROLE_READ, ROUTE_SHARED, api_counts},
+    {"GET", "/api/v1/functions", ROLE_READ, ROUTE_SHARED, trends_get},
+    {"GET", "/api/v1/workflows", ROLE_READ, ROUTE_SHARED | ROUTE_COSTLY,
+     api_workflows},
 
     {"GET", "/api/v1/schedules", ROLE_READ, ROUTE_SHARED, api_schedules},
     {"PUT", "/api/v1/owners/{owner}/schedules", ROLE_ADMIN, ROUTE_BODY,

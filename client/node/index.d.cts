@@ -799,6 +799,31 @@ export interface TaskStatus {
     // end generated: status
 }
 
+/** The tasks that a group has now, as `stint stats --kept --json` prints them. */
+export interface TaskCounts {
+    /** The name of the group. */
+    group_name: string;
+    /** The QUEUED tasks, whatever they wait for. */
+    queued: number;
+    /** The tasks that a worker holds, but has not started. */
+    assigned: number;
+    /** The tasks that run now. */
+    running: number;
+    /** The COMPLETED tasks that are kept. */
+    completed: number;
+    /** The FAILED tasks that are kept. */
+    failed: number;
+    /** The TIMEOUT tasks that are kept. */
+    timeout: number;
+    /** The STOPPED tasks that are kept. */
+    stopped: number;
+    /** The EXPIRED tasks that are kept. */
+    expired: number;
+    /** False if the group keeps over 100,000 ended tasks, and the statuses of the older ones are
+     * estimates. */
+    complete: boolean;
+}
+
 /** The counts of a group, as `stint stats --json` prints them. */
 export interface GroupStats {
     /** The name of the group. */
@@ -1110,6 +1135,9 @@ export class Client {
     list(options?: Spelled<Filter> & {limit?: number}): Promise<TaskStatus[]>;
     /** Returns the counts of one group, or of each group. */
     stats(options?: OfGroup): Promise<GroupStats[]>;
+    /** Counts the tasks that one group or each group has now, by status. In stats(), the counts
+     * of ended tasks only grow. */
+    taskCounts(options?: OfGroup): Promise<TaskCounts[]>;
     /** Counts the tasks that are due and have not started, by what they wait for. */
     backlog(options?: OfGroup): Promise<Late[]>;
     /** Returns all workers. */

@@ -297,6 +297,8 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error)
     json_put(o, "runs", json_of_number(f->runs));
     json_put(o, "retrying", json_of_number(f->retrying));
     json_put(o, "failed_runs", json_of_number(f->failed_runs));
+    json_put(o, "limit_key", json_of_text(f->limit_key));
+    json_put(o, "limit_count", json_of_number(f->limit_count));
     json_put(o, "first_time", json_of_time(f->first_ms));
     json_put(o, "first_release", json_of_text(f->first_release));
     json_put(o, "last_time", json_of_time(f->last_ms));
@@ -304,6 +306,22 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error)
     json_put(o, "id", json_of_text(f->id));
     json_put(o, "hours", series_json(f->hours, STINT_FAILURE_HOURS));
     json_put(o, "days", series_json(f->days, STINT_FAILURE_DAYS));
+    return o;
+}
+
+json_t *counts_json(const struct stint_counts *c)
+{
+    json_t *o = json_new_object();
+    json_put(o, "group_name", json_of_text(c->group));
+    json_put(o, "queued", json_of_number(c->queued));
+    json_put(o, "assigned", json_of_number(c->assigned));
+    json_put(o, "running", json_of_number(c->running));
+    json_put(o, "completed", json_of_number(c->completed));
+    json_put(o, "failed", json_of_number(c->failed));
+    json_put(o, "timeout", json_of_number(c->timeout));
+    json_put(o, "stopped", json_of_number(c->stopped));
+    json_put(o, "expired", json_of_number(c->expired));
+    json_put(o, "complete", json_boolean(c->is_complete));
     return o;
 }
 

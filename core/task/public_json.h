@@ -43,6 +43,7 @@ json_t *event_json(const struct stint_event *e);
 json_t *batch_json(const struct stint_batch *b);
 json_t *batch_deleted_json(const char *name);
 json_t *failure_json(const struct stint_failure *f, bool hides_error);
+json_t *counts_json(const struct stint_counts *c);
 /* Adds what is known of the runs of a schedule to `o`, the JSON of its task, and
  * returns `o`. */
 json_t *schedule_json(json_t *o, const struct stint_schedule *c);

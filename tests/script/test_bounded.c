@@ -433,6 +433,12 @@ static void ended_child(void)
     make((struct some){"k", 1, FAILED "_parents=1000", ":finished", 100, 0});
 }
 
+static void many_failed(void)
+{
+    make((struct some){"f", 1000, FAILED, ":finished", 100, 0});
+    eval("redis.call('HSET', '" G ":ended', 'FAILED', 1000)", NULL, NULL);
+}
+
 static char parent_rules[1000 * sizeof("after=main/p1000")];
 
 static void name_parents(void)
@@ -750,6 +756,8 @@ static const struct one ones[] = {
     {"backlog", "a flood of 64 KiB each",
      .has = {"q", 201, "-", ":queued", 64 * KIB, 0}},
     {"kinds", "many places", .prepare = places, .args = {"", "20000"}},
+    {"kinds", "the statuses of 1,000 ended tasks", .prepare = many_failed,
+     .args = {"", "100000", "status"}},
     {"kinds", "1,000 records",
      .has = {"q", 1000,
              "QUEUED_0_-_-_1_0_0_begin=1_retry=5_delay=1000_ttl=5000",

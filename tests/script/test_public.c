@@ -130,6 +130,7 @@ SHOWS(on_finding, stint_finding)
 SHOWS(on_measure, stint_measure)
 SHOWS(on_point, stint_point)
 SHOWS(on_breaker, stint_breaker)
+SHOWS(on_counts, stint_counts)
 SHOWS(on_late, stint_late)
 SHOWS(on_release, stint_release)
 SHOWS(on_trouble, stint_trouble)
@@ -411,6 +412,10 @@ static int is_missing(int kind)
     X(stint_breakers, stint_breakers(N(s), N("g"), O(NULL), O(NULL),           \
                                      N(on_breaker), O(NULL), E))               \
     X(stint_backlog, stint_backlog(N(s), O("g"), N(on_late), O(NULL), E))      \
+    X(stint_memory_use,                                                        \
+      stint_memory_use(N(s), N(&(int64_t){0}), N(&(int64_t){0}), E))           \
+    X(stint_task_counts,                                                       \
+      stint_task_counts(N(s), O("g"), N(on_counts), O(NULL), E))               \
     X(stint_kinds, stint_kinds(N(s), O("g"), N(on_kind), O(NULL), O(NULL), E)) \
     X(stint_releases, stint_releases(N(s), N(on_release), O(NULL), E))         \
     X(stint_troubles,                                                          \
@@ -422,6 +427,7 @@ static int is_missing(int kind)
     X(stint_requeue_from_step,                                                 \
       stint_requeue_from_step(N(s), O("g"), N("there"), N("a"), 0,             \
                               N(on_requeued), O(NULL), E))                     \
+    X(stint_quantiles_of, (stint_quantiles_of(O(NULL), 0, O(NULL)), 0))        \
     X(stint_release_of, -(stint_release_of(O("w")) != NULL))                   \
     X(stint_close_breaker, stint_close_breaker(N(s), N("g"), N("f"), E))       \
     X(stint_memory, stint_memory(N(s), O(&memory_set), O(NULL), O(NULL), E))   \

@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: MIT
 """For test_kinds.sh: Python and Node.js must see the kinds that the command
-line sees in STINT_URL, and filter by them."""
+line sees in STINT_URL, and filter by them. With the argument `kept`, they must
+have its counts by status."""
 import json
 import os
 import pathlib
 import subprocess
+import sys
 
 import stint
 
 KINDS = ["due", "later", "waiting", "paused", "retrying", "schedule",
          "disabled", "due,paused"]
+PACKAGE = pathlib.Path(__file__).resolve().parents[2] / "client/node/index.js"
 NODE = """
 import {Client} from '%s';
 const client = new Client(), answers = [];
@@ -21,11 +24,26 @@ for (const kind of process.env.KINDS.split(' ')) {
 const refusal = await client.act('delete', {kind: 'soon'}).catch((e) => e.code);
 console.log(JSON.stringify([answers, refusal]));
 await client.close();
-""" % (pathlib.Path(__file__).resolve().parents[2] / "client/node/index.js")
+""" % PACKAGE
+NODE_COUNTS = """
+import {Client} from '%s';
+const client = new Client();
+console.log(JSON.stringify(await client.taskCounts()));
+await client.close();
+""" % PACKAGE
 
 
 def essence(tasks: list[dict[str, str]]) -> list[tuple[str, str, str]]:
     return sorted((t["id"], t["kind"], t["error"]) for t in tasks)
+
+
+def counts_agree() -> None:
+    wanted = [json.loads(line) for line in subprocess.check_output(
+        [os.environ["STINT"], "stats", "--kept", "--json"]).splitlines()]
+    wanted.sort(key=lambda row: row["group_name"])
+    assert stint.Client().task_counts() == wanted
+    assert json.loads(subprocess.check_output(
+        ["node", "--input-type=module", "-e", NODE_COUNTS])) == wanted
 
 
 def main() -> None:
@@ -52,4 +70,7 @@ def main() -> None:
     raise AssertionError("Python takes an unknown kind")
 
 
-main()
+if sys.argv[1:] == ["kept"]:
+    counts_agree()
+else:
+    main()

@@ -489,6 +489,17 @@ def workflows():
          [s["status"] for s in steps])
     same("hidden", {"paid": 7, "password": "(hidden)"}, steps[0]["result"])
     same("a plain task", [], c.get(f"{API}/tasks/k/steps")["steps"])
+    found = c.get(f"{API}/workflows?function=order")
+    same("only the workflow is counted", [("order", 1, 0)],
+         [(f["function"], f["waiting"], f["completed"])
+          for f in found["functions"]])
+    same("with the step at which it stands",
+         [("flow", "waiting", "approval", 3)],
+         [(w["task"]["id"], w["state"], w["step"]["name"], w["steps"])
+          for w in found["workflows"]])
+    same("another state", [],
+         c.get(f"{API}/workflows?state=failed")["workflows"])
+    c.refused("GET", f"{API}/workflows?state=broken", None, "state")
     same("another name", "approval",
          c.post(f"{path}/signal", {"name": "other"})["waits_for"])
     c.refused("POST", f"{path}/signal", {"name": 1}, "name")
@@ -738,6 +749,52 @@ def errors():
     same("one row", [True, "nap", "e2", 2, [0] * 23 + [2]],
          [a["complete"],
           *(row[k] for k in ("function", "id", "count", "hours"))])
+    same("they name no limit", [None, 0],
+         [row["limit_key"], row["limit_count"]])
+    for name, limits in (("e3", ["shop", "shop/a"]),
+                         ("e4", ["shop", "shop/b", "shop/b"]),
+                         ("e5", ["shop", "shop/b"])):
+        queue(function="nap", id=name, args=["no number"], tags=["grouped"],
+              limits=limits)
+        ended(name)
+    # The answer to the first query may still be shared.
+    row, = c.get(f"{API}/errors?tag=grouped&function=nap")["errors"]
+    same("the key that it hits most", [5, "shop/b", 2],
+         [row[k] for k in ("count", "limit_key", "limit_count")])
+
+    def failed():
+        return c.get(f"{API}/counts?group_name=main")["counts"][0]["failed"]
+
+    before = failed()
+    for name in ("e3", "e4", "e5"):
+        c.call("DELETE", f"{API}/tasks/{name}")
+    same("deleted tasks are not counted", before - 3, failed())
+
+
+def trends():
+    def echo():
+        return next(f for f in c.get(f"{API}/functions")["functions"]
+                    if (f["group_name"], f["function"]) == ("main", "echo"))
+
+    known = next(f["completed"]
+                 for f in c.get(f"{API}/groups/main/functions")["functions"]
+                 if f["function"] == "echo")
+    until("the broker has the total",
+          lambda: echo()["total"]["completed"] >= known)
+    before = echo()
+    for name in ("t1", "t2"):
+        queue(function="echo", id=name, args=[name])
+        ended(name)
+    until("it has the new runs",
+          lambda: echo()["total"]["completed"] >= known + 2)
+    after = echo()
+    same("the hour has grown as the total has",
+         after["total"]["completed"] - before["total"]["completed"],
+         after["hour"]["completed"] - before["hour"]["completed"])
+    same("its minutes add up", after["hour"]["completed"],
+         sum(m["completed"] for m in after["minutes"] if m))
+    check(0 < after["recent"]["run_p50_s"] <= after["recent"]["run_p95_s"],
+          after)
 
 
 def schedules():
@@ -923,6 +980,7 @@ def cron():
 
 
 def service():
+    check(c.get(f"{API}/memory")["used_bytes"] > 100000, "Redis uses no memory")
     c.get("/healthz")
     c.get("/readyz")
     m = c.get("/metrics")
@@ -999,6 +1057,7 @@ def main():
                  errors_and_results, changes, graphs, workflows):
         timed(test)
     timed(errors)
+    timed(trends)
     good = bulk()
     for test in (pages, actions):
         timed(test, good)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # The kinds of QUEUED tasks: in the status, as a filter and in a purge, in every client.
+# The tasks that are kept are counted by status.
 # Failed runs count although a retry follows, and the backlog names the functions of a flood.
 # shellcheck disable=SC2317 # functions are called by until_true
 . "$(dirname "$0")/lib.sh"
@@ -114,6 +115,30 @@ if have script; then
 fi
 S group main --purge --yes
 equal "without a kind, all go" "" "$(ids)"
+
+# ---- The tasks that are kept ---------------------------------------------------------
+
+kept() {
+    "$STINT" stats --kept --group kept --json |
+        of '" ".join("%s %s" % (n, key) for key, n in list(j.items())[1:] if n)'
+}
+many 1000 '"id":"kept-&","function":"kept","group_name":"kept"'
+S queue-task kept --group-name kept --id stays --disabled
+S queue-task kept --group-name kept --depends-on kept-1
+equal "all that waits is queued" "1002 queued True complete" "$(kept)"
+S stop-task --matching --group kept --id kept- --yes
+equal "ended tasks, over several calls" "1 queued 1 failed 1000 stopped True complete" "$(kept)"
+S delete-task kept/kept-2
+S requeue-task kept/kept-3
+equal "deleted and requeued ones leave" "2 queued 1 failed 998 stopped True complete" "$(kept)"
+equal "HTTP agrees" "$("$STINT" stats --kept --group kept --json | of j)" \
+    "$(get '/counts?group_name=kept' | of 'j["counts"][0]')"
+STINT_URL=unix://$STINT_HOME/redis/redis.sock STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua \
+    /usr/bin/python3 -B "$here/kinds_clients.py" kept || fail "Python or Node.js counts otherwise"
+equal "beyond the depth, a count guesses" "10 989" \
+    "$(redis-cli -s "$STINT_HOME/redis/redis.sock" FCALL stint_kinds 1 '{stint:kept}' 1 0 '' 10 status |
+        sed -n '3p; 4p' | xargs)"
+exits "two views" 2 "$STINT" stats --kept --functions
 
 # ---- A flood -------------------------------------------------------------------------
 

@@ -30,6 +30,7 @@ MORE = {
     "why": ["limited-2", "missing-1", "queued-1 reasons",
             "failed-1 child 1.2", "missing-1 child 1", "failed-1 child x"],
     "stats": ["dormant"],
+    "kinds": ["'' 100000 status", "'' 1 status"],
     "set_parts": ["settings", "close t1 2 2"],
     "limits": ["unset", "0 one"],
     "batches": ["", "import 1"],

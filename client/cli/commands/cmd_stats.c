@@ -9,6 +9,8 @@ const char cmd_stats_usage[] =
     "Shows how many tasks each group has in each status.\n"
     "\n"
     "  --group G         Show only this group.\n"
+    "  --kept            Count the tasks that are there now. Without it, the\n"
+    "                    counts of ended tasks are totals that only grow.\n"
     "  --functions       Show the runs of each function, and how long they\n"
     "                    waited and took. Half of them stayed within P50,\n"
     "                    and 95 in 100 within P95.\n";
@@ -124,6 +126,53 @@ static int stats_show(const struct common *common, const char *group,
     return status;
 }
 
+static int kept_json(const struct stint_counts *c, void *arg)
+{
+    (void)arg;
+    json_print(counts_json(c));
+    return ferror(stdout);
+}
+
+static int kept_add(const struct stint_counts *c, void *arg)
+{
+    struct table *table = arg;
+    char name[STINT_NAME_LEN + 32];
+    snprintf(name, sizeof name, "%s%s", c->group,
+             c->is_complete ? "" : " (estimated)");
+    table_add_cell(table, name, PAINT_NONE);
+    table_add_count(table, c->queued, PAINT_NONE);
+    table_add_count(table, c->assigned, PAINT_BUSY);
+    table_add_count(table, c->running, PAINT_BUSY);
+    table_add_count(table, c->completed, PAINT_GOOD);
+    table_add_count(table, c->failed, PAINT_BAD);
+    table_add_count(table, c->timeout, PAINT_BAD);
+    table_add_count(table, c->stopped, PAINT_NONE);
+    table_add_count(table, c->expired, PAINT_NONE);
+    return 0;
+}
+
+static int kept_show(const struct common *common, const char *group)
+{
+    static const char *const heads[] = {"GROUP",   "QUEUED",    "ASSIGNED",
+                                        "RUNNING", "COMPLETED", "FAILED",
+                                        "TIMEOUT", "STOPPED",   "EXPIRED"};
+    int status = EXIT_DONE;
+    stint *s = common_open(common, &status);
+    if (!s)
+        return status;
+    struct stint_err err = {0};
+    struct table t = {.colour = colour_on(common)};
+    table_heads(&t, heads, sizeof heads / sizeof *heads);
+    if (stint_task_counts(s, group, common->json ? kept_json : kept_add, &t,
+                          &err))
+        status = ferror(stdout) ? EXIT_FAILED : error_print(&err);
+    if (!common->json && (status == EXIT_DONE || t.n > t.columns))
+        table_print(&t);
+    table_free(&t);
+    stint_close(s);
+    return status;
+}
+
 int cmd_stats_run(const struct command *c, int argc, char **argv)
 {
 #define STATS_HEAD(member, head, paint) head,
@@ -132,14 +181,18 @@ int cmd_stats_run(const struct command *c, int argc, char **argv)
 #undef STATS_HEAD
     struct common common = {0};
     const char *group = NULL;
-    int functions = 0;
+    int functions = 0, kept = 0;
     const struct option_row rows[] = {{"group", OPTION_TEXT, &group},
+                                      {"kept", OPTION_FLAG, &kept},
                                       {"functions", OPTION_FLAG, &functions}};
-    int status = options_parse(c, rows, 2, &common, argc, argv);
+    int status = options_parse(c, rows, 3, &common, argc, argv);
     if (status < 0 && common.words.n)
         status = usage_fail(c, "unexpected word %s", common.words.at[0]);
+    if (status < 0 && kept && functions)
+        status = usage_fail(c, "pass either --kept or --functions");
     if (status < 0)
         status = functions ? functions_show(&common, group)
+                 : kept    ? kept_show(&common, group)
                            : stats_show(&common, group, heads,
                                         sizeof heads / sizeof *heads, row_add);
     words_free(&common.words);

@@ -560,6 +560,8 @@ struct stint_search_options {
      * struct stint_status. The tasks come with the error of a failed last
      * run. */
     const char *kind;
+    /* With 1, only workflows that have stored a step. */
+    int workflows;
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -575,6 +577,7 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      100,                                                                      \
+     0,                                                                        \
      0,                                                                        \
      0,                                                                        \
      0,                                                                        \
@@ -620,6 +623,35 @@ typedef void (*stint_kind_fn)(const char *kind, int64_t tasks, void *arg);
 STINT_API STINT_CHECKED int stint_kinds(stint *s, const char *group,
                                         stint_kind_fn fn, void *arg,
                                         int *complete, struct stint_err *err);
+
+/* The tasks that a group has now, by status. Unlike in struct stint_stats, an
+ * ended task counts only until it is requeued or deleted. It is valid during
+ * the callback. */
+struct stint_counts {
+    size_t size;
+    const char *group;
+    /* All tasks with that status, whatever they wait for. */
+    int64_t queued, assigned, running;
+    /* The ended tasks that are kept. */
+    int64_t completed, failed, timeout, stopped, expired;
+    /* How many records Redis has read for these counts. */
+    int64_t scanned;
+    /* 0 if the statuses of older tasks are estimates. */
+    int is_complete;
+};
+
+/* Receives the counts of one group. Return non-zero to stop. */
+typedef int (*stint_counts_fn)(const struct stint_counts *counts, void *arg);
+
+/* Counts the tasks of a group, or of each group if `group` is NULL. It reads
+ * the records of the newest 100,000 ended tasks of a group, so it costs more
+ * than stint_stats. Older tasks count as FAILED if they are kept beyond their
+ * first day, and otherwise as COMPLETED.
+ *
+ * Errors: those of stint_stats. */
+STINT_API STINT_CHECKED int stint_task_counts(stint *s, const char *group,
+                                              stint_counts_fn fn, void *arg,
+                                              struct stint_err *err);
 
 /* Waits until `n` tasks have ended. It passes the number of ended tasks to
  * `fn`, which may be NULL. It sets *n_not_completed to the number of tasks that

@@ -50,6 +50,11 @@ struct stint_failure {
     /* The failed runs of all these tasks. A task's earlier runs count in the
      * row for the error of its last run. */
     int64_t failed_runs;
+    /* The limit with a key, such as "customer/acme", that most of these tasks
+     * name, or NULL. Only the first 200 such limits of a row are counted. */
+    const char *limit_key;
+    /* How many of `count` name it. */
+    int64_t limit_count;
 };
 
 /* Receives one row, which is valid during the call. Return non-zero to stop. */

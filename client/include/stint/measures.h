@@ -27,6 +27,11 @@ struct stint_quantiles {
  * bucket, for times above the last bound. */
 STINT_API const double *stint_measure_bounds(size_t *n);
 
+/* Fills *q from the counts of the buckets and the sum of their times. With it
+ * you can summarize the difference between two measures. */
+STINT_API void stint_quantiles_of(const int64_t *buckets, double sum_s,
+                                  struct stint_quantiles *q);
+
 /* The runs of one function, since its group was created or its measures were
  * removed. Each attempt is a run, and so is each copy of a broadcast. The
  * strings and arrays are valid during the callback. */

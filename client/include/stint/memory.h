@@ -52,6 +52,13 @@ STINT_API STINT_CHECKED int stint_memory(stint *s, struct stint_memory *memory,
                                          stint_shortage_fn fn, void *arg,
                                          struct stint_err *err);
 
+/* Sets *used_bytes to the memory that Redis uses, and *max_bytes to its
+ * maxmemory. In a cluster, both are the sums of the primaries. A value is 0 if
+ * Redis has none, or refuses INFO. */
+STINT_API STINT_CHECKED int stint_memory_use(stint *s, int64_t *used_bytes,
+                                             int64_t *max_bytes,
+                                             struct stint_err *err);
+
 /* Sets the share, from 0 to 99, and the budget for all shards. Pass -1 for a value
  * that is to stay. At first the share is 80, and there is no budget. A budget is
  * at least 1 MiB, or 0 for none.

@@ -3,6 +3,7 @@
 target_sources(stintcore PRIVATE
   access.c
   backlog.c
+  counts.c
   fleet.c
   history.c
   kinds.c

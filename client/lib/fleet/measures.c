@@ -124,6 +124,16 @@ void durations_tell(const struct durations *d, struct stint_quantiles *q)
     q->p99_s = estimate_s(d, count, 0.99);
 }
 
+void stint_quantiles_of(const int64_t *buckets, double sum_s,
+                        struct stint_quantiles *q)
+{
+    struct durations d = {.sum_ms = (int64_t)(sum_s * 1000 + 0.5)};
+    if (buckets != NULL)
+        memcpy(d.bucket, buckets, sizeof(d.bucket));
+    if (q != NULL)
+        durations_tell(&d, q);
+}
+
 /* ---- A group's functions -------------------------------------------------- */
 
 enum end_kind { END_COMPLETED, END_FAILED, END_TIMEOUT, END_STOPPED, END_N };

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads and sets when ended tasks are deleted early, and lists the shards that
  * the reaper has found short of memory (reaper/reaper_memory.c). */
+#include <hiredis/hiredis.h>
 #include <string.h>
 
 #include "err.h"
-#include "handle/client.h"
+#include "handle/ask.h"
 #include "sized.h"
 
 enum { SHARE = 1, BUDGET, FIRST_ROW };         /* in the reply */
@@ -41,6 +42,23 @@ int stint_memory(stint *s, struct stint_memory *memory, stint_shortage_fn fn,
         if (fn(&shortage, arg) != 0)
             break;
     }
+    client_reply_free(r);
+    return 0;
+}
+
+int stint_memory_use(stint *s, int64_t *used_bytes, int64_t *max_bytes,
+                     struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || used_bytes == NULL || max_bytes == NULL)
+        return err_null(err, "s, used_bytes, max_bytes");
+    struct stint_err why = {0};
+    struct redisReply *r = ask_server(s, "INFO", "memory", NULL, &why);
+    if (r == NULL && why.code != STINT_REDIS)
+        return err_set(err, why.code, "%s", why.text);
+    const char *info = r != NULL && r->str != NULL ? r->str : "";
+    *used_bytes = info_count(info, "used_memory");
+    *max_bytes = info_count(info, "maxmemory");
     client_reply_free(r);
     return 0;
 }

@@ -2,6 +2,7 @@
 /* Searches for failed and retried tasks, and groups them by their errors. Redis
  * keeps no index of errors. So reports pay nothing, and the counts agree with
  * lists after every requeue, deletion and pruning. */
+#include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,12 +13,14 @@
 #include "search.h"
 #include "sized.h"
 #include "text/error_digest.h"
+#include "text/json_text.h"
 #include "text/last_line.h"
 #include "text/name_map.h"
 #include "time/clock.h"
 
 enum {
     ROWS_MAX = 500,
+    LIMITS_MAX = 200, /* that are counted in one row */
     LINE_BYTES_MAX = 300,
     SCAN_USUAL = 100000,
     SCAN_PAGE = 5000, /* The time is checked after each page. */
@@ -38,6 +41,7 @@ struct row {
     char first_worker[STINT_NAME_LEN + 1];
     group_name first_group;
     char first_id[STINT_ID_LEN + 1];
+    json_t *limits; /* owned: how many tasks name each limit with a key */
     /* The task that has failed most often, and so may have failed first. */
     struct {
         group_name group;
@@ -98,6 +102,48 @@ static struct row *tally_row(struct tally *y, const struct stint_status *t)
     return r;
 }
 
+/* Counts one more task of this limit. Returns -1 without memory. */
+static int row_note_limit(struct row *r, const char *limit)
+{
+    if (r->limits == NULL)
+        r->limits = json_object();
+    json_t *before = json_object_get(r->limits, limit);
+    if (before == NULL && json_object_size(r->limits) == LIMITS_MAX)
+        return 0;
+    int64_t n = json_integer_value(before) + 1;
+    if (json_object_set_new(r->limits, limit, json_integer(n)))
+        return -1;
+    if (n > r->pub.limit_count) {
+        r->pub.limit_count = n;
+        r->pub.limit_key =
+            json_object_iter_key(json_object_iter_at(r->limits, limit));
+    }
+    return 0;
+}
+
+/* Counts the limits of a task that have a key. Returns -1 without memory. */
+static int row_note_limits(struct row *r, const struct stint_status *t)
+{
+    if (t->options == NULL || strstr(t->options, "\"limits\":") == NULL)
+        return 0;
+    json_t *options = json_read(t->options, strlen(t->options), 0, NULL);
+    if (options == NULL)
+        return errno == ENOMEM ? -1 : 0;
+    const json_t *limits = json_object_get(options, "limits");
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < json_array_size(limits); i++) {
+        const json_t *one = json_array_get(limits, i);
+        size_t first = 0; /* A task may name a limit twice. */
+        while (!json_equal(json_array_get(limits, first), one))
+            first++;
+        if (first == i && json_is_string(one) &&
+            strchr(json_string_value(one), '/') != NULL)
+            rc = row_note_limit(r, json_string_value(one));
+    }
+    json_decref(options);
+    return rc;
+}
+
 /* Counts a failure that happened at `ms`. Returns its row, or NULL. */
 static struct row *tally_count(struct tally *y, const struct stint_status *t,
                                int64_t ms)
@@ -112,6 +158,7 @@ static struct row *tally_count(struct tally *y, const struct stint_status *t,
         row_set_latest(r, t);
     }
     row_set_first(r, t, ms);
+    y->lacks_memory |= row_note_limits(r, t) != 0;
     int64_t hours = ms < y->now_ms ? (y->now_ms - ms) / HOUR_MS : 0;
     if (hours < STINT_FAILURE_HOURS)
         r->pub.hours[STINT_FAILURE_HOURS - 1 - hours]++;
@@ -338,6 +385,8 @@ int stint_failures(stint *s, const struct stint_search_options *o,
     tally_tell(&y, fn, arg);
     if (complete != NULL)
         *complete = rc == 0 && !y.is_cut;
+    for (size_t i = 0; i < y.n; i++)
+        json_decref(y.rows[i].limits);
     free(y.rows);
     return rc;
 }

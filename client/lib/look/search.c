@@ -144,7 +144,7 @@ struct redisReply *search_call(struct search *q, const char *part,
 {
     const struct search_filter *f = &q->f;
     char tag[WORD_CAP], batch[WORD_CAP], limit[WORD_CAP];
-    char states[sizeof(f->states) + sizeof(f->kinds) + 80 + KEY_STORED_CAP];
+    char states[sizeof(f->states) + sizeof(f->kinds) + 96 + KEY_STORED_CAP];
     char stored[KEY_STORED_CAP], plain[STINT_NAME_LEN + 1];
     /* JSON may spell the rest of the limit's key in several ways. */
     snprintf(plain, sizeof(plain), "%.*s",
@@ -157,7 +157,8 @@ struct redisReply *search_call(struct search *q, const char *part,
         step = most;
     if (q->scanned < q->o.scan && step > q->o.scan - q->scanned)
         step = q->o.scan - q->scanned;
-    snprintf(states, sizeof(states), "%s%s%s%s%s%s%s%s", f->states, f->kinds,
+    snprintf(states, sizeof(states), "%s%s%s%s%s%s%s%s%s", f->states, f->kinds,
+             *f->states && f->workflows ? " WORKFLOWS" : "",
              *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "",
              q->how != NULL ? q->how : "", *f->waits_for ? " " : "",
              f->waits_for, has_line ? " /" : "", has_line ? stored : "");

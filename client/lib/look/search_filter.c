@@ -218,7 +218,8 @@ int search_filter_read(struct search_filter *f,
                        const struct stint_search_options *o,
                        struct stint_err *err)
 {
-    *f = (struct search_filter){.scheduled = o->scheduled != 0};
+    *f = (struct search_filter){.scheduled = o->scheduled != 0,
+                                .workflows = o->workflows != 0};
     if (states_read(f, o->status, err) || names_read(f, o, err) ||
         kinds_read(f, o->kind, err) || digest_read(f, o->error_digest, err) ||
         waits_read(f, o, err) ||
@@ -442,6 +443,7 @@ int search_fits(const struct search_filter *f, const struct stint_status *t,
         (*f->batch && !batch_fits(f->batch, t)) ||
         (*f->waits_for &&
          strcmp(f->waits_for, search_waits_of(st, now_ms)) != 0) ||
+        (f->workflows && st->steps == 0) ||
         (f->scheduled && t->repeats == 1 && !st->cron))
         return 0;
     if (*f->tag)

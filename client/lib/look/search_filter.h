@@ -32,7 +32,7 @@ struct search_filter {
      * clock. */
     int64_t from_ms, until_ms;
     int from_is_relative, until_is_relative;
-    int scheduled;
+    int scheduled, workflows;
 };
 
 /* Returns the constant for the status that n bytes of a text name, in any case,

@@ -94,6 +94,7 @@ class Client:
     releases = _awaited(_Sync.releases)
     command = _awaited(_Sync.command)
     stats = _awaited(_Sync.stats)
+    task_counts = _awaited(_Sync.task_counts)
     backlog = _awaited(_Sync.backlog)
     pause_group = _awaited(_Sync.pause_group)
     resume_group = _awaited(_Sync.resume_group)

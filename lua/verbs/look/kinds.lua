@@ -1,4 +1,5 @@
--- kinds: counts some of the QUEUED tasks of a group by their kind (task/kind.lua).
+-- kinds: counts some of the QUEUED tasks of a group by their kind (task/kind.lua), or all of
+-- its tasks by their status (features/statuses.lua).
 --
 -- Redis keeps no index of kinds, so that no task pays for one. The verb goes through each queue
 -- from its end: a flood is due at once, and hides no schedule, retry or workflow there.
@@ -8,14 +9,15 @@
 --
 -- begin generated: call
 -- FLAGS: no-writes
--- Arguments: <cursor> <depth>
+-- Arguments: <cursor> <depth> [status]
 --   ARGV[3] cursor  Where to go on. It is empty in the first call, and in the last reply.
 --   ARGV[4] depth   Of how many tasks in each queue the records are read. These are the tasks
---                   that are due last.
+--                   that are due last. With `status`, it is the number of the newest ended tasks
+--                   whose records are read.
 -- Reply: <now_us> <cursor> <read> <guessed> [<kind> <tasks>]...
 --   read     How many records the call has read.
 --   guessed  How many tasks the call has counted by their queue and their time alone.
---   kind     A kind, such as `due` or `retrying`.
+--   kind     A kind, such as `due` or `retrying`, or a status.
 --   tasks    How many tasks of that kind the call has counted.
 -- Refuses: INVALID
 -- end generated: call
@@ -25,6 +27,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local kind_of = require('task.kind').of
 local walk = require 'task.walk'
+local statuses = require 'features.statuses'
 
 local PROBES = 100 -- how many sets a call looks into
 local TASKS = 400  -- how many records a call reads
@@ -93,16 +96,23 @@ local function count_sets(call, first, rank, depth)
     return ''
 end
 
+-- Returns the next cursor, or nil if `cursor` is none.
+local function count_kinds(call, cursor, depth)
+    local first, rank = string.match(cursor == '' and '1 0' or cursor, '^([1-9]%d*) (%d+)$')
+    return first and #cursor <= 15 and count_sets(call, tonumber(first), tonumber(rank), depth)
+        or nil
+end
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
     local depth = tonumber(string.match(ARGV[4], '^%d+$'))
-    local first, rank = string.match(ARGV[3] == '' and '1 0' or ARGV[3], '^([1-9]%d*) (%d+)$')
-    if not first or not depth or #ARGV[3] > 15 then
+    local call = {base = base, now = now, counts = {}, read = 0, guessed = 0}
+    local count = ARGV[5] == 'status' and statuses.count or count_kinds
+    local cursor = depth and count(call, ARGV[3], depth)
+    if not cursor then
         return redis.error_reply('INVALID kinds: the cursor or the depth is wrong')
     end
-    local call = {base = base, now = now, counts = {}, read = 0, guessed = 0}
-    local cursor = count_sets(call, tonumber(first), tonumber(rank), depth)
     local reply, names = {num(now_us), cursor, num(call.read), num(call.guessed)}, {}
     for kind in pairs(call.counts) do
         names[#names + 1] = kind

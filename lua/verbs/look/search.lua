@@ -26,6 +26,7 @@
 --                         failure since their last success.
 --                       - BRIEF returns outcomes only if the filter searches for a text.
 --                       - OLDEST returns ended tasks in the order in which they will be deleted.
+--                       - WORKFLOWS takes only the tasks that have stored a step.
 --                       - RECORDS searches all tasks that have a record, in no order.
 --                       - RETRIES searches only the QUEUED tasks whose last run has failed, in
 --                         the order of their due times.
@@ -115,7 +116,7 @@ local FIRST_QUEUED, FINISHED, RECORDED = 4, 11, 12
 -- A call may go through thousands of records, so the filters read them without decoding them.
 
 local function read_filter(argv, now)
-    local words = {} -- the statuses, and WAITING, FAILING, BRIEF, OLDEST, RECORDS and RETRIES
+    local words = {} -- the statuses, and the other words in capitals
     local limit, waits_in, waits_with = match(argv[5], ' /(%S+)$'), nil, nil
     for word in gmatch(match(argv[5], '^[^/]*'), '%u+') do
         words[word] = true
@@ -211,6 +212,7 @@ local function fits_record(filter, record, score)
         and (not filter.waits_with or record and find(record, filter.waits_with, 1, true))
         and (not filter.task_kinds or filter.task_kinds[kind_of(record, score, filter.now)])
         and (not filter.words.FAILING or may_have_error(record, status))
+        and (not filter.words.WORKFLOWS or record and find(record, ' steps=', 1, true))
         and (not filter.only_schedules or is_schedule(record))
         and (filter.in_error == '' or may_have_error(record, status))
 end

@@ -20,7 +20,7 @@ const {auditRecord, optionsNow} = require('../control/audit.js');
 const {Batch} = require('../control/batches.js');
 const {act, changeIsDone, priorityWord} = require('../control/change_matching.js');
 const {eventsRead} = require('../control/events.js');
-const {backlogRead, commandSend, settingsChange} = require('../control/fleet.js');
+const {backlogRead, commandSend, countsRead, settingsChange} = require('../control/fleet.js');
 const {graphRead} = require('../control/graph.js');
 const {breakersRead, limitsList, limitWords} = require('../control/limits.js');
 const {regroup} = require('../control/regroup.js');
@@ -628,6 +628,14 @@ class Client {
             }
             rows.push(row);
         }
+        return rows;
+    }
+
+    // Counts the tasks that are there now, as `stint stats --kept --json`.
+    async taskCounts(options = {}) {
+        const rows = [];
+        for (const name of (await this.#groups.wanted(options.group)).sort())
+            rows.push(await countsRead(this.#caller, this.#groups, name));
         return rows;
     }
 

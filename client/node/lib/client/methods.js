@@ -33,6 +33,7 @@ const CALLS = {
     "events": {"first": [], "named": {"group": "value", "id": "id", "ended": "flag",
         "after": "cursor", "follow": "flag", "limit": "most", "signal": "value"}},
     "stats": {"first": [], "named": {"group": "value"}},
+    "taskCounts": {"first": [], "named": {"group": "value"}},
     "backlog": {"first": [], "named": {"group": "value"}},
     "workers": {"first": [], "named": {}},
     "releases": {"first": [], "named": {}},

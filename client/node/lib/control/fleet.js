@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Commands to workers, and the settings and the backlog of groups.
+// Commands to workers, and the settings, the backlog and the counts of groups.
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
@@ -107,4 +107,32 @@ async function backlogRead(caller, groups, group) {
     return [...rows.values()].filter((row) => REASONS.includes(row.reason)).sort(compare);
 }
 
-module.exports = {backlogRead, commandSend, settingsChange, settingsSpread};
+// ---- Counts -----------------------------------------------------------------
+// Counts the tasks of a group by status, as client/lib/fleet/counts.c does.
+
+const COUNTED_MAX = 100000; // ended tasks of a group whose records are read
+
+/** @param {import('../connection/scripts.js').Caller} caller
+ * @param {import('../connection/routing.js').Groups} groups
+ * @param {string} group */
+async function countsRead(caller, groups, group) {
+    /** @type {Record<string, number>} */
+    const counts = {queued: 0, assigned: 0, running: 0, completed: 0, failed: 0, timeout: 0,
+                    stopped: 0, expired: 0};
+    const parts = groups.partsNamed(group);
+    const depth = String(Math.floor(COUNTED_MAX / parts.length));
+    let guessed = 0;
+    for (const part of parts) {
+        let cursor = '';
+        do {
+            const reply = await caller.call('kinds', part, [cursor, depth, 'status']);
+            cursor = reply[1];
+            guessed += Number(reply[3]);
+            for (let i = 4; i < reply.length; i += 2)
+                counts[reply[i].toLowerCase()] += Number(reply[i + 1]);
+        } while (cursor !== '');
+    }
+    return {group_name: group, ...counts, complete: guessed === 0};
+}
+
+module.exports = {backlogRead, commandSend, countsRead, settingsChange, settingsSpread};

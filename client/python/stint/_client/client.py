@@ -517,6 +517,12 @@ class Client:
         return [fleet.stats(self._link, name)
                 for name in sorted(self._link.groups_wanted(group))]
 
+    def task_counts(self, *, group: str | None = None) -> fleet.Rows:
+        """Counts the tasks that each group has now, by status, as `stint stats
+        --kept --json`. In `stats`, the counts of ended tasks only grow."""
+        return [fleet.task_counts(self._link, name)
+                for name in sorted(self._link.groups_wanted(group))]
+
     def backlog(self, *, group: str | None = None) -> fleet.Rows:
         """Counts the tasks that are due and have not started, by what they
         wait for, as `stint backlog --json` prints them."""

@@ -26,6 +26,7 @@ CALLS: dict[str, dict[str, str]] = {
     "events": {"group": "value", "id": "id", "ended": "flag", "after": "cursor",
         "follow": "flag", "limit": "most"},
     "stats": {"group": "value"},
+    "task_counts": {"group": "value"},
     "backlog": {"group": "value"},
     "workers": {},
     "releases": {},

@@ -15,6 +15,9 @@ from .._connection.verbs import StatsReply as At, Verb
 Rows = list[dict[str, Any]]
 
 SPREAD_TRIES = 20  # of others' changes in a row
+COUNTED_MAX = 100000  # ended tasks of a group whose records task_counts reads
+_STATUSES = ("queued", "assigned", "running", "completed", "failed", "timeout",
+             "stopped", "expired")
 _NUMBERS = ("pid", "concurrency", "running", "skew_ms", "reconnects",
             "leases_lost", "outbox", "calls", "calls_us", "reaped",
             "reaper_calls", "rss_kb")
@@ -113,6 +116,21 @@ def stats(link: Link, group: str) -> dict[str, Any]:
             "breakers_open": max(_extra(r, At.BREAKERS) for r in rows),
             "failed_runs": sum(_extra(r, At.FAILED_RUNS) for r in rows),
             "due_held": sum(_extra(r, At.DUE_HELD) for r in rows)}
+
+
+def task_counts(link: Link, group: str) -> dict[str, Any]:
+    counts, guessed = dict.fromkeys(_STATUSES, 0), 0
+    parts = link.parts_of(group)
+    for k in range(parts):
+        cursor = None
+        while cursor != "":
+            _, cursor, _, unread, *found = link.call(
+                "kinds", part_name(group, k), cursor or "",
+                COUNTED_MAX // parts, "status")
+            guessed += int(unread)
+            for status, tasks in zip(found[::2], found[1::2]):
+                counts[status.lower()] += int(tasks)
+    return {"group_name": group, **counts, "complete": guessed == 0}
 
 
 def setting_change(link: Link, verb: Verb, group: str, *args: str) -> None:
