@@ -142,6 +142,17 @@ export const patch = (path, body, fields) =>
 export const remove = (path, fields, signal) =>
     call('DELETE', `/api/v1${path}`, {query: fields, signal});
 
+let fleet = {at: -Infinity, told: null};
+
+/* Returns the answer of /overview. The frame and the page share one that is under `ms` old,
+ * unless the user has done something since. */
+export async function overview(ms, signal) {
+    const at = performance.now();
+    if (fleet.at > acted && at - fleet.at < ms) return fleet.told;
+    fleet = {at, told: await get('/overview', null, signal)};
+    return fleet.told;
+}
+
 /* A segment of a path. */
 export const seg = encodeURIComponent;
 

@@ -2,7 +2,7 @@
 /* The frame: who is there, which page is shown, keys, theme. An address is
  * #/page/part?filter, so that every view can be sent to somebody. */
 import {fill, h, icon, say, toast} from './dom.js';
-import {call, forget, get, session, whoAmI} from './api.js';
+import {call, forget, overview as fleet, session, whoAmI} from './api.js';
 import {brief} from './format.js';
 import {updateAges} from './parts.js';
 import {arrive, scrollBack} from './place.js';
@@ -14,6 +14,8 @@ import {page as groups} from './groups.js';
 import {page as group} from './group.js';
 import {page as tasks} from './tasks.js';
 import {page as task} from './task.js';
+import {page as workflows} from './workflows.js';
+import {page as functions} from './functions.js';
 import {page as errors} from './errors.js';
 import {page as backlog} from './backlog.js';
 import {page as workers} from './workers.js';
@@ -31,6 +33,8 @@ const PAGES = [
     {path: 'groups', label: 'Groups', key: 'g', icon: 'M4 7h16M4 12h16M4 17h16'},
     {path: 'tasks', label: 'Tasks', key: 't',
         icon: 'M4 6h2M4 12h2M4 18h2M10 6h10M10 12h10M10 18h10'},
+    {path: 'workflows', label: 'Workflows', key: 'k', icon: 'M4 6h7M8 12h8M13 18h7'},
+    {path: 'functions', label: 'Functions', key: 'u', icon: 'M4 17l5-6 4 3 7-8'},
     {path: 'errors', label: 'Errors', key: 'f', icon: 'M12 4l9 16H3zM12 10v4M12 17h.01'},
     {path: 'backlog', label: 'Backlog', key: 'l',
         icon: 'M7 4h10M7 20h10M8 4v3l8 10v3M16 4v3L8 17v3'},
@@ -51,6 +55,7 @@ const ROUTES = {
     'agenda/0': agenda,
     '/0': overview, 'groups/0': groups, 'groups/1': group, 'tasks/0': tasks,
     'tasks/1': task, 'tasks/2': task, 'workers/0': workers, 'schedules/0': schedules,
+    'workflows/0': workflows, 'functions/0': functions,
     'batches/0': batches, 'errors/0': errors, 'backlog/0': backlog,
     'events/0': events, 'queue/0': queue, 'login/0': login, 'audit/0': audit,
 };
@@ -161,7 +166,7 @@ function number(page, text, words, bad) {
 /* The numbers beside the pages' names. */
 async function numbers() {
     if (!session) return;
-    const told = await get('/overview');
+    const told = await fleet(4000);
     const {live, dead} = told.workers;
     const due = told.totals.due ?? 0;
     number('tasks', due ? brief(due) : '', `${due} due`, false);
@@ -254,7 +259,7 @@ function help() {
     const rows = [[['/'], 'search for tasks'], [['?'], 'this help'],
         [['n'], 'next page of a list'], [['p'], 'previous page of a list'],
         ...PAGES.map((p) => [['g', p.key], p.label])];
-    return open('Keys', (close) => [
+    return open('Keyboard shortcuts', (close) => [
         h('table', null, h('caption', {class: 'unseen'}, 'Keys'),
             h('thead', {class: 'unseen'}, h('tr', null, h('th', {scope: 'col'}, 'Key'),
                 h('th', {scope: 'col'}, 'Does'))),

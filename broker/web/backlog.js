@@ -4,7 +4,8 @@ import {h} from './dom.js';
 import {get} from './api.js';
 import {address} from './filter.js';
 import {count, duration} from './format.js';
-import {bar, groupLink, text} from './parts.js';
+import {badge, bar, groupLink, text} from './parts.js';
+import {limitButton, pausesOf} from './remedies.js';
 import {Table} from './table.js';
 
 const WAITS_FOR = {
@@ -47,11 +48,14 @@ export function page(ctx) {
     let rows = [];
     const table = new Table('Late tasks', [
         {label: 'Waiting for', head: true, cell: (l) => (l.name
-            ? h('span', {class: 'below'}, text(l.name, 80)) : h('b', null, WAITS_FOR[l.reason]))},
+            ? h('span', {class: 'below'}, text(l.name, 80), ' ', l.isPaused && badge('paused'))
+            : h('b', null, WAITS_FOR[l.reason]))},
         {label: 'Group', class: 'half', cell: (l) => groupLink(l.group_name)},
         {label: 'Tasks', class: 'num half', cell: lateLink},
         {label: 'Share', class: 'opt', cell: (l) => share(l, rows)},
         {label: 'Longest wait', class: 'num half', cell: (l) => duration(l.wait_s)},
+        {say: 'Actions', class: 'right', cell: (l) => isKey(l)
+            && limitButton(l.group_name, l.name, l.isPaused, look, true)},
     ], {key: keyOf});
     const note = h('p', {class: 'empty'}, 'Counting…');
     ctx.head('Backlog');
@@ -60,11 +64,13 @@ export function page(ctx) {
             + 'are the functions, limits and keys that hold most tasks, or hold them longest. '
             + 'The functions of a flood are estimated from a sample.'),
         h('div', {class: 'card flush'}, table.node, note));
-    ctx.every(5000, async () => {
+    async function look() {
         const told = await get('/backlog', null, ctx.signal);
-        rows = told.backlog;
+        const isPaused = await pausesOf(told.backlog.filter(isKey).map((l) => l.group_name), ctx.signal);
+        rows = told.backlog.map((l) => ({...l, isPaused: isKey(l) && isPaused(l.group_name, l.name)}));
         table.show(rows);
         note.textContent = told.missing ?? (rows.length ? countNote(rows) : 'No task is late.');
         note.hidden = !note.textContent;
-    });
+    }
+    ctx.every(5000, look);
 }

@@ -33,8 +33,8 @@ function changeButton(name, {label, past, role = 'admin', danger, told}, done) {
 
 export function page(ctx) {
     ctx.head('Batches');
-    const empty = h('p', {class: 'empty'}, 'No batch yet: the first task that names '
-        + 'one makes it.');
+    const empty = h('p', {class: 'empty'}, 'There is no batch yet. The first task that names '
+        + 'a batch creates it.');
     const look = async () => {
         const {batches} = await get('/batches', null, ctx.signal);
         table.show(batches);
@@ -55,7 +55,7 @@ export function page(ctx) {
         {label: 'Rate', class: 'num opt', cell: (b) => (b.rate ? rate(b.rate) : '–')},
         {label: 'Remaining', class: 'num', cell: (b) =>
             (b.remaining_s ? duration(b.remaining_s) : '–')},
-        {say: 'What can be done', class: 'right', cell: (b) => CHANGES
+        {say: 'Actions', class: 'right', cell: (b) => CHANGES
             .filter((c) => c.fits(b)).flatMap((c) => [changeButton(b.batch, c, look), ' '])},
     ], {key: (b) => b.batch, steady: true});
     ctx.root.append(h('div', {class: 'card flush'}, table.node, empty));

@@ -18,8 +18,8 @@ export function breakerButton(group) {
             step: 'any', required: true, value: String(set.window || 60)});
         const go = await confirm('Circuit breaker',
             'It holds the tasks of a function that keeps failing with the same error.',
-            'Set', {more: h('div', null, field('After so many failures (0: never)', failures),
-                field('Within so many seconds', seconds))});
+            'Set', {more: h('div', null, field('Failures that open it (0: never)', failures),
+                field('Within, in seconds', seconds))});
         if (!go) return;
         await post(pathOf(group),
             {failures: failures.valueAsNumber, window: seconds.valueAsNumber});

@@ -2,7 +2,7 @@
 /* Counts of tasks. A number is a link only if the list behind it holds what it
  * counts. Totals include tasks that are gone, so they are no links. */
 import {h} from './dom.js';
-import {ageNote, ages, get, madeAt, seg} from './api.js';
+import {ageNote, ages, get, madeAt} from './api.js';
 import {address} from './filter.js';
 import {count} from './format.js';
 import {tile} from './parts.js';
@@ -20,35 +20,48 @@ const dueTotal = (g) => sum(g, 'due', 'due_held', 'unknown');
 export const listLink = (g, status, label, props) =>
     h('a', {href: address({group_name: g.group_name, status}), ...props}, label);
 
-/* Sets failed_now of each group, and of `totals`. Counting reads the ended tasks,
- * so a group is counted again only if a task has failed or an ended one has left. */
-export async function countFailed(groups, signal, totals = {}) {
-    if (!counted.has(signal)) counted.set(signal, new Map());
-    const known = counted.get(signal);
-    totals.failed_now = {count: 0, more: false, at: Infinity};
-    for (const g of groups) {
-        const mark = `${failedTotal(g)} ${sum(g, 'completed', 'stopped', 'expired') - g.retained}`;
-        let last = known.get(g.group_name) ?? {count: 0, more: false, rest: 0};
-        if (failedTotal(g) > 0 && last.mark !== mark && Date.now() >= last.rest) {
-            const told = await get(`/groups/${seg(g.group_name)}/failed`, null, signal);
-            last = {...told, mark: ages.has(told) ? null : mark, at: madeAt(told),
-                rest: restUntil(told.scanned)};
-            known.set(g.group_name, last);
-        }
-        const at = last.mark === mark ? Infinity : last.at ?? Infinity;
-        g.failed_now = {count: last.count, more: last.more, at};
-        totals.failed_now.at = Math.min(totals.failed_now.at, at);
-        totals.failed_now.count += last.count;
-        totals.failed_now.more ||= last.more;
+const UNSUCCESSFUL = ['failed', 'timeout', 'stopped', 'expired'];
+
+/* Returns the last count of a group's ended tasks. Counting reads them, so it is repeated only
+ * if one more has ended without completing, or an ended one has left. */
+async function countEnded(g, known, signal) {
+    const mark = `${sum(g, ...UNSUCCESSFUL)} ${sum(g, 'completed') - g.retained}`;
+    let last = known.get(g.group_name) ?? {mark, complete: true, rest: 0};
+    if (sum(g, ...UNSUCCESSFUL) > 0 && (!last.at || last.mark !== mark) && Date.now() >= last.rest) {
+        const told = await get('/counts', {group_name: g.group_name}, signal);
+        last = {...told.counts[0], mark: ages.has(told) ? null : mark, at: madeAt(told),
+            rest: restUntil(told.scanned)};
+        known.set(g.group_name, last);
     }
+    return last.mark === mark ? {...last, at: Infinity} : last;
 }
 
+/* Sets `kept` of each group, and of `totals`: the tasks that are there now, by status. */
+export async function countKept(groups, signal, totals = {}) {
+    if (!counted.has(signal)) counted.set(signal, new Map());
+    const all = {complete: true, at: Infinity};
+    for (const g of groups) {
+        const ended = await countEnded(g, counted.get(signal), signal);
+        const kept = {queued: queuedTotal(g) + g.broadcasts, assigned: g.assigned, running: g.running,
+            completed: Math.max(g.retained - sum(ended, ...UNSUCCESSFUL), 0),
+            ...Object.fromEntries(UNSUCCESSFUL.map((name) => [name, ended[name] ?? 0]))};
+        for (const [name, n] of Object.entries(kept)) all[name] = (all[name] ?? 0) + n;
+        g.kept = {...kept, complete: ended.complete, at: ended.at ?? Infinity};
+        all.at = Math.min(all.at, g.kept.at);
+        all.complete &&= ended.complete;
+    }
+    totals.kept = all;
+}
+
+/* Lets the next countKept() count at once, because the reader has changed tasks. */
+export const forgetCounts = (signal) => counted.delete(signal);
+
 /* Says how old the count is, if it may have changed since. */
-export const failedAge = (g) => ageNote(g.failed_now?.at);
+export const failedAge = (g) => ageNote(g.kept?.at);
 
 export function failedLink(g) {
-    const {count: n, more} = g.failed_now ?? {};
-    return listLink(g, 'FAILED,TIMEOUT', `${count(n)}${more ? '+' : ''}`,
+    const n = failedTotal(g.kept);
+    return listLink(g, 'FAILED,TIMEOUT', `${g.kept.complete ? '' : '≈'}${count(n)}`,
         {class: n ? 'bad-text' : ''});
 }
 
@@ -63,6 +76,6 @@ export function dueTile(g) {
     const held = dueTotal(g) - g.due;
     return tile('Due', count(dueTotal(g)),
         [held > 0 && `${count(held)} held back, `,
-            listLink(g, 'QUEUED', `${count(queuedTotal(g))} queued in all`)],
+            listLink(g, 'QUEUED', `${count(queuedTotal(g))} queued in total`)],
         {href: dueAddress(g)});
 }

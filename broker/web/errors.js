@@ -2,25 +2,34 @@
 /* Failed and retried tasks, a row for each function and error. */
 import {h} from './dom.js';
 import {ageNote, get, madeAt} from './api.js';
-import {ACTIONS, actOnAll} from './actions.js';
 import {address} from './filter.js';
 import {count} from './format.js';
 import {Table} from './table.js';
-import {button, select, spark, taskPath, text, when} from './parts.js';
+import {select, spark, taskPath, text, when} from './parts.js';
+import {actionButton, limitButton, pausesOf} from './remedies.js';
 
+const SEVERAL = 3; /* Fewer failures are no reason to pause a customer. */
 const SPANS = {hours: '24 hours', days: '14 days'};
 
 const keyOf = (e) => `${e.function} ${e.error_digest}`;
-const filterOf = (e) =>
+export const filterOf = (e) =>
     ({status: 'FAILED,TIMEOUT', function: e.function, error_digest: e.error_digest});
-const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
-const endedOf = (e) => e.count - e.runs - e.retrying;
+export const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
+export const endedOf = (e) => e.count - e.runs - e.retrying;
 
-function actionButton(action, e, filter, done) {
-    return button([ACTIONS[action].label, h('span', {class: 'unseen'}, ` ${keyOf(e)}`)],
-        'admin', async () => {
-            if (await actOnAll(action, filter)) await done();
-        }, {class: 'small'});
+/* Does the error hit mainly one key of a limit, such as one customer? */
+export const isOneKey = (e) => e.limit_count >= SEVERAL && e.limit_count > e.count / 2;
+
+export const hitsText = (e) => [`${count(e.limit_count)} of ${count(e.count)} ${
+    e.limit_count === 1 ? 'has' : 'have'} the limit `,
+h('a', {href: address({function: e.function, limit_key: e.limit_key})}, text(e.limit_key, 80))];
+
+function buttons(e, done) {
+    const one = (label, action, filter) => actionButton(label, action, filter, keyOf(e), done);
+    return h('div', {class: 'row'},
+        e.retrying > 0 && one('Retry now', 'run-now', retriesOf(e)),
+        endedOf(e) > 0 && [one('Requeue', 'requeue', filterOf(e)), one('Delete', 'delete', filterOf(e))],
+        isOneKey(e) && limitButton(e.group_name, e.limit_key, e.isPaused, done));
 }
 
 /* A failed run of a schedule is in no list of failed tasks, because its task is QUEUED again. */
@@ -47,7 +56,9 @@ export function page(ctx) {
         const {errors, complete, missing} = told;
         const ago = ageNote(madeAt(told));
         age.textContent = ago && `Counted${ago}`;
-        rows = errors.filter((e) => !release || e.first_release === release);
+        const isPaused = await pausesOf(errors.filter(isOneKey).map((e) => e.group_name), ctx.signal);
+        rows = errors.filter((e) => !release || e.first_release === release)
+            .map((e) => ({...e, isPaused: isPaused(e.group_name, e.limit_key)}));
         show();
         note.hidden = complete && rows.length > 0;
         const none = release ? 'No error began in this release.' : 'No task has failed.';
@@ -55,22 +66,20 @@ export function page(ctx) {
             ?? 'Only the latest tasks are counted. Links and buttons reach all of them.';
     };
     const table = new Table('Errors', [
-        {label: 'Error', head: true, class: 'error-line', cell: (e) =>
+        {label: 'Error', head: true, class: 'error-line', cell: (e) => [
             h('a', {href: taskPath(e), title: 'The latest task'},
-                text(e.locked ? '(encrypted)' : e.error || '(no message)', 300))},
-        {label: 'Function', class: 'half', cell: (e) => text(e.function)},
+                text(e.locked ? '(encrypted)' : e.error || '(no message)', 300)),
+            e.limit_key && h('span', {class: 'sub'}, hitsText(e))]},
+        {label: 'Function', class: 'half whole', cell: (e) => text(e.function, 40)},
         {label: 'Tasks', class: 'num half', cell: counts},
-        {label: 'First', class: 'num half', cell: (e) => [when(e.first_time),
+        {label: 'First seen', class: 'num half', cell: (e) => [when(e.first_time),
             e.first_release && h('span', {class: 'sub'}, 'began in ', h('a',
                 {href: address({release: e.first_release}, null, 'errors')},
                 text(e.first_release, 24)))]},
-        {label: 'Last', class: 'num half', cell: (e) => when(e.last_time)},
+        {label: 'Last seen', class: 'num half', cell: (e) => when(e.last_time)},
         {label: 'Chart', class: 'error-chart', cell: (e) => [spark(e[span.value]),
             `${count(e[span.value].reduce((a, b) => a + b))} in ${SPANS[span.value]}`]},
-        {say: 'What can be done', class: 'right error-actions', cell: (e) => [
-            endedOf(e) > 0 && ['requeue', 'delete'].map((action) =>
-                [actionButton(action, e, filterOf(e), look), ' ']),
-            e.retrying > 0 && actionButton('run-now', e, retriesOf(e), look)]},
+        {say: 'Actions', class: 'error-actions', cell: (e) => buttons(e, look)},
     ], {key: keyOf, steady: true});
     ctx.head('Errors', age, h('label', {class: 'inline'}, 'Charts show', span));
     if (release)

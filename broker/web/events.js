@@ -5,6 +5,7 @@ import {h} from './dom.js';
 import {get, seg} from './api.js';
 import {count, time, visible} from './format.js';
 import {badge, field, groupLink, taskLink, text} from './parts.js';
+import {suggestions} from './suggestions.js';
 import {Table} from './table.js';
 
 const ROWS_MAX = 300;
@@ -30,8 +31,8 @@ function table() {
     return new Table('Events, newest first', [
         {label: 'Time', class: 'nowrap', head: true, cell: (e) =>
             h('time', {datetime: e.at, title: e.at}, time(e.at, true).slice(11))},
-        {label: 'What', class: 'nowrap', cell: (e) => visible(happened(e))},
-        {label: 'State then', cell: (e) => badge(e.status)},
+        {label: 'Event', class: 'nowrap', cell: (e) => visible(happened(e))},
+        {label: 'State afterwards', cell: (e) => badge(e.status)},
         {label: 'Task', cell: (e) => h('span', {class: 'line-cut'},
             text(e.function, 40), ' ', e.id ? taskLink(e) : '')},
         {label: 'Group', class: 'opt', cell: (e) => groupLink(e.group_name)},
@@ -52,18 +53,18 @@ export function page(ctx) {
     const rows = table();
     let events = []; /* newest first */
     const state = h('span', {class: 'badge', role: 'status'}, 'waiting');
-    const note = h('p', {class: 'empty'}, 'Nothing yet. Events are kept for groups '
-        + 'that have them on; see the group’s page.');
+    const note = h('p', {class: 'empty'}, 'There are no events. A group keeps them only after '
+        + 'you turn them on, on its page.');
     const groupInput = h('input', {name: 'group_name', value: group,
         autocomplete: 'off', spellcheck: 'false'});
     const wanted = h('input', {name: 'text', type: 'search', autocomplete: 'off',
-        placeholder: 'what, state, id, function, worker', on: {input: () => draw(true)}});
+        placeholder: 'event, state, id…', on: {input: () => draw(true)}});
     const stop = h('button', {type: 'button', 'aria-pressed': 'false', on: {click: () => {
         const on = stop.getAttribute('aria-pressed') !== 'true';
         stop.setAttribute('aria-pressed', String(on));
-        stop.textContent = on ? 'Go on' : 'Hold';
+        stop.textContent = on ? 'Resume' : 'Pause';
         draw();
-    }}}, 'Hold');
+    }}}, 'Pause');
     const total = h('span', {class: 'muted'});
 
     const draw = (anew = false) => {
@@ -96,7 +97,8 @@ export function page(ctx) {
         location.hash = `#/events${groupInput.value
             ? `?group_name=${seg(groupInput.value.trim())}` : ''}`;
     }}}, h('div', {class: 'fields'}, field('Only those that contain', wanted),
-        field('Group', groupInput, {hint: 'Enter to change; empty: all groups'})),
+        field('Group', groupInput, {hint: 'Press Enter to apply.'})),
+    suggestions(groupInput),
     h('button', {type: 'submit', class: 'unseen'}, 'Change the group')),
     h('div', {class: 'card flush'}, rows.node, note));
 

@@ -5,6 +5,7 @@ import {fill, h} from './dom.js';
 import {now, seg} from './api.js';
 import {short} from './format.js';
 import {STATES, field, select} from './parts.js';
+import {suggestions} from './suggestions.js';
 import {day, fromWall, toWall, zone} from './zone.js';
 
 const WORDS = ['status', 'kind', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
@@ -46,6 +47,14 @@ export function address(filter, cursor, page = 'tasks') {
 const input = (name, props) => h('input', {name, autocomplete: 'off',
     spellcheck: 'false', ...props});
 
+/* A field that completes the name of a group, function, tag or limit. */
+export function nameField(label, name, value) {
+    const control = input(name, {value});
+    const node = field(label, control);
+    node.append(suggestions(control));
+    return node;
+}
+
 /* The form; change(filter) when something was entered. set(filter) shows one. */
 export function filterForm(change) {
     const inUse = h('span', {class: 'in-use'});
@@ -55,15 +64,15 @@ export function filterForm(change) {
                 ['FAILED,TIMEOUT', 'FAILED or TIMEOUT'],
                 ['STOPPED,EXPIRED', 'STOPPED or EXPIRED']], '')),
             field('Kind', select('kind', [['', 'any'], ...Object.keys(KINDS).map((w) => [w, w])], '')),
-            field('Group', input('group_name')),
-            field('Function', input('function')),
+            nameField('Group', 'group_name'),
+            nameField('Function', 'function'),
             field('Id begins with', input('id')),
             field('Label', input('task_name')),
-            field('Tag', input('tag')),
+            nameField('Tag', 'tag'),
             field('Batch', input('batch')),
             field('Error contains', input('error')),
             field('Error digest', input('error_digest')),
-            field('Limit or its key', input('limit_key')),
+            nameField('Limit or its key', 'limit_key'),
             field('Waits for', select('waits_for', WAITS, '')),
             field(`From, ${zone()}`, input('from', {type: 'datetime-local', step: 1})),
             field(`Until, ${zone()}`, input('until', {type: 'datetime-local', step: 1}))));

@@ -11,7 +11,7 @@ import {charts, history, spanChoice} from './history.js';
 import {limits} from './limits.js';
 import {badge, button, select, text, tile} from './parts.js';
 import {pauseButton} from './groups.js';
-import {countFailed, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
+import {countKept, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
 import {Table} from './table.js';
 
 const PURGED = ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
@@ -23,14 +23,14 @@ const quantile = (label, name, q, cls = 'num opt') => ({label, class: cls,
 function functionsTable() {
     const counted = (label, name, cls = 'num') => ({label, class: cls,
         cell: (f) => count(f[name])});
-    return new Table('Functions, since the start', [
+    return new Table('Functions, in total', [
         {label: 'Function', head: true, cell: (f) => text(f.function, 80)},
         counted('Started', 'started', 'num opt'),
         counted('Completed', 'completed'),
         {label: 'Failed', class: 'num', cell: (f) => h('span',
             {class: f.failed + f.timeout ? 'bad-text' : ''},
             count(f.failed + f.timeout))},
-        quantile('Queue p50', 'queue_time', 'p50_s'),
+        quantile('Wait p50', 'queue_time', 'p50_s'),
         quantile('p95', 'queue_time', 'p95_s'),
         quantile('p99', 'queue_time', 'p99_s'),
         quantile('Run p50', 'run_time', 'p50_s'),
@@ -49,11 +49,12 @@ function tiles(g) {
         tile(`Failed now${failedAge(g)}`, failedLink(g), `${count(failedTotal(g))} in total`),
         tile('Stopped, expired', count((g.stopped ?? 0) + (g.expired ?? 0)),
             total('STOPPED,EXPIRED')),
-        tile('Oldest due', duration(g.oldest_due_s), g.due > 0
-            ? `clear in ${duration(g.time_to_clear_s)}` : g.oldest_due_s > 0 ? 'held back' : 'nothing is due',
+        tile('Longest wait', duration(g.oldest_due_s), g.due > 0 && g.time_to_clear_s > 0
+            ? `backlog clears in ${duration(g.time_to_clear_s)}`
+            : g.oldest_due_s > 0 ? 'of the tasks that are due' : 'no task is due',
         {href: '#/backlog'}),
         tile('Workers', count(g.workers), g.unknown
-            ? `${tasks(g.unknown)} none of them knows` : 'serve it',
+            ? `none can run ${tasks(g.unknown)}` : 'for this group',
         {href: '#/workers', bad: g.due > 0 && g.workers === 0}),
         tile('Not ready', count((g.disabled ?? 0) + (g.waiting ?? 0)),
             `${count(g.disabled)} disabled, ${count(g.waiting)} wait for others`),
@@ -102,7 +103,7 @@ function tools(g, look) {
     const path = `/groups/${seg(g.group_name)}`;
     return [
         pauseButton(g, look),
-        button(g.events ? 'Events off' : 'Events on', 'admin', async () => {
+        button(g.events ? 'Turn events off' : 'Turn events on', 'admin', async () => {
             await post(`${path}/events`, {keep: g.events ? 0 : 2000});
             toast(g.events ? 'Its events are no longer kept.'
                 : 'The last 2,000 of its events are kept.');
@@ -110,7 +111,7 @@ function tools(g, look) {
         }),
         button('Parts…', 'admin', async () => {
             const n = await number('Parts of the group',
-                'In so many parts, which a Redis Cluster spreads over its nodes',
+                'Number of parts, which a Redis Cluster spreads over its nodes',
                 g.parts || 1, 1, 64, 'Set');
             if (n === null) return;
             await post(`${path}/parts`, {parts: n});
@@ -129,14 +130,14 @@ export function page(ctx) {
     const row = h('dl', {class: 'tiles'});
     const plots = charts();
     const functions = functionsTable();
-    const none = h('p', {class: 'empty', hidden: true}, 'Nothing of it has started yet.');
+    const none = h('p', {class: 'empty', hidden: true}, 'No task of this group has started yet.');
     const limit = limits(ctx, name);
     let shown = '';
 
     const past = async () => plots.show(await history([name], span, ctx.signal));
     const look = async () => {
         const g = await get(`/groups/${seg(name)}`, null, ctx.signal);
-        await countFailed([g], ctx.signal);
+        await countKept([g], ctx.signal);
         redraw(row, tiles(g));
         fill(state, g.paused ? badge('paused') : null);
         const now = JSON.stringify([g.paused, g.events, g.parts]);

@@ -3,7 +3,7 @@
 import {h, toast} from './dom.js';
 import {get, post, seg} from './api.js';
 import {count, duration} from './format.js';
-import {countFailed, dueLink, failedAge, failedLink, failedTotal, listLink, queuedTotal}
+import {countKept, dueLink, failedAge, failedLink, failedTotal, listLink, queuedTotal}
     from './counts.js';
 import {Table} from './table.js';
 import {badge, button, groupLink} from './parts.js';
@@ -33,20 +33,20 @@ export function groupsTable(caption, brief, done) {
         {label: 'Due', class: 'num', cell: dueLink},
         {label: 'Queued', class: 'num opt',
             cell: (g) => listLink(g, 'QUEUED', count(queuedTotal(g)))},
-        number('Waiting', 'waiting', 'num opt'),
+        number('Wait for others', 'waiting', 'num opt'),
         {label: 'Running', class: 'num', cell: (g) => listLink(g, 'RUNNING', count(g.running))},
         number('Completed', 'completed', 'num opt'),
         {label: 'Failed now', class: 'num', cell: (g) => [failedLink(g),
             h('span', {class: 'sub'}, `${count(failedTotal(g))} in total`)]},
         number('Workers', 'workers', 'num opt'),
-        {label: 'Oldest due', class: 'num opt', cell: (g) => duration(g.oldest_due_s)},
-        {label: 'Clear in', class: 'num opt', cell: (g) => (g.due > 0
+        {label: 'Longest wait', class: 'num opt', cell: (g) => duration(g.oldest_due_s)},
+        {label: 'Clears in', class: 'num opt', cell: (g) => (g.due > 0
             ? duration(g.time_to_clear_s) : '–')},
     ];
     if (!brief) {
         columns.push({label: 'Events', class: 'opt', cell: (g) =>
             (g.events ? `last ${count(g.events)}` : 'off')},
-        {say: 'What can be done', class: 'right corner', cell: (g) =>
+        {say: 'Actions', class: 'right corner', cell: (g) =>
             pauseButton(g, done, {class: 'small'})});
     }
     return new Table(caption, columns, {key: (g) => g.group_name,
@@ -60,10 +60,10 @@ export function page(ctx) {
     const look = async () => {
         const {groups} = await get('/groups', null, ctx.signal);
         const totals = {};
-        await countFailed(groups, ctx.signal, totals);
+        await countKept(groups, ctx.signal, totals);
         age.textContent = failedAge(totals) && `Failed now: counted${failedAge(totals)}`;
         table.show(groups);
-        empty.textContent = 'No group yet: one is made by the first task that is queued into it.';
+        empty.textContent = 'There is no group yet. A group is a queue, and its first task creates it.';
         empty.hidden = groups.length > 0;
     };
     const table = groupsTable('Groups', false, look);

@@ -57,13 +57,13 @@ export function charts() {
                 get: (p) => ((p.failed ?? 0) + (p.timeout ?? 0)) / step},
             {label: 'queued', class: 's2', get: per('queued_total')}],
         {format: rate}),
-        new Chart('Depth', [
-            {label: 'due for a worker', class: 's1', get: (p) => p.due, area: true},
+        new Chart('Queue length', [
+            {label: 'due', class: 's1', get: (p) => p.due, area: true},
             {label: 'running', class: 's4', get: (p) => p.running},
-            {label: 'queued in all', class: 's5', get: (p) => p.queued}]),
-        latencies('Time in the queue', 'queue_time'),
-        latencies('Time of a run', 'run_time'),
-        new Chart('Age of the oldest due task', [
+            {label: 'queued', class: 's5', get: (p) => p.queued}]),
+        latencies('Wait before a run', 'queue_time'),
+        latencies('Duration of a run', 'run_time'),
+        new Chart('Longest wait of a due task', [
             {label: 'age', class: 's2', get: (p) => p.oldest_due_s, area: true}],
         {format: duration}),
     ];

@@ -5,7 +5,8 @@ import {call, get, remove, seg} from './api.js';
 import {countNote, isKey, lateLink} from './backlog.js';
 import {confirm, open} from './dialog.js';
 import {count, duration} from './format.js';
-import {button, field, fieldErrors, text} from './parts.js';
+import {badge, button, field, fieldErrors, text} from './parts.js';
+import {limitButton} from './remedies.js';
 import {Table} from './table.js';
 
 const VALUES = {running: 'May run at once', rate: 'May start', per: 'Within, s',
@@ -70,16 +71,17 @@ export function limits(ctx, group) {
         await look();
     }, props);
     const table = new Table('Limits; a name counts the tasks of all its keys', [
-        {label: 'Limit', head: true, cell: (l) => text(l.limit)},
+        {label: 'Limit', head: true, cell: (l) => [text(l.limit), ' ', l.paused && badge('paused')]},
         counted('May run', 'running'),
         {label: 'May start', class: 'num', cell: ({inForce: l}) => (l.rate
             ? `${count(l.rate)} in ${duration(l.per)}` : count(l.rate))},
-        counted('At once', 'burst', 'num opt'),
+        counted('Burst', 'burst', 'num opt'),
         counted('May wait', 'waiting', 'num opt'),
         counted('Running', 'tasks_running'),
         counted('Waiting', 'tasks_waiting'),
         {say: 'Actions', cell: (l) => h('div', {class: 'row'},
-            act('Change…', edit, l), act('Delete', forget, l, {class: 'danger'}))},
+            limitButton(group, l.limit, l.paused, look, true),
+            act('Change…', edit, l, {class: 'small'}), act('Delete', forget, l, {class: 'small danger'}))},
     ], {key: (l) => l.limit, shownCaption: true});
     const keys = new Table('The busiest keys', [
         {label: 'Key', head: true, cell: (l) => text(l.name)},

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Is it well? Rates, depth, age and latencies of all groups, and what needs a
- * hand. */
+/* Rates, depth, age and latencies of all groups, and the problems. */
 import {fresh, h, redraw} from './dom.js';
-import {get} from './api.js';
-import {brief, count, duration, rate} from './format.js';
-import {countFailed, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
+import {get, overview} from './api.js';
+import {brief, bytes, count, duration, rate} from './format.js';
+import {countKept, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
 import {charts, history, spanChoice} from './history.js';
 import {groupsTable} from './groups.js';
-import {select, spark, tile} from './parts.js';
-import {notices} from './troubles.js';
+import {bar, select, spark, tile} from './parts.js';
+import {problems} from './troubles.js';
 
 const KEPT = 60;        /* live rates that are kept */
 const GROUPS_MAX = 12;  /* whose history is put together */
@@ -44,26 +43,33 @@ function settled(values) {
     return some.length ? some.reduce((a, b) => a + b, 0) / some.length : null;
 }
 
+/* Shows nothing if Redis does not say, as at some providers. */
+function memoryTile({used_bytes: used, max_bytes: max}) {
+    return used > 0 && tile('Redis memory', bytes(used), max ? `of ${bytes(max)}` : 'no maximum is set',
+        {bad: max > 0 && used > 0.9 * max, extra: max > 0 && bar(used, max, `${count(100 * used / max)}% in use`)});
+}
+
 function tiles(told) {
     const t = told.totals;
     const w = told.workers;
     const oldest = Math.max(0, ...told.groups.map((g) => g.oldest_due_s ?? 0));
     const clear = Math.max(0, ...told.groups.map((g) => g.time_to_clear_s ?? 0));
+    const failing = settled(recent.failures);
     return [
         tile('Completed', rate(settled(recent.rates)),
             [`${brief(t.completed ?? 0)} in total, `, listLink(t, 'COMPLETED', 'latest')],
             {extra: spark(recent.rates, 's4')}),
         tile(`Failed now${failedAge(t)}`, failedLink(t),
-            `${count(failedTotal(t))} in total; runs fail at ${rate(settled(recent.failures))}`,
-            {extra: spark(recent.failures, 's3'), bad: settled(recent.failures) > 0}),
+            `${count(failedTotal(t))} in total${failing > 0 ? `, now ${rate(failing)}` : ''}`,
+            {extra: spark(recent.failures, 's3'), bad: failing > 0}),
         dueTile(t),
         tile('Running', brief(t.running ?? 0),
-            `of ${brief(w.concurrency)} places`,
+            `of ${brief(w.concurrency)} ${w.concurrency === 1 ? 'slot' : 'slots'}`,
             {href: '#/tasks?status=RUNNING'}),
-        tile('Oldest due', duration(oldest),
-            clear > 0 ? `clear in about ${duration(clear)}` : 'waiting now', {href: '#/backlog'}),
+        tile('Longest wait', duration(oldest), clear > 0 ? `backlog clears in ${duration(clear)}`
+            : oldest > 0 ? 'of the tasks that are due' : 'no task is due', {href: '#/backlog'}),
         tile('Workers', brief(w.live), w.dead ? `${count(w.dead)} dead`
-            : w.live ? 'all live' : 'none', {href: '#/workers', bad: w.dead > 0}),
+            : w.live ? 'all alive' : 'none is running', {href: '#/workers', bad: w.dead > 0}),
     ];
 }
 
@@ -77,13 +83,12 @@ function chosen(groups) {
 
 export function page(ctx) {
     let last = null; /* the last answer */
-    const notes = h('ul', {class: 'alerts', 'aria-label': 'What needs a hand'});
     const row = h('dl', {class: 'tiles'});
     const plots = charts();
     const table = groupsTable('Groups', true);
     const which = h('span', {class: 'row'});
+    let memory = {};
     let names = '';
-    notes.hidden = true;
 
     const past = async () => {
         if (!last?.groups.length) return;
@@ -96,7 +101,7 @@ export function page(ctx) {
         names = found.join('\n');
         const id = fresh('groups');
         redraw(which, h('label', {for: id, class: 'inline'}, 'Groups'), select('group', [['', found.length > GROUPS_MAX
-            ? `the ${GROUPS_MAX} fullest groups` : 'all groups'],
+            ? `the ${GROUPS_MAX} busiest groups` : 'all groups'],
         ...found.map((n) => [n, n])], only, {id, class: 'inline', on: {change: (e) => {
             only = e.target.value;
             past().catch((problem) => ctx.fail(problem));
@@ -107,22 +112,27 @@ export function page(ctx) {
         span = value;
         past().catch((e) => ctx.fail(e));
     }), which);
-    ctx.root.append(notes, row, plots.node, h('div', {class: 'card flush'}, table.node));
+    const none = h('p', {class: 'card empty', hidden: true}, 'There are no tasks yet. ',
+        h('a', {href: '#/queue'}, 'Queue one'), ', and its charts appear here.');
+    const rest = h('div', null, plots.node, h('div', {class: 'card flush'}, table.node));
+    ctx.root.append(problems(ctx), row, none, rest);
 
     ctx.every(2000, async () => {
-        const told = await get('/overview', null, ctx.signal);
-        await countFailed(told.groups, ctx.signal, told.totals);
+        const told = await overview(0, ctx.signal);
+        await countKept(told.groups, ctx.signal, told.totals);
         const first = !last;
         last = told;
         measure(told);
-        redraw(row, tiles(told));
+        redraw(row, tiles(told), memoryTile(memory));
         choice(told.groups);
         table.show(told.groups);
+        none.hidden = told.groups.length > 0;
+        rest.hidden = !none.hidden;
         if (first) await past();
     });
-    ctx.every(5000, async () => {
-        redraw(notes, notices((await get('/troubles', null, ctx.signal)).troubles));
-        notes.hidden = !notes.children.length;
+    ctx.every(10000, async () => {
+        memory = await get('/memory', null, ctx.signal);
+        if (last) redraw(row, tiles(last), memoryTile(memory));
     });
     ctx.every(10000, past);
 }

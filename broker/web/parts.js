@@ -31,6 +31,13 @@ export function groupLink(name) {
     return h('a', {href: `#/groups/${seg(name)}`}, text(name, 60));
 }
 
+/* The limits of a task that have a key, such as its customer, each with a link to their tasks. */
+export function limitLinks(task, all = false) {
+    return [...new Set(task.limits ?? [])].filter((limit) => all || limit.includes('/'))
+        .map((limit) => [' ', h('a', {class: 'chip', href: `#/tasks?limit_key=${seg(limit)}`},
+            text(limit, 60))]);
+}
+
 export function taskLink(task) {
     return h('a', {href: taskPath(task), class: 'mono', title: task.id},
         shortId(task.id));
@@ -137,12 +144,13 @@ export function bar(part, whole, label) {
     return h('span', {class: 'bar', role: 'img', 'aria-label': label}, filled);
 }
 
-/* The last values as a small line; there is text beside it that says the same. */
+/* The last values as a small line, which skips each null; there is text beside it that says the same. */
 export function spark(values, name = 's1') {
     const most = Math.max(...values, 1e-9);
     const step = 100 / Math.max(values.length - 1, 1);
-    const points = values.map((v, i) =>
-        `${(i * step).toFixed(2)},${(24 - (v / most) * 22).toFixed(2)}`);
+    const points = values.flatMap((v, i) => (v === null ? []
+        : `${(i * step).toFixed(2)},${(24 - (v / most) * 22).toFixed(2)}`));
+    if (points.length === 1) points.push(points[0]); /* a dot */
     return s('svg', {class: `spark ${name}`, viewBox: '0 0 100 26',
         preserveAspectRatio: 'none', 'aria-hidden': 'true'},
     s('polyline', {class: 'line', points: points.join(' ')}));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The schedules, with how their last runs went. Those in trouble come first. */
+/* The schedules, with how their last runs went. Those with a problem come first. */
 import {fill, h, toast} from './dom.js';
 import {ageNote, get, madeAt, now} from './api.js';
 import {act} from './actions.js';
@@ -26,7 +26,7 @@ export function rhythm(task) {
         return [h('code', null, text(task.cronline, 80)),
             h('span', {class: 'sub'}, text(zoneOf(task), 60))];
     return ['every ', duration(Number(task.period)), task.prevent_drift
-        && h('span', {class: 'sub'}, 'on its grid')];
+        && h('span', {class: 'sub'}, 'without drift')];
 }
 
 async function times(expression, timezone, signal, from) {
@@ -159,12 +159,12 @@ export function page(ctx) {
                 text(t.task_name, 60))], h('span', {class: 'sub'}, taskLink(t)),
         h('span', {class: 'sub'}, groupLink(t.group_name), t.owner && [' · ', text(t.owner)])]},
         {label: 'State', cell: state},
-        {label: 'Rhythm', class: 'rhythm', cell: rhythm},
+        {label: 'When', class: 'rhythm', cell: rhythm},
         {label: 'Last 20 runs', cell: strip},
         {label: 'Last run', cell: lastRun},
         {label: 'Next run', cell: (t) => (ENDED.includes(t.status) ? '–'
             : [waits(t) && when(t.next_run_time), nextTen(t, ctx.signal)])},
-        {say: 'What can be done', cell: (t) => buttons(t, look)},
+        {say: 'Actions', cell: (t) => buttons(t, look)},
     ], {key: keyOf});
     ctx.head('Schedules');
     ctx.root.append(h('div', {class: 'card flush'}, rows.node, note, more), trial(ctx), age);

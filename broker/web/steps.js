@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: MIT */
-/* The steps of a workflow on a time line, with links to its children, and the buttons
+/* The steps of a workflow and their children on a timeline, and the buttons
  * that send a signal or repeat the workflow from a step. */
 import {h, toast} from './dom.js';
 import {get, now} from './api.js';
 import {act, undoneText} from './actions.js';
+import {Children, refParts} from './children.js';
 import {confirm} from './dialog.js';
 import {count, duration, pretty, short, time} from './format.js';
-import {ENDED, badge, button, taskLink, text, when} from './parts.js';
+import {ENDED, badge, button, taskLink, taskPath, text, when} from './parts.js';
 import {signalOne} from './signal.js';
 import {Table} from './table.js';
+import {lastLine} from './traceback.js';
 
 const STEPS_SHOWN = 200;     /* the last ones, until the reader asks for all */
-const CHILDREN_SHOWN = 5;    /* of a call, until the reader opens the rest */
 const VALUE_SHOWN = 80;      /* characters, likewise */
 const REST_FACTOR = 10;      /* between two looks, times how long the first took */
 
-/* A link to GROUP/ID. The option `caller` also has a part and a life. */
+/* A link to GROUP/ID. */
 export function refLink(ref) {
-    const [, group_name, id] = /^([^~/]+)[^/]*\/([^@]+)/.exec(ref) ?? [];
-    return id ? taskLink({group_name, id}) : text(ref);
+    return refParts(ref).id ? taskLink(refParts(ref)) : text(ref);
 }
 
 /* Builds its content when the reader opens it. */
@@ -29,15 +29,8 @@ function folded(summary, make) {
     return node;
 }
 
-function childLinks(children) {
-    const list = (refs) => h('ul', {class: 'children'},
-        refs.map((ref) => h('li', null, refLink(ref))));
-    const rest = children.slice(CHILDREN_SHOWN);
-    return children.length > 0 && [list(children.slice(0, CHILDREN_SHOWN)),
-        rest.length > 0 && folded(`${count(rest.length)} more`, () => list(rest))];
-}
-
 function value(step) {
+    if (step.isGone) return h('span', {class: 'muted'}, 'This task has been deleted.');
     if (step.error !== null) {
         return [h('span', {class: 'bad-text'}, text(step.error, 1000)),
             step.error_class && h('span', {class: 'sub'}, text(step.error_class))];
@@ -49,29 +42,59 @@ function value(step) {
     const json = JSON.stringify(step.result);
     const start = h('code', null, short(json, VALUE_SHOWN));
     return json.length <= VALUE_SHOWN ? start : folded(start, () => h('pre',
-        {tabindex: 0, 'aria-label': `Value of ${step.name}`}, pretty(step.result)));
+        {tabindex: 0, 'aria-label': `Value of ${step.name ?? step.function}`}, pretty(step.result)));
 }
 
-/* `place` is where the step begins and ends, in percent of the whole workflow. */
-function span({status, place: [left, right]}) {
-    const filled = h('span', {class: /^[A-Z]+$/.test(status) ? status : ''});
+/* `place` is where the row begins and ends, in percent of the whole workflow. */
+function span({status, kind, place: [left, right], start_time: start}) {
+    const filled = h('span', {class: `${/^[A-Z]+$/.test(status) ? status : ''} ${
+        kind === 'sleep' || kind === 'signal' ? 'wait' : ''}`});
     filled.style.left = `${left}%`;
     filled.style.width = `${right - left}%`;
-    return h('span', {class: 'span', 'aria-hidden': 'true'}, filled);
+    return h('span', {class: 'span', role: 'img', title: `Began ${time(start, true)}`,
+        'aria-label': `Began ${time(start, true)}`}, filled);
 }
 
-/* Adds what the rows show besides the steps themselves. Places are rounded, so that a
- * row is seldom drawn again while the workflow waits. */
-function rowsOf(steps, hasEnded) {
-    const ends = steps.map((step) => {
-        const start = Date.parse(step.start_time) || 0;
-        const stop = Date.parse(step.stop_time) || (hasEnded ? start : now());
+/* A child as a row like that of a step. `task` is undefined until it is read, and null if it is gone. */
+function childRow(step, ref, task) {
+    const {start_time: start, stop_time: stop} = task?.runs?.at(-1) ?? {};
+    const begun = start ?? task?.last_run_time ?? step.start_time;
+    const ended = ENDED.includes(task?.status) ? task.runs?.[0]?.stop_time ?? stop ?? begun : null;
+    return {key: `${step.name} ${ref}`, ref, function: task?.function, isGone: task === null,
+        status: task?.status, start_time: begun, stop_time: task ? ended : begun,
+        duration: ended && (Date.parse(ended) - Date.parse(begun)) / 1000,
+        attempts: task && task.times_run + task.times_failed,
+        error: task?.error ? lastLine(task.error) : null, result: task?.result ?? null};
+}
+
+/* Returns the steps, each followed by its children, and the times at which the first begins and
+ * the last ends. Places are rounded, so that a row is seldom drawn again while the workflow waits. */
+function rowsOf(steps, children, hasEnded) {
+    const rows = steps.flatMap((step) => {
+        const refs = children.shown(step);
+        return [{...step, key: step.name, children: step.children.length, hasEnded,
+            hidden: step.children.length - refs.length},
+        ...refs.map((ref) => childRow(step, ref, children.tasks.get(ref)))];
+    });
+    const ends = rows.map((row) => {
+        const start = Date.parse(row.start_time) || 0;
+        const stop = Date.parse(row.stop_time) || (hasEnded ? start : now());
         return [start, Math.max(start, stop)];
     });
     const first = Math.min(...ends.map(([start]) => start));
     const whole = Math.max(...ends.map(([, stop]) => stop)) - first + 1;
-    return steps.map((step, i) => ({...step, hasEnded,
-        place: ends[i].map((ms) => Math.floor(((ms - first) / whole) * 98))}));
+    return {first, whole, rows: rows.map((row, i) => ({...row,
+        place: ends[i].map((ms) => Math.floor(((ms - first) / whole) * 99))}))};
+}
+
+function name(row) {
+    if (row.ref) {
+        return h('span', {class: 'child'}, row.function
+            ? h('a', {href: taskPath(refParts(row.ref))}, text(row.function, 60)) : refLink(row.ref));
+    }
+    return [text(row.name), row.kind !== 'step' && [' ', h('span', {class: 'kind'},
+        row.children > 0 ? `${count(row.children)} ${row.children === 1 ? 'child' : 'children'}`
+            : text(row.kind))]];
 }
 
 async function retryFrom(task, step) {
@@ -88,20 +111,21 @@ export class Steps {
     constructor(changed) {
         this.changed = changed;
         this.steps = [];
+        this.children = new Children();
         this.most = STEPS_SHOWN;
         this.restsUntil = 0;
         this.table = new Table('Steps, in the order in which they began', [
-            {label: 'Step', head: true, cell: (step) => [text(step.name),
-                step.kind !== 'step' && h('span', {class: 'sub'}, text(step.kind))]},
-            {label: 'State', cell: (step) => badge(step.status)},
-            {label: 'Started', class: 'opt', cell: (step) => [h('time', {class: 'nowrap',
-                datetime: step.start_time}, time(step.start_time, true)), span(step)]},
-            {label: 'Took', class: 'num', cell: (step) => duration(step.duration)},
-            {label: 'Attempts', class: 'num', cell: (step) => count(step.attempts)},
-            {label: 'Value', class: 'wordy', cell: (step) => [value(step),
-                childLinks(step.children)]},
-            {say: 'Actions', cell: (step) => this.button(step)},
-        ], {key: (step) => step.name});
+            {label: 'Step', head: true, cell: name},
+            {label: 'State', cell: (row) => row.status && badge(row.status)},
+            {label: 'Timeline', class: 'lane', cell: span},
+            {label: 'Duration', class: 'num', cell: (row) => duration(row.duration)},
+            {label: 'Attempts', class: 'num', cell: (row) => h('span',
+                {class: row.attempts > 1 ? 'warn-text' : null}, count(row.attempts || null))},
+            {label: 'Result', class: 'wordy', cell: (row) => [value(row),
+                row.hidden > 0 && this.moreButton(row)]},
+            {say: 'Actions', cell: (row) => !row.ref && this.button(row)},
+        ], {key: (row) => row.key});
+        this.scale = h('span', {class: 'muted'});
         this.earlier = h('button', {type: 'button', class: 'small', on: {click: () => {
             this.most = Infinity;
             this.draw(true);
@@ -109,7 +133,15 @@ export class Steps {
         }}});
         this.pager = h('div', {class: 'pager'}, this.earlier);
         this.node = h('section', {class: 'card flush steps', hidden: true},
-            h('h2', null, 'Steps'), this.table.node, this.pager);
+            h('div', {class: 'head'}, h('h2', null, 'Steps'), this.scale), this.table.node, this.pager);
+    }
+
+    moreButton(step) {
+        return h('div', null, h('button', {type: 'button', class: 'small', on: {click: async () => {
+            this.children.showMore(step);
+            this.draw(true);
+            await this.changed();
+        }}}, `Show more children (${count(step.hidden)})`));
     }
 
     button(step) {
@@ -133,14 +165,17 @@ export class Steps {
     }
 
     draw(anew = false) {
-        const rows = rowsOf(this.steps, ENDED.includes(this.task.status));
+        const {length} = this.steps;
+        const {rows, first, whole} = rowsOf(this.steps.slice(-this.most), this.children,
+            ENDED.includes(this.task.status));
         /* New steps come last, so they move no row that the reader points at. */
-        const shown = this.table.items.map((step) => step.name);
-        const grows = rows.length <= this.most && rows.length > shown.length;
-        this.table.show(rows.slice(-this.most), {anew: anew || grows});
-        this.earlier.textContent = `Show all ${count(rows.length)} steps`;
-        this.pager.hidden = rows.length <= this.most;
-        this.node.hidden = !rows.length;
+        const grows = length <= this.most && rows.length > this.table.items.length;
+        this.table.show(rows, {anew: anew || grows});
+        this.scale.textContent = length ? `${duration(Math.round(whole / 100) / 10)} from ${
+            time(first)}` : '';
+        this.earlier.textContent = `Show all ${count(length)} steps`;
+        this.pager.hidden = length <= this.most;
+        this.node.hidden = !length;
     }
 
     /* Steps change only while the task runs, or when its `state` changes. */
@@ -153,5 +188,6 @@ export class Steps {
             this.restsUntil = began + REST_FACTOR * (performance.now() - began);
         }
         this.draw();
+        if (await this.children.look(this.steps.slice(-this.most), state, signal)) this.draw();
     }
 }

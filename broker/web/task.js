@@ -8,7 +8,7 @@ import {copy, edit} from './edit.js';
 import {happened} from './events.js';
 import {count, duration, pretty, short, tasks as some, time, visible} from './format.js';
 import {graph} from './graph.js';
-import {ENDED, badge, button, facts, groupLink, moment, text, waits, when}
+import {ENDED, badge, button, facts, groupLink, limitLinks, moment, text, waits, when}
     from './parts.js';
 import {signalOne} from './signal.js';
 import {Steps, refLink} from './steps.js';
@@ -64,7 +64,7 @@ function progressOf(task) {
 const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'output',
     'state', 'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
-    'tags', 'cut', 'locked', 'queued_time', 'error_class', 'caller', 'kind']);
+    'tags', 'cut', 'locked', 'queued_time', 'error_class', 'caller', 'kind', 'limits']);
 
 const SECONDS = new Set([
     // begin generated: seconds
@@ -89,8 +89,11 @@ function allFacts(task) {
     return facts([
         ['Id', [h('span', {class: 'mono'}, task.id), ' ', copyButton(task.id)]],
         ['Group', groupLink(task.group_name)],
+        ['Limits', task.limits?.length > 0 && limitLinks(task, true)],
+        ['Trace id', Boolean(task.traceparent)
+            && h('span', {class: 'mono'}, text(task.traceparent.split('-')[1]))],
         ['Kind', Boolean(task.kind) && task.kind],
-        ['Called by', task.caller && refLink(task.caller)],
+        ['Workflow', task.caller && refLink(task.caller)],
         ['Label', task.task_name !== task.function && text(task.task_name)],
         ['Tags', task.tags?.length > 0 && task.tags.map((tag) => [h('a', {class: 'chip',
             href: `#/tasks?tag=${seg(tag)}`}, text(tag, 60)), ' '])],
@@ -99,8 +102,9 @@ function allFacts(task) {
         ['Not after', task.stop_time && moment(task.stop_time)],
         ['Next run', waits(task) && moment(task.next_run_time)],
         ['Last run', task.last_run_time && moment(task.last_run_time)],
-        ['Runs', `${count(task.times_run)} successful, ${count(task.times_failed)} `
-            + 'failed since'],
+        ['Runs', [task.times_run > 0 && `${count(task.times_run)} succeeded`,
+            task.times_failed > 0 && `${count(task.times_failed)} failed`]
+            .filter(Boolean).join(', then ')],
         ['Worker', task.worker && text(task.worker)],
         ['Exception', task.error_class && text(task.error_class, 300)],
         ['Encrypted', task.locked && text(task.locked, 300)],
@@ -124,12 +128,12 @@ function runsTable() {
     return new Table('Runs, newest first', [
         {label: 'State', cell: (r) => badge(r.status)},
         {label: 'Started', head: true, cell: (r) => when(r.start_time)},
-        {label: 'Took', class: 'num', cell: (r) => (r.start_time && r.stop_time ? duration(
+        {label: 'Duration', class: 'num', cell: (r) => (r.start_time && r.stop_time ? duration(
             (Date.parse(r.stop_time) - Date.parse(r.start_time)) / 1000) : '–')},
         {label: 'Worker', class: 'opt', cell: (r) => [text(r.worker.split('+')[0], 60),
             r.release && h('span', {class: 'sub'}, 'release ', text(r.release))]},
         {label: 'Run id', class: 'opt mono', cell: (r) => r.run_id.split('@')[1] ?? ''},
-        {label: 'What it left', class: 'wordy', cell: (r) => [r.error
+        {label: 'Outcome', class: 'wordy', cell: (r) => [r.error
             && (r.repeated ? h('span', {class: 'muted'}, 'The error shown above')
                 : traceback(r)),
         runDetails(r)]},
@@ -154,14 +158,16 @@ function clockTime(at) {
         all.startsWith(today) ? all.slice(11) : all);
 }
 
-function timeline(told, error) {
-    return [h('ol', {class: 'timeline'}, told.events.map((e) => h('li', {
+/* Without the group's events, the timeline has only the queueing and the runs that are kept. */
+function timeline(told, {error, queued_time: at, group_name: group}) {
+    const queued = !told.complete && at ? [{verb: 'queue_task', status: 'QUEUED', at}] : [];
+    return [h('ol', {class: 'timeline'}, [...queued, ...told.events].map((e) => h('li', {
         class: /^[A-Z]+$/.test(e.status ?? '') ? e.status : ''},
     badge(e.status), ' ', h('b', null, text(happened(e), 60)), ' ',
     e.text && e.text !== error && text(lastLine(e.text), 300),
     h('div', {class: 'when'}, clockTime(e.at), e.worker && [' · ', text(e.worker, 60)])))),
-    !told.complete && h('p', {class: 'muted'}, 'The beginning is no longer kept: this '
-        + 'is what the event stream and the runs still have.')];
+    !told.complete && h('p', {class: 'muted'}, 'This shows the latest runs. It shows every '
+        + 'change of state only for as long as the group ', groupLink(group), ' keeps events.')];
 }
 
 class View {
@@ -195,7 +201,7 @@ class View {
         this.ctx.root.append(this.progress, this.why, this.error, this.steps.node,
             h('div', {class: 'grid two gap'}, card('Task', [this.facts,
                 h('details', null, h('summary', null, 'Options'), this.options)]),
-                card('Timeline', this.time)),
+                card('History', this.time)),
             this.output, this.result, this.saved,
             h('div', {class: 'grid two'}, this.args, this.vars), this.lineage,
             this.runsCard);
@@ -282,7 +288,7 @@ class View {
         await this.steps.look(task, state, `${this.path}/steps`, signal);
         if (state === this.state_told) return;
         const past = await get(`${this.path}/timeline`, this.fields, signal);
-        if (this.put('time', [past, task.error], () => timeline(past, task.error)))
+        if (this.put('time', [past, task.error], () => timeline(past, task)))
             this.state_told = state;
     }
 

@@ -2,14 +2,16 @@
 /* Tasks: searched, a page at a time, and acted on. A page is 100 tasks however
  * many there are; a search goes on until the page is full or the reader stops it. */
 import {fill, h, refill, say, toast} from './dom.js';
-import {ageNote, get, madeAt} from './api.js';
+import {ageNote, get, madeAt, overview} from './api.js';
 import {ACTIONS, actOnAll, actOnSome, fits} from './actions.js';
+import {countKept, forgetCounts} from './counts.js';
 import {brief, count, short, tasks as some} from './format.js';
 import {KINDS, address, filterForm, read} from './filter.js';
-import {STATES, badge, button, groupLink, select, taskLink, text, waits, when}
+import {ENDED, STATES, badge, button, groupLink, limitLinks, select, taskLink, text, waits, when}
     from './parts.js';
 import {place} from './place.js';
 import {restUntil} from './scan.js';
+import {notice} from './suggestions.js';
 import {Table} from './table.js';
 import {lastLine} from './traceback.js';
 
@@ -34,7 +36,7 @@ function payload(task) {
 
 function named(task) {
     return [text(task.function, 60), task.task_name !== task.function
-        && [' ', h('span', {class: 'muted'}, text(task.task_name, 60))],
+        && [' ', h('span', {class: 'muted'}, text(task.task_name, 60))], limitLinks(task),
     h('span', {class: 'sub line-cut'}, taskLink(task), ' ',
         payload(task) && h('span', {class: 'mono'}, text(payload(task), 120)))];
 }
@@ -45,6 +47,13 @@ function moment(task) {
         return [when(task.next_run_time), h('span', {class: 'sub'}, 'next run')];
     return [when(task.last_run_time), h('span', {class: 'sub'},
         task.status === 'RUNNING' ? 'started' : 'last run')];
+}
+
+/* times_run counts the runs that have succeeded, and times_failed those that have failed since. */
+function runs({times_run: good, times_failed: bad}) {
+    if (!good && !bad) return '–';
+    return [good > 0 && h('div', null, `${count(good)} succeeded`),
+        bad > 0 && h('div', {class: 'bad-text'}, `${count(bad)} failed`)];
 }
 
 class List {
@@ -62,39 +71,38 @@ class List {
             most: PAGE, drawn: () => this.drawn(),
             row: (task) => (this.chosen.has(keyOf(task)) ? 'chosen' : '')});
         fill(this.table.node.querySelector('thead th'), h('label', {class: 'check'},
-            this.head, h('span', null, 'Choose this page')));
+            this.head, h('span', null, 'Select this page')));
         this.form = filterForm((filter) => this.go(filter));
-        this.tabs = h('div', {class: 'tabs', role: 'navigation',
+        this.tabs = h('div', {class: 'tabs states', role: 'navigation',
             'aria-label': 'Tasks by state'});
         this.kinds = h('div', {class: 'tabs kinds', role: 'navigation',
             'aria-label': 'Queued tasks by kind'});
         this.counts = {};        /* of the kinds: the last answer, its group, and `rest` */
+        this.totals = {};        /* of the states: `kept`, and its group */
         this.told = h('p', {class: 'empty', role: 'status'});
         this.build();
     }
 
     columns() {
         return [
-            {say: 'Choose', class: 'pick early', cell: (task) => h('input', {
+            {say: 'Select', class: 'pick early', cell: (task) => h('input', {
                 type: 'checkbox', checked: this.chosen.has(keyOf(task)),
-                'aria-label': `Choose ${short(task.function, 40)} ${task.id}`,
+                'aria-label': `Select ${short(task.function, 40)} ${task.id}`,
                 on: {change: (e) => this.choose(task, e.target)}})},
             {label: 'State', class: 'early', cell: (task) => [badge(task.status),
                 task.kind && h('span', {class: 'sub'}, task.kind)]},
             {label: 'Task', class: 'roomy', head: true, cell: named},
             {label: 'Group', class: 'opt', cell: (task) => groupLink(task.group_name)},
             {label: 'When', class: 'nowrap early end', cell: moment},
-            {label: 'Runs', class: 'num opt', cell: (task) => [count(task.times_run),
-                task.times_failed > 0 && h('span', {class: 'sub bad-text'},
-                    `${count(task.times_failed)} failed`)]},
-            {label: 'Why, by whom', class: 'wordy', cell: (task) => [
+            {label: 'Runs', class: 'num opt', cell: runs},
+            {label: 'Error or reason', class: 'wordy', cell: (task) => [
                 text(lastLine(task.error) || task.reason || '', 120),
                 task.worker && h('span', {class: 'sub opt'}, text(task.worker, 50))]},
         ];
     }
 
     build() {
-        this.scope = select('scope', [['some', 'the chosen'], ['all', 'all that match']],
+        this.scope = select('scope', [['some', 'the selected'], ['all', 'all that match']],
             'some', {class: 'inline'});
         this.prev = h('button', {type: 'button', 'data-key': 'p',
             on: {click: () => this.back()}}, '‹ Previous');
@@ -139,7 +147,7 @@ class List {
         this.form.set(filter);
         this.drawTabs();
         this.drawKinds();
-        this.countKinds().catch((e) => this.fail(e));
+        this.countTabs().catch((e) => this.fail(e));
         this.drawActions();
         /* After Back the same rows are there at once, and are then brought up to date. */
         const before = place.list?.result;
@@ -170,28 +178,52 @@ class List {
         if (this.next) location.hash = address(this.filter, this.next);
     }
 
+    /* The counts are those of the group. So they are left out beside other filters,
+     * whose lists hold fewer tasks. */
+    mayShow({group}) {
+        return group === this.filter.group_name
+            && Object.keys(this.filter).every((name) => COUNTED_BESIDE.includes(name));
+    }
+
     drawTabs() {
+        const kept = this.mayShow(this.totals) && this.totals.kept;
+        const number = (states) => [' ', h('span', {class: 'number'},
+            !kept.complete && states.length === 1 && ENDED.includes(states[0]) && '≈',
+            brief(states.reduce((n, status) => n + (kept[status.toLowerCase()] ?? 0), 0)))];
         const tab = (label, status) => {
             const here = (this.filter.status ?? '').toUpperCase().split(',').includes(status);
             return h('a', {href: address({...this.filter, status, kind: ''}, ''),
-                'aria-current': here ? 'page' : null}, label);
+                'aria-current': here ? 'page' : null}, label,
+            kept && number(status ? [status] : STATES));
         };
         refill(this.tabs, tab('All', ''), STATES.map((w) =>
             tab(w[0] + w.slice(1).toLowerCase(), w)));
     }
 
-    /* The counts are those of the group. So they are left out beside other filters,
-     * whose lists hold fewer tasks. */
     drawKinds() {
-        const {kinds, complete, group} = this.counts;
-        const shows = kinds && group === this.filter.group_name
-            && Object.keys(this.filter).every((name) => COUNTED_BESIDE.includes(name));
+        const {kinds, complete} = this.counts;
+        const shows = kinds && this.mayShow(this.counts);
         refill(this.kinds, h('span', {class: 'muted tabs-name'}, 'Queued:'),
             Object.entries(KINDS).map(([kind, about]) => h('a', {title: about,
                 href: address({...this.filter, status: 'QUEUED', kind}, ''),
                 'aria-current': this.filter.kind?.split(',').includes(kind) ? 'page' : null},
             kind, shows && [' ', h('span', {class: 'number'},
                 `${complete ? '' : '≈'}${brief(kinds[kind])}`)])));
+    }
+
+    async countStates() {
+        const totals = {group: this.filter.group_name};
+        if (!this.mayShow(totals)) return;
+        const {groups} = await overview(4000, this.ctx.signal);
+        await countKept(groups.filter((g) => !totals.group || g.group_name === totals.group),
+            this.ctx.signal, totals);
+        if (totals.group !== this.filter.group_name) return;
+        this.totals = totals;
+        this.drawTabs();
+    }
+
+    countTabs() {
+        return Promise.all([this.countStates(), this.countKinds()]);
     }
 
     async countKinds() {
@@ -263,6 +295,7 @@ class List {
 
     show(result, anew) {
         this.result = result;
+        notice(result.found);
         this.table.show(result.found, {anew});
     }
 
@@ -305,7 +338,7 @@ class List {
     drawChosen() {
         const n = this.chosen.size;
         const here = (this.items ?? []).filter((t) => this.chosen.has(keyOf(t))).length;
-        this.scope.options[0].textContent = n ? `the ${count(n)} chosen` : 'the chosen';
+        this.scope.options[0].textContent = n ? `the ${count(n)} selected` : 'the selected';
         this.head.checked = here > 0 && here === this.items.length;
         this.head.indeterminate = here > 0 && here < this.items.length;
     }
@@ -313,7 +346,7 @@ class List {
     async act(action) {
         const all = this.scope.value === 'all';
         if (!all && !this.chosen.size) {
-            toast('Choose tasks first, or “all that match”.', true);
+            toast('Select tasks first, or choose “all that match”.', true);
             return;
         }
         const did = all ? await actOnAll(action, this.filter)
@@ -323,14 +356,15 @@ class List {
         this.scope.value = 'some';
         this.table.rows.clear();
         this.counts.rest = 0;
-        await Promise.all([this.look(true), this.countKinds()]);
+        forgetCounts(this.ctx.signal);
+        await Promise.all([this.look(true), this.countTabs()]);
     }
 
     /* Again by itself, but not under a reader's hands. */
     again() {
         if (!this.live.checked || this.live.disabled || this.loading || this.chosen.size
             || document.querySelector('dialog[open]')) return null;
-        return Promise.all([this.look(false), this.countKinds()]);
+        return Promise.all([this.look(false), this.countTabs()]);
     }
 }
 

@@ -76,23 +76,24 @@ function table(state) {
             h('span', {class: 'sub'}, text(worker.host, 60), ` · ${worker.pid}`),
             worker.release && h('span', {class: 'sub'}, 'release ', text(worker.release, 24))]},
         {label: 'State', cell: (worker) => [badge(worker.status),
-            troubles(worker).map((t) => h('div', {class: 'bad-text'}, `Trouble: ${t}.`))]},
+            worker.loading && isLive(worker) && h('span', {class: 'sub'}, 'still loading its code'),
+            troubles(worker).map((t) => h('div', {class: 'bad-text'}, `Problem: ${t}.`))]},
         {label: 'Busy', cell: (worker) => isLive(worker) && [
             `${count(worker.running)} / ${count(worker.concurrency)}`,
             bar(worker.running, worker.concurrency,
-                `${worker.running} of ${worker.concurrency} places`)]},
+                `${worker.running} of ${worker.concurrency} slots`)]},
         {label: 'Groups', class: 'opt', cell: (worker) => words(worker.groups)
             .map((name, i) => [i > 0 && ', ', groupLink(name)])},
-        {label: 'Load', class: 'num opt', cell: (worker) => (worker.load === null
+        {label: 'Host load', class: 'num opt', cell: (worker) => (worker.load === null
             || worker.load === undefined ? '–' : worker.load.toFixed(2))},
         {label: 'Memory', class: 'num opt', cell: (worker) =>
             (worker.rss_kb
             ? bytes(worker.rss_kb * 1024) : '–')},
-        {label: 'Heartbeat', class: 'num', cell: (worker) => h('span', {
+        {label: 'Since heartbeat', class: 'num', cell: (worker) => h('span', {
             class: worker.status === 'DEAD' ? 'bad-text' : ''},
         duration(worker.heartbeat_age_ms / 1000))},
         {label: 'Tasks', cell: details},
-        {say: 'What can be done', cell: (worker) => commands(worker, state.look)},
+        {say: 'Actions', cell: (worker) => commands(worker, state.look)},
     ], {key: (worker) => worker.name, steady: true, sorted: true});
 }
 
@@ -110,10 +111,10 @@ export function page(ctx) {
         for (const d of rows.body.querySelectorAll('details'))
             if (opened.has(d.dataset.worker)) d.open = true;
         const live = workers.filter(isLive);
-        const places = live.reduce((n, w) => n + w.concurrency, 0);
+        const slots = live.reduce((n, w) => n + w.concurrency, 0);
         const busy = live.reduce((n, w) => n + w.running, 0);
         fill(sum, `${count(live.length)} ${live.length === 1 ? 'worker' : 'workers'}, `
-            + `${count(busy)} of ${count(places)} places taken`, live.length < workers.length
+            + `${count(busy)} of ${count(slots)} slots in use`, live.length < workers.length
             && `; ${count(workers.length - live.length)} dead`);
         empty.hidden = workers.length > 0;
     };

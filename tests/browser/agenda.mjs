@@ -41,7 +41,8 @@ export async function counts() {
         await use(failed.getByRole('link'));
         await page.getByText(`Page 1: ${now} tasks`).waitFor();
         equal('"Failed now" leads to as many tasks, and the tabs say which',
-            ['Failed', 'Timeout'], await page.locator('.tabs [aria-current]').allInnerTexts());
+            ['Failed', 'Timeout'], (await page.locator('.tabs [aria-current]').allInnerTexts())
+                .map((tab) => tab.split(/\s/)[0]));
     }
     for (const start_time of ['-1s', '+1h', '+1h'])
         await api('POST', '/tasks', {function: 'echo', group_name: 'tally', start_time});
@@ -57,7 +58,7 @@ export async function counts() {
 
 export async function ages() {
     await reaches((await api('POST', '/tasks', {function: 'wrong'})).id, 'FAILED');
-    const searches = /\/api\/v1\/(tasks\?|errors|schedules|groups\/[^/]+\/failed)/;
+    const searches = /\/api\/v1\/(tasks\?|errors|schedules|counts)/;
     const page = await open('#/nowhere');
     await page.route(searches, async (r) => r.fulfill({headers: {Age: '100'},
         json: await api('GET', r.request().url().split('/api/v1')[1])}));
@@ -76,16 +77,16 @@ export async function ages() {
 export async function deadWorker() {
     const worker = start(process.env.STINT, 'worker', '--config', process.env.WORKER_CONFIG,
         '--name', 'doomed', '--concurrency', '7', '--heartbeat', '0.5');
-    await until('a third worker adds its places', async () =>
+    await until('a third worker adds its slots', async () =>
         (await api('GET', '/overview')).workers.concurrency === 15);
     await stop(worker, 'SIGKILL');
     const page = await open('#/');
     await page.locator('.tile', {hasText: '1 dead'}).waitFor();
-    contains('a dead worker is no capacity', 'of 8 places',
+    contains('a dead worker is no capacity', 'of 8 slots',
         await page.locator('.tiles').innerText());
     await check(page, 'dead overview');
-    await use(page.locator('.alerts').getByRole('link', {name: 'workers'}));
-    await page.getByText('2 workers, 0 of 8 places taken; 1 dead').waitFor();
+    await use(page.locator('.alerts').getByRole('link', {name: 'Workers'}));
+    await page.getByText('2 workers, 0 of 8 slots in use; 1 dead').waitFor();
     await check(page, 'dead worker');
     await go(page, '#/groups/main', 'main');
     await until('nor does it serve its group', async () =>

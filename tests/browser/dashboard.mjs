@@ -2,6 +2,7 @@
 // The dashboard in a real browser against a real fleet: test_dashboard.sh has
 // started both.
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
+import {failedChild, floodByClicks, oneCustomer} from './clicks.mjs';
 import {errors} from './errors.mjs';
 import {kinds} from './kinds.mjs';
 import {emptied, flood, fullRedis, retries} from './incidents.mjs';
@@ -23,9 +24,10 @@ const NARROW = '390-dark-keys';
  * something to show. The last tests take tasks and a worker away, and add a worker. */
 const all = [
     [WIDE, {keys, queueing, oneTask, literally, searching, thousands, schedules, batches,
-        events, theme, lost, roles, onCall, fullRedis, retries, flood, emptied}],
+        events, theme, lost, roles, onCall, fullRedis, retries, flood, emptied, oneCustomer,
+        floodByClicks}],
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
-        longSearch, editing, again, family, agenda, counts, ages, deadWorker}],
+        longSearch, editing, again, family, agenda, counts, ages, deadWorker, failedChild}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,
         workflow}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));

@@ -20,7 +20,7 @@ export async function groups() {
     await use(page.getByRole('button', {name: 'Resume'}));
     await until('it goes on', async () =>
         (await api('GET', '/groups/side')).paused === false);
-    const events = page.getByRole('button', {name: /^Events (on|off)$/});
+    const events = page.getByRole('button', {name: /^Turn events (on|off)$/});
     const before = await events.innerText();
     await use(events);
     await until('its events were turned the other way', async () =>
@@ -105,13 +105,14 @@ export async function charts() {
 export async function breaker() {
     let page = await open('#/groups/main');
     await use(page.getByRole('button', {name: 'Breaker'}));
-    await dialog(page).getByLabel('After so many failures').fill('1');
+    await dialog(page).getByLabel('Failures that open it').fill('1');
     await use(dialog(page).getByRole('button', {name: 'Set'}));
     await toast(page, 'The breaker is set.');
     await api('POST', '/tasks', {function: 'wrong'});
     page = await open('#/');
-    await use(page.getByLabel('What needs a hand').locator('[data-code=breaker_open]')
-        .getByRole('link', {name: 'main'}));
+    await page.locator('[data-code=breaker_open]').getByRole('button', {name: 'Close the breaker'})
+        .waitFor();
+    page = await open('#/groups/main');
     const table = page.getByRole('table', {name: 'Held by the circuit breaker'});
     await table.getByText('open', {exact: true}).waitFor();
     await check(page, 'breaker');
@@ -132,7 +133,7 @@ export async function batches() {
     await api('POST', '/tasks', {function: 'echo', batch: 'import', disabled: true});
     const row = rows(page).filter({hasText: 'import'});
     for (const [name, then] of [['Close', row.getByText('closed')],
-        ['Stop', row.getByText('1 of 1')], ['Delete', page.getByText('No batch yet')]]) {
+        ['Stop', row.getByText('1 of 1')], ['Delete', page.getByText('There is no batch yet')]]) {
         await use(row.getByRole('button', {name}));
         await use(dialog(page).getByRole('button', {name}));
         await then.waitFor();
@@ -157,10 +158,10 @@ export async function workers() {
     const {workers: all} = await api('GET', '/workers');
     await page.route(/\/workers$/, (route) => route.fulfill({json: {
         workers: all.map((w) => ({...w, troubles: ['it cannot be woken']}))}}));
-    await row.getByText('Trouble: it cannot be woken.').waitFor();
+    await row.getByText('Problem: it cannot be woken.').waitFor();
     ok('its trouble is shown');
     await page.unroute(/\/workers$/);
-    await row.getByText('Trouble:').waitFor({state: 'detached'});
+    await row.getByText('Problem:').waitFor({state: 'detached'});
     await use(row.getByRole('button', {name: 'Kill'}));
     await dialog(page).waitFor();
     for (let i = 0; i < 2; i++) await page.waitForResponse(/\/workers$/);
@@ -218,6 +219,6 @@ export async function events() {
         const n = await page.locator('main tbody tr').count();
         return n >= 2 && n === await mine.count();
     });
-    await use(page.getByRole('button', {name: 'Hold'}));
-    await page.getByRole('button', {name: 'Go on'}).waitFor();
+    await use(page.getByRole('button', {name: 'Pause'}));
+    await page.getByRole('button', {name: 'Resume'}).waitFor();
 }

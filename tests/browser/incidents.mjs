@@ -12,7 +12,7 @@ import {json} from 'node:stream/consumers';
 import {fileURLToPath} from 'node:url';
 
 import {check} from './a11y.mjs';
-import {contains, equal, open, shot, unload, until} from './browser.mjs';
+import {contains, equal, open, shot, unload, until, use} from './browser.mjs';
 import {broker, queue, start, stop} from './servers.mjs';
 
 const PYTHONPATH = fileURLToPath(new URL('../../client/python', import.meta.url));
@@ -28,6 +28,22 @@ def report():
 def charge():
     if not os.path.exists(os.path.join(os.path.dirname(__file__), "mended")):
         raise KeyError("currency")
+
+@stint.task
+def invoice(customer):
+    if customer == "globex":
+        charge()
+
+@stint.task
+def label(item):
+    if item == "piano":
+        charge()
+
+@stint.task
+def order(items):
+    run = stint.current_run()
+    run.step("reserve", remind)
+    run.map("labels", label, items)
 
 @stint.task
 def mail():
@@ -76,15 +92,15 @@ async function fleetStart(receiver) {
     await until('the schedule is declared', () => f.stint('schedules').includes('backup'));
     ({child: f.broker, url: f.url} = await broker('--config', join(dir, 'broker.json'), ...at));
     f.get = async (path) => (await fetch(f.url + path)).text();
-    await until('the history has begun', async () =>
-        JSON.parse(await f.get('/api/v1/groups/main/history')).points?.length > 0);
+    // What happens before the first stored sample is in no point of the history.
+    await until('the history has begun', () => Number(f.redis('LLEN', '{stint:main}:history:hour')) > 0);
     await until('all is well', async () =>
         JSON.parse(await f.get('/api/v1/troubles')).troubles.length === 0);
     return f;
 }
 
 // Returns a function that checks that these tasks are as they were.
-function bystanders(f, fn) {
+export function bystanders(f, fn) {
     f.stint('queue-task', fn, '--id', 'next-week', '--start-time', '+168h');
     f.stint('queue-task', fn, '--id', 'disabled', '--disabled');
     f.stint('queue-task', fn, '--id', 'after', '--depends-on', 'next-week');
@@ -102,6 +118,7 @@ async function allSay(f, code, cause) {
     const notice = page.locator(`.alerts [data-code=${code}]`, {hasText: cause});
     await notice.waitFor();
     console.log(`# the first page names ${code} after ${Date.now() - begun} ms`);
+    await use(notice.locator('summary'));
     await check(page, `incident-${code}`);
     const remedy = (await notice.locator('.remedy').innerText()).replace('What to do: ', '');
     const finding = JSON.parse(f.stint('doctor', '--json')).findings.find((one) => one.code === code);
@@ -133,10 +150,10 @@ async function isOver(f, notice, code) {
     await shot(notice.page(), `incident-${code}-over`);
 }
 
-const count = (f, ...filter) =>
+export const count = (f, ...filter) =>
     f.stint('list', '--limit', '0', '--json', ...filter).split('\n').filter(Boolean).length;
 
-const incident = (play) => async () => {
+export const incident = (play) => async () => {
     const receiver = createServer();
     try {
         const f = await fleetStart(receiver);
@@ -161,6 +178,8 @@ export const fullRedis = incident(async (f) => {
     f.broker.kill('SIGCONT');
     contains('queueing is refused', 'OOM', f.tries('queue-task', 'remind').stderr);
     const notice = await allSay(f, 'memory_full', 'above maxmemory 12.0 MiB');
+    await notice.page().locator('.tile.bad', {hasText: 'Redis memory'}).getByText('of 12 MiB').waitFor();
+    contains('the problem is critical', 'Critical', await notice.innerText());
     await follow(f, notice, 'memory');
     await until('queueing works', () => f.tries('queue-task', 'remind').status === 0);
     await notice.page().locator('[data-code=retention_shortened]').waitFor();

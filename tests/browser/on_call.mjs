@@ -69,10 +69,11 @@ function commandsAnswer() {
 }
 
 async function pagesAnswer(url) {
-    // Clicks on a notice of the first page.
-    const follow = async (name, heading) => {
+    // Clicks on the link of a problem on the first page.
+    const follow = async (words, heading) => {
         const page = await open('#/', url);
-        await use(page.getByLabel('What needs a hand').getByRole('link', {name, exact: true}));
+        await use(page.getByLabel('Problems').getByRole('listitem').filter({hasText: words})
+            .getByRole('link', {name: heading, exact: true}).first());
         await page.getByRole('heading', {name: heading, exact: true}).waitFor();
         await rows(page).first().waitFor();
         return page;
@@ -89,7 +90,9 @@ async function pagesAnswer(url) {
     page = await follow('schedule weekly-report', 'Schedules');
     contains('the late one is there', 'weekly-report', await row(page, 'late'));
 
-    page = await follow('customer/acme', 'Backlog');
+    page = await follow('customer/acme', 'Tasks');
+    contains('the link lists the tasks of the customer', 'customer/acme', await row(page, 'slow'));
+    page = await open('#/backlog', url);
     contains('the customer has its count', '870', await row(page, 'customer/acme'));
     await check(page, 'on-call-backlog');
     await use(rows(page).filter({hasText: 'customer/tiny'}).getByRole('link', {name: '2'}));

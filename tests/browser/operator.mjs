@@ -145,9 +145,10 @@ export async function longSearch() {
 
     const offered = () => page.locator('.top-bar button').allInnerTexts();
     equal('waiting tasks cannot be requeued', false, (await offered()).includes('Requeue'));
-    await use(page.getByRole('link', {name: 'Failed', exact: true}));
+    await use(page.getByRole('link', {name: /^Failed\b/}));
     await page.getByText('No task matches').waitFor();
-    equal('the tab keeps the focus', 'Failed', await page.locator(':focus').innerText());
+    equal('the tab keeps the focus', 'Failed',
+        (await page.locator(':focus').innerText()).split(/\s/)[0]);
     equal('actions fit the tab', ['Requeue', 'Delete'], await offered());
     await page.locator('thead input').press('?');
     await page.locator('dialog').waitFor();
@@ -309,7 +310,7 @@ export async function redisAway() {
     queue({function: 'f'}, 3, '--url', url);
     expect(/status of 503/);
     const page = await open('#/', home);
-    await page.getByText('3 queued in all').waitFor();
+    await page.getByText('3 queued in total').waitFor();
     const isGrey = () => page.evaluate(() => new Set(['.tile .big', '.tile dt'].map((part) =>
         getComputedStyle(document.querySelector(part)).color)).size === 1);
     equal('current numbers are not grey', false, await isGrey());
@@ -317,12 +318,12 @@ export async function redisAway() {
     await stop(redis, 'SIGTERM');
     await page.getByText(/Redis cannot be reached.*as of .*\d\d:\d\d:\d\d UTC/).waitFor();
     equal('old numbers stay, in grey', [true, true],
-        [await page.getByText('3 queued in all').isVisible(), await isGrey()]);
+        [await page.getByText('3 queued in total').isVisible(), await isGrey()]);
     await check(page, 'stale');
 
     startRedis();
     await page.locator('#lost').waitFor({state: 'hidden'});
     queue({function: 'f'}, 1, '--url', url);
-    await page.getByText('4 queued in all').waitFor();
+    await page.getByText('4 queued in total').waitFor();
     equal('with Redis, the numbers are current again', false, await isGrey());
 }

@@ -11,6 +11,8 @@ export async function pages() {
         ['group', '#/groups/main', 'main', '.plot .line'],
         ['tasks', '#/tasks?group_name=main', 'Tasks', 'tbody tr'],
         ['failed', '#/tasks?status=FAILED&text=script', 'Tasks', 'tbody tr'],
+        ['workflows', '#/workflows', 'Workflows', ':is(tbody tr, .empty:visible)'],
+        ['functions', '#/functions', 'Functions', 'tbody tr'],
         ['errors', '#/errors', 'Errors', 'tbody tr'],
         ['backlog', '#/backlog', 'Backlog', ':is(tbody tr, .empty:visible)'],
         ['task', `#/tasks/main/${ids.hostile}`, 'hostile', '.timeline li'],

@@ -35,7 +35,7 @@ export async function workflow() {
     await row('ship').getByRole('button', {name: 'Retry from here (ship)'}).waitFor();
     await check(page, 'workflow');
 
-    await use(row('labels').getByRole('link'));
+    await use(page.locator('.steps .child').getByRole('link', {name: 'label'}));
     await row('print').getByText('"A"').waitFor();
     await use(page.locator('.facts').getByRole('link', {name: 'order-1'}));
 
