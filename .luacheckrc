@@ -5,7 +5,7 @@ std = {read_globals = {
     'error', 'ipairs', 'next', 'pairs', 'require', 'tonumber', 'type', 'unpack',
     bit = {fields = {'band', 'bxor'}},
     math = {fields = {'abs', 'ceil', 'floor', 'huge', 'max', 'min'}},
-    redis = {fields = {'call', 'error_reply', 'pcall', 'sha1hex'}},
+    redis = {fields = {'acl_check_cmd', 'call', 'error_reply', 'pcall', 'sha1hex'}},
     string = {fields = {'byte', 'char', 'find', 'format', 'gmatch', 'gsub', 'lower', 'reverse',
                         'match', 'rep', 'sub'}},
     table = {fields = {'concat', 'insert', 'remove', 'sort'}},

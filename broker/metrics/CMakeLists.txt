@@ -6,6 +6,7 @@ target_sources(stinthttp PRIVATE
   metric_writer.c
   metrics.c
   metrics_late.c
+  metrics_memory.c
   metrics_schedules.c
   metrics_troubles.c
   snapshot.c

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Computes how many workers a group should have. It needs slots for the tasks
  * that arrive (their rate times the mean run time, Little's law) and slots to
- * start all due tasks within the target time. The number of workers is the
+ * start its demand within the target time. The number of workers is the
  * number of slots divided by the concurrency of one worker. */
 #include <math.h>
 #include <string.h>
@@ -25,7 +25,18 @@ static int64_t workers_for(double slots, double concurrency)
     return n > WORKERS_MOST ? WORKERS_MOST : n > 0 ? (int64_t)n : 0;
 }
 
-/* Without limits. */
+/* Returns the slots for what arrives, and for starting `tasks` in time. While
+ * tasks are held, no more slots can be used than the limits have given out. */
+static double slots_for(const struct scale_input *in, int64_t tasks)
+{
+    double slots =
+        (in->arrivals_per_s + (double)tasks / in->target_s) * in->run_mean_s;
+    double usable = fmax((double)in->due + (double)(in->running + in->assigned),
+                         in->started_per_s * in->run_mean_s);
+    return in->held > 0 ? fmin(slots, usable) : slots;
+}
+
+/* Without the bounds on the workers. */
 static int64_t scale_wanted(const struct scale_input *in, double concurrency,
                             const char **reason)
 {
@@ -37,10 +48,9 @@ static int64_t scale_wanted(const struct scale_input *in, double concurrency,
                               : "nothing is known of its runs";
         return at_least(held, in->due > 0 ? at_least(in->workers, 1) : 0);
     }
-    double slots = in->arrivals_per_s * in->run_mean_s;
-    int64_t steady = workers_for(slots, concurrency);
-    int64_t wanted = workers_for(
-        slots + (double)in->due * in->run_mean_s / in->target_s, concurrency);
+    int64_t steady = workers_for(slots_for(in, 0), concurrency);
+    int64_t wanted =
+        workers_for(slots_for(in, in->due + in->behind), concurrency);
     *reason = wanted > steady ? "what is due is to be started in time"
                               : "for what comes";
     if (in->due > 0)
@@ -113,6 +123,33 @@ static double arrivals_per_s(const struct snapshot_group *g)
     return g->rate.queued_per_s;
 }
 
+static struct scale_input input_of(const struct snapshot_group *g)
+{
+    const struct stint_stats *t = &g->stats;
+    int64_t due = t->paused != 0 ? 0 : t->due;
+    return (struct scale_input){.due = due,
+                                .running = t->running,
+                                .assigned = t->assigned,
+                                .workers = t->workers,
+                                .arrivals_per_s = arrivals_per_s(g),
+                                .run_mean_s = run_mean_s(g),
+                                .target_s = TARGET_S,
+                                .held = t->due_held + t->due - due,
+                                .behind = at_least(t->demand - due, 0),
+                                .started_per_s = g->rate.started_per_s};
+}
+
+/* Until a run has ended, each task that could start asks for a slot. */
+int64_t scale_slots(const struct snapshot_group *g)
+{
+    const struct scale_input in = input_of(g);
+    int64_t taken = in.running + in.assigned;
+    if (in.run_mean_s <= 0)
+        return taken + in.due;
+    return at_least(at_least(taken, in.due > 0),
+                    workers_for(slots_for(&in, in.due + in.behind), 1));
+}
+
 struct scale_asked {
     int64_t target_s, least, most;
 };
@@ -122,24 +159,19 @@ static json_t *group_json(const struct snapshot *s,
                           const struct scale_asked *asked, int64_t *recommended)
 {
     const char *reason;
-    const struct scale_input in = {.due = g->stats.due,
-                                   .running = g->stats.running,
-                                   .assigned = g->stats.assigned,
-                                   .workers = g->stats.workers,
-                                   .concurrency = concurrency_of(s, g->name),
-                                   .arrivals_per_s = arrivals_per_s(g),
-                                   .run_mean_s = run_mean_s(g),
-                                   .target_s = (double)asked->target_s,
-                                   .least = asked->least,
-                                   .most = asked->most};
+    struct scale_input in = input_of(g);
+    in.concurrency = concurrency_of(s, g->name);
+    in.target_s = (double)asked->target_s;
+    in.least = asked->least;
+    in.most = asked->most;
     *recommended = scale_recommend(&in, &reason);
-    return json_pack("{s:s, s:I, s:I, s:f, s:I, s:f, s:f, s:f, s:s}",
+    return json_pack("{s:s, s:I, s:I, s:f, s:I, s:f, s:f, s:f, s:s, s:I}",
                      "group_name", g->name, "workers", (json_int_t)in.workers,
                      "recommended", (json_int_t)*recommended,
                      "queue_time_p95_s", g->rate.queue_time.p95_s, "due",
-                     (json_int_t)in.due, "rate_per_s", in.arrivals_per_s,
+                     (json_int_t)g->stats.due, "rate_per_s", in.arrivals_per_s,
                      "run_mean_s", in.run_mean_s, "concurrency", in.concurrency,
-                     "reason", reason);
+                     "reason", reason, "demand", (json_int_t)g->stats.demand);
 }
 
 int autoscale_get(stint *s, struct http_call *c, struct stint_err *err)

@@ -10,6 +10,7 @@
 
 #include "metric_writer.h"
 #include "metrics_late.h"
+#include "metrics_memory.h"
 #include "metrics_schedules.h"
 #include "metrics_troubles.h"
 #include "snapshot.h"
@@ -26,6 +27,10 @@ static int64_t scheduled_of(const struct snapshot_group *g)
     X("tasks_queued", g->stats.queued,                                         \
       "Tasks that wait to be assigned, due or scheduled.")                     \
     X("tasks_due", g->stats.due, "Of the queued tasks: due now.")              \
+    X("demand_slots", scale_slots(g),                                          \
+      "Slots of workers that the group asks for.")                             \
+    X("demand_tasks", g->stats.demand,                                         \
+      "Due tasks that more workers would get done.")                           \
     X("tasks_scheduled", scheduled_of(g), "Of the queued tasks: due later.")   \
     X("tasks_unknown", g->stats.unknown,                                       \
       "Due tasks of a function that no worker knew or had room for.")          \
@@ -40,7 +45,7 @@ static int64_t scheduled_of(const struct snapshot_group *g)
     X("group_paused", g->stats.paused != 0, "1: nothing of it is handed out.")
 
 /* Autoscalers read the first gauges, so even a group with is_brief has them. */
-#define GAUGES_ALWAYS 2
+#define GAUGES_ALWAYS 3
 
 static int64_t gauge_value(const struct snapshot_group *g, size_t i)
 {
@@ -232,7 +237,7 @@ static void worker_states_show(struct metric_writer *e,
                                const struct snapshot *s)
 {
     static const char *const words[] = {"ACTIVE", "DISABLED", "TERMINATING",
-                                        "KILLED", "DEAD"};
+                                        "KILLED", "DEAD",     "LOADING"};
     metric_family(e, "stint_workers", METRIC_GAUGE, "Workers by their status.");
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         const struct metric_label status = {"status", words[i]};
@@ -341,6 +346,7 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         int answers = rc == 0 || why.code == STINT_REDIS;
         is_up &= metrics_troubles_show(&e, answers ? s : NULL) == 0;
         self_show(&e, is_up);
+        metrics_memory_show(&e, rc == 0 ? s : NULL);
         groups_show(&e, &snap);
         ended_show(&e, &snap);
         rates_show(&e, &snap);

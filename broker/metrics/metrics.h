@@ -23,8 +23,16 @@ struct scale_input {
     double target_s;       /* the longest queue time that is wanted */
     /* The bounds on the workers. A `most` of 0 means no limit. */
     int64_t least, most;
+    /* The tasks that are due, but that a limit, a breaker or a pause keeps from
+     * the workers, and those of them that count as demand. */
+    int64_t held, behind;
+    double started_per_s;
 };
 /* Returns how many workers the group should have; *reason is a constant. */
 int64_t scale_recommend(const struct scale_input *in, const char **reason);
+
+struct snapshot_group;
+/* Returns how many slots the group asks for, with the default target. */
+int64_t scale_slots(const struct snapshot_group *g);
 
 #endif

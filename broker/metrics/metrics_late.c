@@ -3,6 +3,7 @@
  * limits and the newest releases. The keys of limits are never labels. */
 #include "metrics_late.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@ enum { LIMITS_MAX = 500, RELEASES_MAX = 10 };
 static const char *const reasons[] = {"worker",  "paused", "function",
                                       "breaker", "limit",  "parent"};
 enum { REASONS = sizeof(reasons) / sizeof(*reasons) };
+enum { WORKER, PAUSED, FUNCTION, BREAKER };
 
 struct late {
     double tasks, wait_s;
@@ -80,6 +82,26 @@ static void groups_show(struct metric_writer *e, const struct reading *r,
         }
 }
 
+/* One series for all causes, so that an alert on it lasts while they take
+ * turns. */
+static void unstarted_show(struct metric_writer *e, const struct reading *r,
+                           const struct snapshot *snap)
+{
+    metric_family(
+        e, "stint_unstarted_seconds", METRIC_GAUGE,
+        "The longest wait of a due task that is not held on purpose.");
+    for (size_t k = 0; k < snap->n_groups; k++) {
+        const struct snapshot_group *g = &snap->groups[k];
+        const struct metric_label group = {"group", g->name};
+        const struct late *late = r->groups[k];
+        double wait_s = fmax(
+            fmax((double)g->stats.oldest_demand_ms / 1000, late[WORKER].wait_s),
+            fmax(late[FUNCTION].wait_s, late[BREAKER].wait_s));
+        if (!g->is_brief)
+            metric_number(e, &group, 1, g->stats.paused != 0 ? 0 : wait_s);
+    }
+}
+
 static void limits_show(struct metric_writer *e, const struct reading *r,
                         const struct snapshot *snap, int is_wait)
 {
@@ -135,6 +157,7 @@ int metrics_late_show(struct metric_writer *e, stint *s,
         limits_show(e, r, snap, second);
         releases_show(e, r, second);
     }
+    unstarted_show(e, r, snap);
     free(r);
     return rc;
 }

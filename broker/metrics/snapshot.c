@@ -112,7 +112,9 @@ static int see_worker(const struct stint_worker_status *w, void *arg)
     if (one == NULL)
         return s->failed = 1;
     s->n_workers++;
-    snprintf(one->status, sizeof(one->status), "%s", w->status);
+    int is_loading = w->is_loading && strcmp(w->status, "ACTIVE") == 0;
+    snprintf(one->status, sizeof(one->status), "%s",
+             is_loading ? "LOADING" : w->status);
     one->is = *w;
     one->is.troubles = NULL; /* only their number is kept */
     one->name = strdup(w->name);

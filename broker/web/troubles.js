@@ -102,7 +102,7 @@ function whole(t, opened, done) {
 /* Returns the lines for a list of problems, the critical ones first. */
 function lines(troubles, opened, done) {
     const byCode = new Map();
-    for (const t of troubles) byCode.set(t.code, [...byCode.get(t.code) ?? [], t]);
+    for (const t of troubles) if (!t.cause) byCode.set(t.code, [...byCode.get(t.code) ?? [], t]);
     return [...byCode.values()].sort(([a], [b]) => isCritical(b) - isCritical(a))
         .flatMap((same) => [...same.slice(0, NAMED).map((t) => whole(t, opened, done)),
             same.length > NAMED && line(same[0], severity(same[0]), h('span', null, withCommands(

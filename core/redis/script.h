@@ -146,6 +146,8 @@ enum {
     STATS_REPLY_FAILED_RUNS = 23,
     STATS_REPLY_DUE_HELD = 24,
     STATS_REPLY_IDLE = 25,
+    STATS_REPLY_BEHIND = 26,
+    STATS_REPLY_BEHIND_WAIT = 27,
 };
 
 /* The positions in the reply of wake. */

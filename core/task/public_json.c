@@ -358,6 +358,10 @@ json_t *release_json(const struct stint_release *r)
     json_put(o, "release", json_of_text(r->name));
     json_put(o, "first_seen", json_of_time(r->first_seen_ms));
     json_put(o, "workers", json_of_number(r->workers));
+    if (r->load_error != NULL) {
+        json_put(o, "load_error", json_of_text(r->load_error));
+        json_put(o, "load_error_time", json_of_time(r->load_error_ms));
+    }
     return o;
 }
 
@@ -414,6 +418,8 @@ json_t *finding_json(const struct stint_finding *f)
     json_put(o, "text", json_of_text(f->text));
     json_put(o, "advice", json_of_text(f->advice));
     json_put(o, "code", json_of_text(f->trouble ? f->trouble->code : NULL));
+    if (f->trouble && f->trouble->cause)
+        json_put(o, "cause", json_of_text(f->trouble->cause));
     return o;
 }
 
@@ -430,6 +436,8 @@ json_t *trouble_json(const struct stint_trouble *t, bool hides_error)
     json_put(o, "remedy", json_of_text(t->remedy));
     json_put(o, "error",
              json_of_text(t->error && hides_error ? JSON_HIDDEN : t->error));
+    if (t->cause)
+        json_put(o, "cause", json_of_text(t->cause));
     return o;
 }
 

@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: MIT
-# As many workers as the queue needs, without KEDA: by what is due and what runs,
-# which prometheus-adapter brings from Prometheus. A worker runs 4 tasks at once
-# (settings.yaml): there are to be no more than 4 due tasks for each, and about 3
-# that run. The larger of both counts. It needs these rules there:
+# As many workers as the queue needs, without KEDA: by the slots that the group asks
+# for, which prometheus-adapter brings from Prometheus. A worker has 4 slots
+# (settings.yaml), and the target leaves one of them spare. The adapter needs this rule:
 #   externalRules:
-#     - seriesQuery: stint_tasks_due
-#       resources: {namespaced: false}
-#       metricsQuery: 'max by (group) (<<.Series>>{<<.LabelMatchers>>})'
-#     - seriesQuery: stint_tasks_running
+#     - seriesQuery: stint_demand_slots
 #       resources: {namespaced: false}
 #       metricsQuery: 'max by (group) (<<.Series>>{<<.LabelMatchers>>})'
 # Take `replicas` out of worker.yaml.
@@ -24,14 +20,7 @@ spec:
     - type: External
       external:
         metric:
-          name: stint_tasks_due
-          selector:
-            matchLabels: {group: main}
-        target: {type: AverageValue, averageValue: "4"}
-    - type: External
-      external:
-        metric:
-          name: stint_tasks_running
+          name: stint_demand_slots
           selector:
             matchLabels: {group: main}
         target: {type: AverageValue, averageValue: "3"}

@@ -26,6 +26,24 @@ groups:
             Workers finish what they run and keep the results; nothing is handed
             out. stint doctor says more.
 
+      # ---- The symptom -------------------------------------------------------
+      # The cause is no label, because causes may take turns, and each new label
+      # would be a new page. The alerts on single causes below are tickets.
+      - alert: StintWorkNotStarting
+        expr: max by (group) (stint_unstarted_seconds{job="stint"}) > 240
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.group }}: due tasks have not started for minutes"
+          cause: >-
+            {{ $of := printf "stint_trouble{job='stint',group='%s',code=~'%%s'}" $labels.group -}}
+            {{ $load := printf $of "load_failing" -}}
+            {{ $workers := printf $of "group_unserved|group_stuck|workers_behind" -}}
+            {{ $functions := printf $of "function_unserved|breaker_open" -}}
+            {{ with printf "%s or on () %s or on () %s" $load $workers $functions | query -}}
+            {{ . | first | label "code" }}{{ else }}unknown{{ end }}
+          description: stint doctor says more, and what to do.
+
       # ---- Troubles ----------------------------------------------------------
       - alert: StintFault
         expr: max by (code, shard) (stint_trouble{job="stint",severity="fault"})
@@ -37,14 +55,14 @@ groups:
       - alert: StintNoWorkers
         expr: max by (group) (stint_trouble{job="stint",code="group_unserved"})
         for: 2m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }}: tasks are due and no worker serves them"
           description: stint doctor says more, and what to do.
       - alert: StintStuck
         expr: max by (group) (stint_trouble{job="stint",code="group_stuck"})
         for: 5m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }}: tasks are due, workers live, none starts"
           description: stint doctor says more, and what to do.
@@ -54,21 +72,21 @@ groups:
           or max by (group) (stint_trouble{job="stint",code="group_paused"})
           and max by (group) (stint_tasks_due{job="stint"}) > 0
         for: 9m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }}: due tasks have waited for ten minutes"
           description: stint doctor says more, and what to do.
       - alert: StintFunctionUnserved
         expr: max by (group) (stint_trouble{job="stint",code="function_unserved"})
         for: 6m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }}: no worker can run a function"
           description: stint doctor says more, and what to do.
       - alert: StintBreakerHolds
         expr: max by (group) (stint_trouble{job="stint",code="breaker_open"})
         for: 6m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }}: a breaker holds tasks"
           description: stint doctor says more, and what to do.

@@ -207,6 +207,13 @@ static void many_keys(void)
          NULL, NULL);
 }
 
+/* many_keys with a task that has long waited for a worker. */
+static void keys_lack_workers(void)
+{
+    many_keys();
+    eval("redis.call('ZADD', '" G ":queued', 1, 'ready')", NULL, NULL);
+}
+
 /* many_keys when the reaper has taken so many steps. */
 static void keys_counted(int steps)
 {
@@ -747,6 +754,8 @@ static const struct one ones[] = {
     {"sample", "3,000 keys", .prepare = many_keys},
     {"sample", "3,000 keys, a later step", .prepare = keys_half_counted},
     {"stats", "3,000 keys", .prepare = many_keys, .args = {"breakers"}},
+    {"stats", "3,000 keys, their demand", .prepare = keys_lack_workers,
+     .args = {"breakers"}},
     {"stats", "3,000 keys, counted", .prepare = keys_all_counted},
     {"limits", "3,000 keys", .prepare = many_keys, .args = {"0"}},
     {"backlog", "3,000 keys", .prepare = many_keys},

@@ -138,6 +138,7 @@ SHOWS(on_step, stint_step)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
+SHOWS(on_shard_memory, stint_shard_memory)
 SHOWS(on_stray_limit, stint_stray_limit)
 SHOWS(on_failures, stint_failure)
 SHOWS(on_schedule, stint_schedule)
@@ -431,6 +432,8 @@ static int is_missing(int kind)
     X(stint_release_of, -(stint_release_of(O("w")) != NULL))                   \
     X(stint_close_breaker, stint_close_breaker(N(s), N("g"), N("f"), E))       \
     X(stint_memory, stint_memory(N(s), O(&memory_set), O(NULL), O(NULL), E))   \
+    X(stint_shard_memory,                                                      \
+      stint_shard_memory(N(s), N(on_shard_memory), O(NULL), E))                \
     X(stint_set_memory, stint_set_memory(N(s), 80, -1, E))                     \
     X(stint_retention, stint_retention(N(s), N("g"), N(&(int64_t){0}), E))     \
     X(stint_set_retention, stint_set_retention(N(s), N("g"), 0, E))            \

@@ -40,39 +40,39 @@ tests:
       - eval_time: 12m
         alertname: StintNoWorkers
         exp_alerts:
-          - exp_labels: {severity: page, group: a}
+          - exp_labels: {severity: ticket, group: a}
             exp_annotations:
               summary: "a: tasks are due and no worker serves them"
               description: *doctor
       - eval_time: 12m
         alertname: StintStuck
         exp_alerts:
-          - exp_labels: {severity: page, group: b}
+          - exp_labels: {severity: ticket, group: b}
             exp_annotations:
               summary: "b: tasks are due, workers live, none starts"
               description: *doctor
       - eval_time: 12m
         alertname: StintBacklogOld
         exp_alerts:
-          - exp_labels: {severity: page, group: c}
+          - exp_labels: {severity: ticket, group: c}
             exp_annotations:
               summary: "c: due tasks have waited for ten minutes"
               description: *doctor
-          - exp_labels: {severity: page, group: d}
+          - exp_labels: {severity: ticket, group: d}
             exp_annotations:
               summary: "d: due tasks have waited for ten minutes"
               description: *doctor
       - eval_time: 12m
         alertname: StintFunctionUnserved
         exp_alerts:
-          - exp_labels: {severity: page, group: e}
+          - exp_labels: {severity: ticket, group: e}
             exp_annotations:
               summary: "e: no worker can run a function"
               description: *doctor
       - eval_time: 12m
         alertname: StintBreakerHolds
         exp_alerts:
-          - exp_labels: {severity: page, group: f}
+          - exp_labels: {severity: ticket, group: f}
             exp_annotations:
               summary: "f: a breaker holds tasks"
               description: *doctor
@@ -118,6 +118,24 @@ tests:
             exp_annotations:
               summary: "Stint has the trouble schedule_missing"
               description: *doctor
+
+  - name: the symptom pages while its causes take turns, and a short wait does not
+    interval: 30s
+    input_series:
+      - {series: 'stint_unstarted_seconds{job="stint",group="a"}', values: '0+30x20'}
+      - {series: 'stint_unstarted_seconds{job="stint",group="b"}', values: '200x20'}
+      - {series: 'stint_trouble{job="stint",code="group_unserved",group="a"}', values: '1x10 stale'}
+      - {series: 'stint_trouble{job="stint",code="breaker_open",group="a"}', values: '_x11 1x9'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: StintWorkNotStarting, exp_alerts: []}
+      - eval_time: 6m
+        alertname: StintWorkNotStarting
+        exp_alerts:
+          - exp_labels: {severity: page, group: a}
+            exp_annotations:
+              summary: "a: due tasks have not started for minutes"
+              cause: breaker_open
+              description: stint doctor says more, and what to do.
 
   - name: Redis is away for one broker of two, then for both
     interval: 30s

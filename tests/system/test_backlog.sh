@@ -85,8 +85,10 @@ limit customer/acme 9
 limit customer/tiny 1
 limit gpu 1
 parent (all) 3" "$(late main)"
-equal "a group without a worker" "worker (all) 4" "$(late idle)"
-equal "a paused group" "paused (all) 1" "$(late paused)"
+equal "a group without a worker" "worker (all) 4
+worker stay 4" "$(late idle)"
+equal "a paused group" "paused (all) 1
+paused stay 1" "$(late paused)"
 equal "a limit counts the waiting tasks of its keys, due or not" 11 "$(limit tasks_waiting customer)"
 equal "and the running ones" 2 "$(limit tasks_running customer)"
 equal "a key counts its own" 10 "$(limit tasks_waiting customer/acme)"
@@ -183,7 +185,8 @@ kill_hard "$worker_pid"
 
 S group wide --parts 4
 queue 40 wide stay ',"group_name":"wide"'
-equal "the parts of a group are added up" "worker (all) 40" "$(late wide)"
+equal "the parts of a group are added up" "worker (all) 40
+worker stay 40" "$(late wide)"
 
 # ---- More keys than one call counts ----------------------------------------------------
 

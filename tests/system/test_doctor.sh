@@ -77,10 +77,10 @@ finds "no port at all" 0 'ok +access .*this host only'
 
 finds "nobody works" 0 'warning +workers +no worker takes tasks'
 "$STINT" queue-task nap --group-name lonely >/dev/null
-finds "a group without workers" 0 'warning +groups +group lonely has 1 tasks due'
+finds "a group without workers" 0 ' +affects: group lonely has 1 tasks due'
 "$STINT" queue-task nap --group-name lonelier --id second >/dev/null
-finds "two of them" 0 'warning +groups +group lonelier .* no worker \[group_unserved\]'
-contains "each is a finding" "group lonely has" "$out"
+finds "two of them" 0 ' +affects: group lonelier .* no worker \[group_unserved\]'
+contains "each is listed" "group lonely has" "$out"
 exits "the second goes" 0 "$STINT" delete-task second
 echo '{"tasks": {"other": {"exec": ["true"]}}}' >"$tmp/worker.json"
 worker w1 --group lonely

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # A worker counts when it has loaded: before that it is not healthy, and serves no group.
+# The error of a worker that could not load outlives it.
 # shellcheck disable=SC2317 # until_true calls functions
 . "$(dirname "$0")/lib.sh"
 . "$here/broker.sh"
@@ -36,12 +37,29 @@ contains "it says why" "has not loaded" "$errout"
 serving 0 || fail "it serves a group"
 touch go
 ended "$worker_pid" 30
+error="ImportError: cannot import name 'Invoice'"
+exits "doctor" 0 "$STINT" doctor
+contains "has the error of the worker that is gone" "$error [load_failing]" "$out"
+equal "as the only trouble" 1 "$(grep -c '^warning .*\]$' <<<"$out")"
+contains "with what it affects" "and no worker [group_unserved]" "$out"
+contains "releases has it" "$error" "$("$STINT" releases | grep '^v2 ')"
+broker b
+api() { # PATH EXPRESSION
+    curl -s "$url/api/v1/$1" | python3 -c "import json, sys; a = json.load(sys.stdin); print($2)"
+}
+equal "HTTP names the cause of the others" \
+    "load_failing:None no_workers:load_failing group_unserved:load_failing" \
+    "$(api troubles '*("%s:%s" % (t["code"], t.get("cause")) for t in a["troubles"])')"
+contains "and has the error of the release" "$error" "$(api releases 'a["releases"][0]["load_error"]')"
+equal "the metrics keep all codes" 3 "$(curl -s "$url/metrics" | grep -c '^stint_trouble{')"
+exits "fsck knows the key" 0 "$STINT" fsck
 
 rm broken
 worker good --python shop --concurrency 1 --release v3
 until_true 30 "one that has loaded is healthy" "$STINT" healthy worker
 exits "and runs the task" 0 "$STINT" wait first --timeout 100
 serving 1 || fail "it serves no group"
+equal "that ends the trouble" 0 "$("$STINT" doctor | grep -c load_failing)"
 kill "$worker_pid"
 ended "$worker_pid" 30
 
@@ -51,7 +69,6 @@ has_trouble() { [[ $("$STINT" workers) = *ACTIVE*"cannot load"* ]]; }
 until_true 30 "a worker can load only some functions" has_trouble
 exits "it is not healthy either" 1 "$STINT" healthy worker
 
-broker b
 exits "a broker is healthy" 0 env STINT_HEALTH_PORT="${url##*:}" "$STINT" healthy broker
 reserve_port
 exits "a closed port is not" 1 env STINT_HEALTH_PORT="$port" "$STINT" healthy broker

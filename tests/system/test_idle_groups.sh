@@ -36,6 +36,7 @@ contains "the overview has the rates of an idle group" '"queued_per_s":0' "$(tr 
 fetch /metrics
 equal "an idle group has its counts" 'stint_tasks_queued{group="g7"} 0
 stint_tasks_due{group="g7"} 0
+stint_demand_slots{group="g7"} 0
 stint_tasks_retained{group="g7"} 1
 stint_tasks_ended_total{group="g7",status="COMPLETED"} 1
 stint_tasks_ended_total{group="g7",status="FAILED"} 0' "$(grep 'group="g7"' answer)"

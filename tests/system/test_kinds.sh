@@ -144,7 +144,7 @@ exits "two views" 2 "$STINT" stats --kept --functions
 
 late() { "$STINT" backlog --group "$1" | awk 'NR > 1 { print $3, $4 }' | xargs; }
 many 200 '"function":"few","group_name":"small"'
-equal "200 tasks are no flood" "(all) 200" "$(late small)"
+equal "200 tasks are counted exactly" "(all) 200 few 200" "$(late small)"
 S queue-task flood --id weekly --cronline '0 8 1 1 *' --start-time +1h
 many 18000 '"function":"flood"'
 many 6000 '"function":"other"'

@@ -182,7 +182,7 @@ queue() { # N FUNCTION
 }
 completed() { [ "$("$STINT" stats --group shop --json | json_field completed)" = "$1" ]; }
 is_loading() { grep -q 'still loading' <<<"$("$STINT" workers)"; }
-has_history() { curl -s "$url/api/v1/groups/shop/history" | grep -q '"completed"'; }
+has_history() { [ "$(redis-cli -s "$tmp/s" EXISTS '{stint:shop}:history:hour')" = 1 ]; }
 worker first --python shop --concurrency 1 --group shop --release v1
 first=$worker_pid
 until_true 30 "a worker loads its tasks" is_loading

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* stint doctor: checks how Redis is set up, and lists the troubles. */
+#include <string.h>
+
 #include "cli.h"
 
 const char cmd_doctor_usage[] =
@@ -7,40 +9,83 @@ const char cmd_doctor_usage[] =
     "\n"
     "Checks how Redis is set up, lists all troubles with their codes, and\n"
     "says what to do. It changes nothing. The exit status is 1 if there is\n"
-    "a fault.\n"
+    "a fault. A trouble that follows from another is listed under it.\n"
     "\n"
     "  --durability N    Report a fault if Redis keeps less than this\n"
     "                    level, which is 1, 2 or 3.\n";
+
+enum { AFFECTED_SHOWN = 5 };
 
 struct doctor_out {
     bool json;
     json_t *findings;
 };
 
-static int finding_print(const struct stint_finding *f, void *arg)
+static const char *text_of(const json_t *finding, const char *name)
+{
+    return json_string_value(json_object_get(finding, name));
+}
+
+/* Returns the finding that is the cause of a trouble, or NULL. Of several, it
+ * prefers the one of the trouble's group. */
+static json_t *cause_find(const json_t *findings, const struct stint_trouble *t)
+{
+    json_t *found = NULL, *one;
+    size_t i;
+    json_array_foreach (findings, i, one) {
+        const char *code = text_of(one, "code"), *group = text_of(one, "group");
+        if (code && !strcmp(code, t->cause) &&
+            (!found ||
+             (group && t->group_name && !strcmp(group, t->group_name))))
+            found = one;
+    }
+    return found;
+}
+
+static int finding_keep(const struct stint_finding *f, void *arg)
 {
     struct doctor_out *o = arg;
-    if (o->json) {
-        json_add(o->findings, finding_json(f));
-        return 0;
+    const struct stint_trouble *t = o->json ? NULL : f->trouble;
+    json_t *finding = finding_json(f);
+    json_t *cause = t && t->cause ? cause_find(o->findings, t) : NULL;
+    if (t) {
+        json_put(finding, "error", json_of_text(t->error));
+        json_put(finding, "group", json_of_text(t->group_name));
+        json_put(finding, "affects", json_new_array());
     }
-    cell_print(finding_word(f), 9);
-    cell_print(f->name, 13);
-    cell_print(f->text, 0);
-    if (f->trouble)
-        printf(" [%s]", f->trouble->code);
+    json_add(cause ? json_object_get(cause, "affects") : o->findings, finding);
+    return 0;
+}
+
+static void sentence_print(const json_t *finding)
+{
+    cell_print(text_of(finding, "text"), 0);
+    if (text_of(finding, "code"))
+        printf(" [%s]", text_of(finding, "code"));
     putchar('\n');
-    if (f->trouble && f->trouble->error) {
-        cell_print("", 22);
-        cell_print(f->trouble->error, 0);
-        putchar('\n');
+}
+
+static void finding_print(const json_t *finding)
+{
+    static const char *const details[] = {"error", "advice"};
+    const json_t *affects = json_object_get(finding, "affects");
+    size_t n = json_array_size(affects);
+    cell_print(text_of(finding, "state"), 9);
+    cell_print(text_of(finding, "name"), 13);
+    sentence_print(finding);
+    for (size_t i = 0; i < sizeof details / sizeof *details; i++)
+        if (text_of(finding, details[i])) {
+            cell_print("", 22);
+            cell_print(text_of(finding, details[i]), 0);
+            putchar('\n');
+        }
+    for (size_t i = 0; i < n && i < AFFECTED_SHOWN; i++) {
+        printf("%22s%s", "", i == 0 ? "affects: " : "         ");
+        sentence_print(json_array_get(affects, i));
     }
-    if (f->advice) {
-        cell_print("", 22);
-        cell_print(f->advice, 0);
-        putchar('\n');
-    }
-    return ferror(stdout);
+    if (n > AFFECTED_SHOWN)
+        printf("%31sand %zu more, which --json lists\n", "",
+               n - AFFECTED_SHOWN);
 }
 
 static int doctor_show(const struct common *common, int64_t durability)
@@ -53,8 +98,8 @@ static int doctor_show(const struct common *common, int64_t durability)
     struct doctor_out o = {common->json, json_new_array()};
     int level = 0;
     size_t faults = 0;
-    int rc = stint_doctor(s, (int)durability, finding_print, &o, &level,
-                          &faults, &err);
+    int rc = stint_doctor(s, (int)durability, finding_keep, &o, &level, &faults,
+                          &err);
     if (o.json) {
         json_t *all = json_new_object();
         json_put(all, "findings", json_incref(o.findings));
@@ -62,6 +107,8 @@ static int doctor_show(const struct common *common, int64_t durability)
         json_put(all, "faults", json_of_number((int64_t)faults));
         json_print(all);
     }
+    for (size_t i = 0; !o.json && i < json_array_size(o.findings); i++)
+        finding_print(json_array_get(o.findings, i));
     json_decref(o.findings);
     if (rc)
         status = error_print(&err);

@@ -9,12 +9,13 @@ const char cmd_releases_usage[] =
     "\n"
     "Shows the releases that workers were given with --release, the newest\n"
     "first. For each one, it shows when its first worker started, how many\n"
-    "live workers have it, and the errors that began in it.\n";
+    "live workers have it, and the errors that began in it. It also shows\n"
+    "the last error of a worker that could not load its tasks.\n";
 
 struct showing {
     bool is_json;
     json_t *errors; /* all that began in a release, as `stint errors --json` */
-    struct table releases, details;
+    struct table releases, details, load_errors;
 };
 
 static int error_keep(const struct stint_failure *f, void *arg)
@@ -45,6 +46,17 @@ static void detail_add(struct table *t, const json_t *error)
                      : text_of(error, "error"));
 }
 
+static void load_error_add(struct table *t, const struct stint_release *r)
+{
+    static const char *const heads[] = {"COULD NOT LOAD", "LAST TIME", "ERROR"};
+    char time[TIME_TEXT_LEN];
+    if (t->columns == 0)
+        table_heads(t, heads, sizeof heads / sizeof *heads);
+    table_add(t, r->name);
+    table_add(t, time_text_write(r->load_error_ms, time));
+    table_add_cell(t, r->load_error, PAINT_BAD);
+}
+
 static int release_show(const struct stint_release *r, void *arg)
 {
     struct showing *g = arg;
@@ -67,6 +79,8 @@ static int release_show(const struct stint_release *r, void *arg)
     json_array_foreach (own, i, error)
         detail_add(&g->details, error);
     json_decref(own);
+    if (r->load_error != NULL)
+        load_error_add(&g->load_errors, r);
     return 0;
 }
 
@@ -76,6 +90,10 @@ static void tables_print(struct showing *g)
         message("no worker has had a release: see stint worker --release");
     else
         table_print(&g->releases);
+    if (g->load_errors.columns > 0) {
+        putchar('\n');
+        table_print(&g->load_errors);
+    }
     if (g->details.columns > 0) {
         putchar('\n');
         table_print(&g->details);
@@ -94,7 +112,8 @@ static int releases_show(const struct common *common)
     struct stint_search_options all = STINT_SEARCH_OPTIONS_INIT;
     struct showing g = {.is_json = common->json, .errors = json_new_array()};
     int complete = 0;
-    g.releases.colour = g.details.colour = colour_on(common);
+    g.releases.colour = g.details.colour = g.load_errors.colour =
+        colour_on(common);
     table_heads(&g.releases, heads, sizeof heads / sizeof *heads);
     all.scan = SIZE_MAX;
     int lacks_errors =
@@ -109,6 +128,7 @@ static int releases_show(const struct common *common)
         message("there are more errors: see stint errors --function");
     table_free(&g.releases);
     table_free(&g.details);
+    table_free(&g.load_errors);
     json_decref(g.errors);
     stint_close(s);
     return status;

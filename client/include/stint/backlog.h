@@ -42,8 +42,8 @@ typedef int (*stint_late_fn)(const struct stint_late *l, void *arg);
  * total come the functions or limits that hold most tasks, or hold them
  * longest, the largest first. An open breaker has a row even if it holds no
  * task. If over 200 tasks of one part of the group wait for a free worker or
- * the end of a pause, their functions get rows, too. These numbers are
- * estimated from a sample of 200.
+ * the end of a pause, the numbers of their functions are estimated from a sample
+ * of 200.
  *
  * The call's time does not grow with the number of tasks or keys. If `group` is
  * NULL, it looks at every group, as stint_stats does.

@@ -1155,6 +1155,12 @@ struct stint_stats {
      * HOST:PORT of the primary that has it. Without a cluster, `shard` is NULL. */
     int64_t slot;
     const char *shard;
+    /* The due tasks that more workers would get done: those of `due`, and an
+     * estimate of those whose limits are taken by tasks that only wait for a
+     * worker. It is 0 in a paused group. */
+    int64_t demand;
+    /* How long the oldest of them has been due, or 0. */
+    int64_t oldest_demand_ms;
 };
 
 /* Receives the counts of one group. Return non-zero to stop. */

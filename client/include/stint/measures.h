@@ -137,7 +137,7 @@ struct stint_rate {
     /* The present values, as in struct stint_stats. */
     int64_t due, running, oldest_due_ms;
     /* How long it takes at this rate to start all due tasks, if no more come.
-     * It is 0 if none is due, and -1 if none is being started. */
+     * That includes the `demand` behind limits. It is 0 if none is due, and -1 if none is being started. */
     double time_to_clear_s;
 };
 

@@ -68,6 +68,27 @@ STINT_API STINT_CHECKED int stint_set_memory(stint *s, int share,
                                              int64_t budget_bytes,
                                              struct stint_err *err);
 
+/* The memory of one primary. It is valid during the callback. */
+struct stint_shard_memory {
+    size_t size;
+    /* HOST:PORT of a primary of a cluster, or NULL. */
+    const char *shard;
+    /* Redis's used_memory, and its maxmemory or 0. */
+    int64_t used_bytes, max_bytes;
+};
+
+/* Receives the memory of one primary. Return non-zero to stop. */
+typedef int (*stint_shard_memory_fn)(const struct stint_shard_memory *use,
+                                     void *arg);
+
+/* Calls `fn` for Redis, or for each primary of a cluster.
+ *
+ * Errors: REDIS (it refuses INFO), and those of a connection. */
+STINT_API STINT_CHECKED int stint_shard_memory(stint *s,
+                                               stint_shard_memory_fn fn,
+                                               void *arg,
+                                               struct stint_err *err);
+
 /* Makes a group keep its ended tasks for at most `seconds`, unless something
  * needs them. This also applies to tasks that have ended already. With 0, each
  * task is kept as its result_ttl says.

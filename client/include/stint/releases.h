@@ -28,6 +28,10 @@ struct stint_release {
     int64_t first_seen_ms;
     /* The live workers that have it. */
     int64_t workers;
+    /* Why its last worker that could not load its tasks has ended, or NULL. */
+    const char *load_error;
+    /* When that was, in ms since the epoch. */
+    int64_t load_error_ms;
 };
 
 /* Receives one release. Return non-zero to stop. */

@@ -46,6 +46,9 @@ struct stint_trouble {
     const struct stint_schedule *schedule;
     /* 1 if this is not a trouble yet, or not any more: see `with_fading`. */
     int is_fading;
+    /* The code of an earlier trouble of the list from which this one follows, or
+     * NULL. Show the cause instead of such a trouble. */
+    const char *cause;
 };
 
 /* The thresholds of stint_troubles. */

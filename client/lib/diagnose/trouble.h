@@ -23,6 +23,7 @@ enum trouble_code {
     TROUBLE_CONNECTIONS_HIGH,
     TROUBLE_DATA_LOST,
     TROUBLE_PARTS_UNEVEN,
+    TROUBLE_LOAD_FAILING,
     TROUBLE_NO_WORKERS,
     TROUBLE_WORKER_IMPAIRED,
     TROUBLE_WORKER_DEAD,
@@ -64,7 +65,8 @@ struct trouble_words {
     const char *text, *remedy;
 };
 extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved,
-    trouble_errors_gone, trouble_flood_of_workflows, trouble_function_busy;
+    trouble_errors_gone, trouble_flood_of_workflows, trouble_function_busy,
+    trouble_behind_limits, trouble_limit_paused;
 
 /* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
 struct trouble_facts {
@@ -89,7 +91,10 @@ void trouble_write(char *to, size_t cap, const char *template,
 struct trouble_group {
     group_name name;
     struct stint_stats stats; /* without its `group` */
-    int has_room; /* One of its active workers could start a task. */
+    int has_room;       /* One of its active workers could start a task. */
+    double youngest_ms; /* when the last of its loaded workers started, or 0 */
+    /* The code of the trouble that leaves it without workers, or NULL. */
+    const char *cause;
 };
 
 /* One call of stint_troubles. */
@@ -103,6 +108,8 @@ struct trouble_look {
     struct trouble_group *groups; /* owned, and sorted by name */
     size_t n_groups, groups_cap;
     size_t n_active, n_resting; /* live workers that take tasks, and others */
+    /* The code of the trouble that leaves the fleet without workers, or NULL. */
+    const char *cause;
     char release[STINT_RELEASE_LEN + 1]; /* A release that is new, or "". */
     int64_t release_ms;                  /* when it was first seen */
     int64_t n_scanned; /* tasks that the looks for errors may have read */

@@ -8,6 +8,7 @@
 #include "trouble.h"
 
 enum {
+    FLOOD = 200, /* Fewer tasks are hardly a mistake. */
     FRONT = 100,
     ID_SLACK_MS = 10000 /* as in lua/base/queued.lua */
 };
@@ -53,7 +54,7 @@ void trouble_tell_flood(struct trouble_look *l, struct trouble_facts facts)
     o.waits_for = "worker";
     o.limit = FRONT;
     o.scan = 10 * (uint64_t)FRONT;
-    if (*facts.name != '\0' &&
+    if (*facts.name != '\0' && facts.of > FLOOD &&
         search_open(&f.q, l->s, &o, task_see, &f, &ignored) == 0)
         (void)search_page(&f.q, &ignored);
     if (f.n_called > f.q.n / 2)

@@ -89,9 +89,13 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "move the slots of some parts, whose tasks wait meanwhile: `deploy/move-slots{command}`"},
 
     /* ---- Workers ---- */
+    [TROUBLE_LOAD_FAILING] = {"load_failing", WARNING, "workers",
+        "workers end, because they cannot load their tasks",
+        "worker {name}[ of release {subject}] could not load its tasks {time} ago[, and group {group} has {of} tasks due]: {detail}",
+        "fix that error, or go back to the release before. The worker's log has the traceback"},
     [TROUBLE_NO_WORKERS] = {"no_workers", WARNING, "workers",
         "no worker takes tasks",
-        "no worker takes tasks[: {detail}]",
+        "no worker takes tasks[: {detail}][; {of} due tasks wait, {n} of them in group {name}]",
         "start one with `stint worker`, or let disabled ones go on with `stint resume --all`"},
     [TROUBLE_WORKER_IMPAIRED] = {"worker_impaired", WARNING, "workers",
         "a worker cannot do all of its work",
@@ -133,7 +137,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "`stint why ID` tells whether workers lack the function, a key or a time zone, or are only busy"},
     [TROUBLE_WORKERS_BEHIND] = {"workers_behind", WARNING, "backlog",
         "more tasks are due than the workers can run in time",
-        "{of} tasks of group {group} wait for a free worker, for up to {time}[; by a sample, {name} has about {n}]",
+        "{of} tasks of group {group} wait for a free worker, for up to {time}[; {name} has about {n}]",
         "start more workers.[ If the tasks of {name} are a mistake, delete those that were queued to run at once: `{command}`]"},
     [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
         "a breaker holds the tasks of a function",
@@ -211,6 +215,12 @@ const struct trouble_words trouble_beat_unserved = {NULL,
 const struct trouble_words trouble_function_busy = {
     "{of} tasks of group {group} have waited for up to {time} for a free process that has their function" MOST,
     "start more workers with that function. If `stint why ID` says that its processes fail to start, mend that first"};
+const struct trouble_words trouble_behind_limits = {
+    "group {group} has too few workers: about {of} tasks wait for them, for up to {time}[; the next are mostly of {name}]",
+    "start more workers. The limits would let these tasks through, but the tasks that have their slots wait for a worker"};
+const struct trouble_words trouble_limit_paused = {
+    "{of} tasks of group {group} wait for a limit, for up to {time}; {name} is paused",
+    "[`stint limit {word} --group {group} --resume` ends the pause, and ]`stint audit` says who began it"};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors. A task drops its error when a retry succeeds, and a workflow as soon as it gets past "
     "the step, so some may not have ended: see `stint list --group {group} --function {word}`. If no more runs fail, this trouble ends by itself"};

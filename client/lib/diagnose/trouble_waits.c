@@ -85,6 +85,12 @@ static int rate_keep(const struct stint_rate *r, void *arg)
     return 0;
 }
 
+/* Returns how many tasks at limits only lack workers. */
+static int64_t behind_limits(const struct stint_stats *t)
+{
+    return t->demand > t->due ? t->demand - t->due : 0;
+}
+
 static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
                          const struct wait *w)
 {
@@ -95,6 +101,9 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
         if (trouble_is_beat_group(g->name))
             f.words = &trouble_beat_unserved;
         trouble_tell(l, &f);
+        if (!f.is_fading && g->cause == NULL && l->cause == NULL)
+            trouble_group_find(l, g->name, strlen(g->name))->cause =
+                trouble_table[f.code].code;
         return 0;
     }
     if (w->tasks == 0 || (double)w->wait_ms < late_ms(l) / 2)
@@ -111,9 +120,40 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
         (double)f.time_ms < late_ms(l) && (l->o.late_s > 0 || !will_be_late);
     if (is_stuck)
         wait_judge(l, f);
-    else
+    else if (behind_limits(&g->stats) == 0)
         trouble_tell_flood(l, f);
+    else {
+        f.words = &trouble_behind_limits;
+        trouble_tell(l, &f);
+    }
     return 0;
+}
+
+static int pause_keep(const struct stint_limit *t, void *arg)
+{
+    *(int *)arg = t->is_paused;
+    return 0;
+}
+
+/* While workers are lacking, no limit is to blame: a key whose tasks all run is
+ * only having its turn. */
+static void limits_judge(struct trouble_look *l, const struct trouble_group *g,
+                         const struct wait *w)
+{
+    struct trouble_facts f = facts_of(TROUBLE_LIMIT_CLOGGED, g, w);
+    char name[LIMIT_TEXT_CAP];
+    int is_paused = 0;
+    snprintf(name, sizeof(name), "%.*s", (int)strcspn(w->name, "/"), w->name);
+    const char *const limits[] = {name, w->name};
+    for (size_t i = 0; i < 2 && *name != '\0' && !is_paused; i++)
+        if (stint_limits(l->s, g->name, limits[i], pause_keep, &is_paused,
+                         NULL) == 0 &&
+            is_paused) {
+            f.words = &trouble_limit_paused;
+            f.name = limits[i];
+        }
+    if (is_paused || behind_limits(&g->stats) == 0)
+        wait_judge(l, f);
 }
 
 /* An encrypted task that workers have set aside. */
@@ -169,14 +209,18 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
         t->breakers_open == 0 && (t->due == 0 || t->workers > 0) &&
         (t->waiting == 0 || !l->o.with_parents))
         return 0;
-    if (stint_backlog(l->s, g->name, wait_keep, waits, l->err) ||
-        workers_judge(l, g, &waits[WORKER]))
+    if (stint_backlog(l->s, g->name, wait_keep, waits, l->err))
+        return -1;
+    waits[WORKER].tasks += behind_limits(t);
+    if (behind_limits(t) > 0 && t->oldest_demand_ms > waits[WORKER].wait_ms)
+        waits[WORKER].wait_ms = t->oldest_demand_ms;
+    if (workers_judge(l, g, &waits[WORKER]))
         return -1;
     functions_judge(l, g, &waits[FUNCTION]);
     struct trouble_facts f = facts_of(TROUBLE_BREAKER_OPEN, g, &waits[BREAKER]);
     if (*f.name != '\0')
         trouble_tell(l, &f);
-    wait_judge(l, facts_of(TROUBLE_LIMIT_CLOGGED, g, &waits[LIMIT]));
+    limits_judge(l, g, &waits[LIMIT]);
     /* A late parent has a trouble of its own, so this one is reported only on
      * request. */
     if (l->o.with_parents)

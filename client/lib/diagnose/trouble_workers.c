@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* The troubles of workers, and the loss of data that they have noticed. */
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <jansson.h>
 
+#include "fleet/load_errors.h"
 #include "trouble.h"
 
 enum {
@@ -13,26 +15,35 @@ enum {
     OUTBOX_MAX = 1000,
     /* How long a worker may take to load its tasks, or to reconnect. */
     START_MS = 60000,
+    /* How long an error of loading is a trouble. Kubernetes restarts a worker
+     * after five minutes at the latest. */
+    LOAD_FAILING_MS = 900000,
     RUNS_LOST_MS = 900000, /* how long the loss of a run is a trouble */
     DATA_LOST_MS = 3600000 /* how long a loss of data is a trouble */
 };
 
 struct fleet {
     struct trouble_look *look;
-    size_t n_dead;
+    size_t n_dead, n_loading;
     /* For each list of groups, how many ms ago the youngest worker started that
      * serves them and has outlived its start. */
     json_t *youngest;
+    json_t *unloaded;     /* Its keys are GROUP+RELEASE of each load_failing. */
     int64_t data_lost_ms; /* the latest time that a live worker has noted */
 };
 
-static void room_note(const struct trouble_look *l, const char *groups)
+/* Notes a worker that has loaded in each of its groups. */
+static void groups_note(const struct trouble_look *l, const char *groups,
+                        int has_room, double started_ms)
 {
     for (const char *at = groups; *at != '\0';) {
         size_t len = strcspn(at, ",");
         struct trouble_group *g = trouble_group_find(l, at, len);
-        if (g != NULL)
-            g->has_room = 1;
+        if (g != NULL) {
+            g->has_room |= has_room;
+            if (started_ms > g->youngest_ms)
+                g->youngest_ms = started_ms;
+        }
         at += len + (at[len] == ',');
     }
 }
@@ -121,11 +132,14 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
     }
     double age_ms = age_of(l, w);
     /* Without memory for this, the death stays a trouble. */
-    if (age_ms >= START_MS && age_ms < youngest_of(fleet, w))
+    if (!w->is_loading && age_ms >= START_MS && age_ms < youngest_of(fleet, w))
         json_object_set_new(fleet->youngest, w->groups, json_real(age_ms));
-    ++*(is_active ? &l->n_active : &l->n_resting);
-    if (is_active && w->busy < w->concurrency)
-        room_note(l, w->groups);
+    ++*(w->is_loading ? &fleet->n_loading
+        : is_active   ? &l->n_active
+                      : &l->n_resting);
+    if (!w->is_loading)
+        groups_note(l, w->groups, is_active && w->busy < w->concurrency,
+                    (double)l->now_ms - age_ms);
     if (w->data_lost_ms > fleet->data_lost_ms)
         fleet->data_lost_ms = w->data_lost_ms;
     const char *impairment = impairment_of(l, w);
@@ -150,24 +164,94 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
     return 0;
 }
 
+/* Workers with different lists of groups may share a group and a release, but a
+ * trouble is listed once. */
+static int load_error_is_new(struct fleet *fleet, const struct trouble_group *g,
+                             const struct load_error *e)
+{
+    char key[sizeof(g->name) + STINT_RELEASE_LEN + 1];
+    snprintf(key, sizeof(key), "%s+%s", g->name, e->release ? e->release : "");
+    return json_object_get(fleet->unloaded, key) == NULL &&
+           json_object_set_new(fleet->unloaded, key, json_true()) == 0;
+}
+
+/* An error of loading is a trouble of each of the worker's groups, until a worker
+ * that started later has loaded. */
+static void load_error_judge(const struct load_error *e, void *arg)
+{
+    struct fleet *fleet = arg;
+    struct trouble_look *l = fleet->look;
+    int64_t age_ms = l->now_ms > e->at_ms ? l->now_ms - e->at_ms : 0;
+    const char *code = trouble_table[TROUBLE_LOAD_FAILING].code;
+    const json_t *name;
+    size_t i;
+    json_array_foreach (e->groups, i, name) {
+        struct trouble_group *g =
+            json_is_string(name)
+                ? trouble_group_find(l, json_string_value(name),
+                                     json_string_length(name))
+                : NULL;
+        if (g == NULL || age_ms >= LOAD_FAILING_MS ||
+            g->youngest_ms > (double)e->at_ms ||
+            !load_error_is_new(fleet, g, e))
+            continue;
+        trouble_tell(
+            l, &(struct trouble_facts){TROUBLE_LOAD_FAILING, .group = g->name,
+                                       .subject = e->release, .name = e->shown,
+                                       .detail = e->text, .of = g->stats.demand,
+                                       .time_ms = age_ms});
+        if (g->stats.workers == 0)
+            g->cause = code;
+        if (l->n_active + l->n_resting == 0)
+            l->cause = code;
+    }
+}
+
+static void absence_judge(const struct fleet *fleet)
+{
+    struct trouble_look *l = fleet->look;
+    struct trouble_facts f = {TROUBLE_NO_WORKERS,
+                              .is_fading = l->n_awaited > 0};
+    f.detail = l->n_resting > 0 ? "all live workers are disabled or leaving"
+               : fleet->n_loading > 0 ? "none has loaded its tasks"
+               : fleet->n_dead > 0    ? "all have died"
+                                      : NULL;
+    for (size_t i = 0; i < l->n_groups; i++) {
+        const struct trouble_group *g = &l->groups[i];
+        f.of += g->stats.demand;
+        if (g->stats.demand > f.n) {
+            f.n = g->stats.demand;
+            f.name = g->name;
+        }
+    }
+    trouble_tell(l, &f);
+    if (l->cause == NULL && l->n_resting == 0 && !f.is_fading)
+        l->cause = trouble_table[f.code].code;
+}
+
+/* A cause has to be told before its consequences. */
+static int fleet_judge(struct fleet *fleet)
+{
+    struct trouble_look *l = fleet->look;
+    if (trouble_read_clock(l) ||
+        stint_workers(l->s, worker_judge, fleet, l->err) ||
+        load_errors_each(l->s, load_error_judge, fleet, l->err))
+        return -1;
+    if (l->n_active == 0)
+        absence_judge(fleet);
+    return fleet->n_dead > 0 ? stint_workers(l->s, death_judge, fleet, l->err)
+                             : 0;
+}
+
 int trouble_look_workers(struct trouble_look *l)
 {
-    struct fleet fleet = {.look = l, .youngest = json_object()};
-    int failed =
-        trouble_read_clock(l) ||
-        stint_workers(l->s, worker_judge, &fleet, l->err) ||
-        (fleet.n_dead > 0 && stint_workers(l->s, death_judge, &fleet, l->err));
+    struct fleet fleet = {
+        .look = l, .youngest = json_object(), .unloaded = json_object()};
+    int failed = fleet_judge(&fleet);
     json_decref(fleet.youngest);
+    json_decref(fleet.unloaded);
     if (failed)
         return -1;
-    const char *why = l->n_resting > 0
-                          ? "all live workers are disabled or leaving"
-                      : fleet.n_dead > 0 ? "all have died"
-                                         : NULL;
-    if (l->n_active == 0)
-        trouble_tell(l,
-                     &(struct trouble_facts){TROUBLE_NO_WORKERS, .detail = why,
-                                             .is_fading = l->n_awaited > 0});
     if (fleet.data_lost_ms <= 0)
         return 0;
     int64_t age_ms = l->now_ms - fleet.data_lost_ms;

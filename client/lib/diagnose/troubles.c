@@ -19,6 +19,25 @@ static const char *or_null(const char *text)
     return text != NULL && *text != '\0' ? text : NULL;
 }
 
+/* Returns the code of the trouble from which this one follows, or NULL. These
+ * troubles follow from a lack of workers. */
+static const char *cause_of(const struct trouble_look *l,
+                            const struct trouble_facts *f)
+{
+    static const char follows[TROUBLE_CODES] = {
+        [TROUBLE_NO_WORKERS] = 1,        [TROUBLE_WORKER_DEAD] = 1,
+        [TROUBLE_GROUP_UNSERVED] = 1,    [TROUBLE_GROUP_STUCK] = 1,
+        [TROUBLE_FUNCTION_UNSERVED] = 1, [TROUBLE_WORKERS_BEHIND] = 1,
+        [TROUBLE_LIMIT_CLOGGED] = 1,     [TROUBLE_PARENTS_LATE] = 1,
+        [TROUBLE_SCHEDULE_LATE] = 1,     [TROUBLE_SCHEDULE_OVERDUE] = 1,
+        [TROUBLE_WORKFLOW_STRANDED] = 1};
+    if (!follows[f->code])
+        return NULL;
+    const struct trouble_group *g =
+        f->group ? trouble_group_find(l, f->group, strlen(f->group)) : NULL;
+    return g != NULL && g->cause != NULL ? g->cause : l->cause;
+}
+
 void trouble_tell(struct trouble_look *l, const struct trouble_facts *f)
 {
     const struct trouble_row *row = &trouble_table[f->code];
@@ -45,7 +64,8 @@ void trouble_tell(struct trouble_look *l, const struct trouble_facts *f)
                                     .error = or_null(f->error),
                                     .value = f->value,
                                     .schedule = f->schedule,
-                                    .is_fading = f->is_fading};
+                                    .is_fading = f->is_fading,
+                                    .cause = cause_of(l, f)};
     l->is_stopped = l->fn(&t, l->arg) != 0;
 }
 

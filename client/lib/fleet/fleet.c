@@ -375,6 +375,18 @@ int stint_command(stint *s, const char *verb,
 
 /* ---- Counts -------------------------------------------------------------- */
 
+static void demand_add(struct stint_stats *t, const struct redisReply *r)
+{
+    if (reply_i64(r, STATS_REPLY_PAUSED) != 0)
+        return;
+    t->demand +=
+        reply_i64(r, STATS_REPLY_DUE) + reply_i64(r, STATS_REPLY_BEHIND);
+    if (reply_i64(r, STATS_REPLY_BEHIND_WAIT) > t->oldest_demand_ms)
+        t->oldest_demand_ms = reply_i64(r, STATS_REPLY_BEHIND_WAIT);
+    if (t->oldest_ready_ms > t->oldest_demand_ms)
+        t->oldest_demand_ms = t->oldest_ready_ms;
+}
+
 /* Adds a reply of stats.lua. Workers and settings of a group are the same in
  * each part; all other counts are summed. */
 static void stats_add(struct stint_stats *t, const struct redisReply *r)
@@ -430,6 +442,7 @@ static int stats_part(stint *s, const char *group, int part,
     if (r == NULL)
         return -1;
     stats_add(t, r);
+    demand_add(t, r);
     if (counted != NULL)
         *counted = parts_learn_counted(s, group, r);
     client_reply_free(r);

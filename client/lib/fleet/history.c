@@ -350,6 +350,13 @@ struct rate_teller {
     void *arg;
 };
 
+static int demand_keep(const struct stint_stats *t, void *arg)
+{
+    int64_t *tasks = arg;
+    *tasks = t->demand > t->due ? t->demand : *tasks;
+    return 0;
+}
+
 /* Returns 1 if fn wants no more. */
 static int rate_group(stint *s, const char *group, void *arg,
                       struct stint_err *err)
@@ -366,9 +373,15 @@ static int rate_group(stint *s, const char *group, void *arg,
     r.running = sum.gauge[GAUGE_RUNNING];
     if (sum.oldest_ms != 0 && sum.oldest_ms < sum.at_ms)
         r.oldest_due_ms = sum.at_ms - sum.oldest_ms;
-    if (r.due > 0)
+    /* Samples lack the tasks behind limits, which are among the other queued
+     * ones. */
+    int64_t tasks = r.due;
+    if (tasks > 0 && sum.gauge[GAUGE_QUEUED] > tasks &&
+        stint_stats(s, group, demand_keep, &tasks, err))
+        return -1;
+    if (tasks > 0)
         r.time_to_clear_s =
-            r.started_per_s > 0 ? (double)r.due / r.started_per_s : -1;
+            r.started_per_s > 0 ? (double)tasks / r.started_per_s : -1;
     return to->fn(&r, to->arg) != 0;
 }
 

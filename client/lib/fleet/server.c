@@ -70,6 +70,32 @@ static void info_read(const char *section, const char *text,
     }
 }
 
+int stint_shard_memory(stint *s, stint_shard_memory_fn fn, void *arg,
+                       struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || fn == NULL)
+        return err_null(err, "s, fn");
+    struct redisReply *r = ask_server(s, "INFO", "memory", NULL, err);
+    if (r == NULL)
+        return -1;
+    for (char *own = r->str, *next; own != NULL && *own != '\0'; own = next) {
+        char shard[128];
+        next = strstr(own + 1, "\n" STORE_INFO_NODE ":");
+        if (next != NULL)
+            *next++ = '\0';
+        const struct stint_shard_memory use = {
+            sizeof(use),
+            info_text(own, STORE_INFO_NODE, shard, sizeof(shard)) ? shard
+                                                                  : NULL,
+            info_count(own, "used_memory"), info_count(own, "maxmemory")};
+        if (fn(&use, arg) != 0)
+            break;
+    }
+    client_reply_free(r);
+    return 0;
+}
+
 /* ---- TIME ---------------------------------------------------------------- */
 
 static int time_look(struct stint *s, struct stint_server_usage *u,

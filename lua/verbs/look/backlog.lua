@@ -90,9 +90,31 @@ local function sample_flood(queues, total, now)
     return ids, waits
 end
 
--- Adds a row for each function that has at least a twentieth of a flood.
-local function add_flood(rows, base, now, reason, queues, total)
-    local ids, waits = sample_flood(queues, total, now)
+-- Returns the same for all due tasks, which must be few.
+local function read_all(queues, now)
+    local ids, waits = {}, {}
+    for _, queue in ipairs(queues) do
+        local found = queue.tasks > 0
+            and redis.call('ZRANGE', queue.key, '0', num(queue.tasks - 1), 'WITHSCORES') or {}
+        for at = 1, #found, 2 do
+            ids[#ids + 1], waits[#waits + 1] = found[at], now - math.floor(found[at + 1])
+        end
+    end
+    return ids, waits
+end
+
+-- Adds a row for each of the functions that have most of the due tasks. A monitor gets none,
+-- because it may not read tasks.
+local function add_functions(rows, base, now, reason, queues, total)
+    if redis.acl_check_cmd and not redis.acl_check_cmd('HMGET', base .. keys.TASK, '') then
+        return
+    end
+    local ids, waits
+    if total > SLICES * SLICE then
+        ids, waits = sample_flood(queues, total, now)
+    else
+        ids, waits = read_all(queues, now)
+    end
     local key, n, sample = base .. keys.TASK, #ids, {}
     if reads.has_large(base) then
         n = reads.fitting(key, ids, 1, bounds.ROOM)
@@ -104,10 +126,9 @@ local function add_flood(rows, base, now, reason, queues, total)
         end
     end
     for _, row in ipairs(sample) do
-        if row.tasks * SLICES >= n then
-            add(rows, reason, row.name, math.floor(row.tasks * total / n), row.wait)
-        end
+        row.tasks = math.floor(row.tasks * total / n)
     end
+    add_largest(rows, sample)
 end
 
 -- Adds the tasks that any worker may take. `reason` is 'worker' or 'paused'.
@@ -123,8 +144,8 @@ local function add_queues(rows, base, now, reason)
         queues[i] = {key = base .. name, tasks = (add_set(rows, reason, base .. name, now))}
         total = total + queues[i].tasks
     end
-    if total > SLICES * SLICE then
-        add_flood(rows, base, now, reason, queues, total)
+    if total > 0 then
+        add_functions(rows, base, now, reason, queues, total)
     end
 end
 

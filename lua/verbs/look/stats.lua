@@ -7,7 +7,7 @@
 -- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
 --        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers> <failed_runs> <due_held>
---        <idle:0|1>]]]
+--        <idle:0|1> <behind> <behind_wait>]]]
 --   queued       How many tasks are QUEUED.
 --   parked       How many due tasks are set aside, because no worker could run them. Those whose
 --                function a live worker has named in `offer` count as queued and due, unless the
@@ -41,6 +41,9 @@
 --                them.
 --   idle         1 if no task is due, runs or waits for others, and the history shows no change
 --                for two minutes.
+--   behind       About how many tasks of `due_held` more workers would get done: the tasks that
+--                have the slots of their limits only wait for a worker.
+--   behind_wait  How long the oldest of those tasks has been due, in ms.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -48,6 +51,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local breaker = require 'features.breaker'
 local census = require 'features.census'
+local demand = require 'features.demand'
 local measures = require 'features.measures'
 local samples = require 'features.samples'
 
@@ -99,6 +103,8 @@ return function(KEYS, ARGV)
         local busy = counts.due + counts.limited + counts.parked + counts.assigned + counts.running
             + waiting + broadcasts
         reply[#reply + 1] = busy == 0 and samples.is_quiet(base, now) and '1' or '0'
+        local behind, wait = demand.behind_limits(base, counts.first, now)
+        reply[#reply + 1], reply[#reply + 2] = num(math.min(behind, counts.due_held)), num(wait)
     end
     return reply
 end

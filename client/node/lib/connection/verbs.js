@@ -48,6 +48,8 @@ const STATS_REPLY = {
     FAILED_RUNS: 23,
     DUE_HELD: 24,
     IDLE: 25,
+    BEHIND: 26,
+    BEHIND_WAIT: 27,
 };
 
 module.exports = {STATS_REPLY};

@@ -51,3 +51,5 @@ class StatsReply:
     FAILED_RUNS = 23
     DUE_HELD = 24
     IDLE = 25
+    BEHIND = 26
+    BEHIND_WAIT = 27

@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Demand: the tasks at a limit count if the tasks that have its slots only wait for a worker.
+# shellcheck disable=SC2317 # until_true calls functions
+. "$(dirname "$0")/lib.sh"
+. "$here/broker.sh"
+cd "$tmp" || exit 1
+
+echo '{"concurrency": 4, "tasks": {"stay": {"exec": ["sleep", "3600"]}}}' >worker.json
+S() { "$STINT" "$@" >/dev/null 2>>commands.log || fail "stint $*"; }
+queue() { # GROUP TASKS CUSTOMERS: the tasks have been due for ten minutes
+    S limit customer --running 2 --group "$1"
+    seq "$2" | awk -v group="$1" -v n="$3" '{
+        printf "{\"function\":\"stay\",\"group_name\":\"%s\",\"start_time\":\"-10m\",", group
+        printf "\"timeout\":3600,\"limits\":[\"customer/c%d\"]}\n", $1 % n }' | S queue-task --file -
+}
+metric() { curl -s "$url/metrics" | awk -v name="stint_$1{group=\"$2\"}" '$1 == name { print int($2) }'; }
+is() { [ "$(metric "$1" "$2")" = "$3" ]; }
+troubles() { "$STINT" doctor | grep -F "group $1 " | grep -oP '\[\K[a-z_]+(?=\]$)' | xargs; }
+
+broker b
+queue one 50 1
+until_true 10 "without a worker, all tasks of a customer count" is demand_tasks one 50
+equal "and they ask for its two slots" 2 "$(metric demand_slots one)"
+equal "doctor does not blame it" "no_workers group_unserved" "$(troubles one)"
+S limit customer --rate 10/3600 --group one
+until_true 10 "a rate bounds the demand" is demand_tasks one 10
+S limit customer --rate 0 --group one
+S group one --pause
+until_true 10 "a paused group has none" is demand_slots one 0
+equal "and pages nobody" 0 "$(metric unstarted_seconds one)"
+S group one --resume
+
+worker one --group one
+until_true 30 "two tasks run" is tasks_running one 2
+equal "then the limit holds the others on purpose" "0 2 0" \
+    "$(metric demand_tasks one) $(metric demand_slots one) $(metric unstarted_seconds one)"
+equal "which doctor says" "limit_clogged" "$(troubles one)"
+S limit customer --pause --group one
+contains "or that it is paused" "customer is paused [limit_clogged]" "$("$STINT" doctor)"
+
+queue forty 400 40
+worker forty --group forty
+until_true 30 "four tasks run" is tasks_running forty 4
+until_true 30 "40 customers ask for 80 slots" is demand_slots forty 80
+equal "all count but those of two customers at most" 1 $(($(metric demand_tasks forty) >= 380))
+equal "their wait is the symptom" 1 $(($(metric unstarted_seconds forty) >= 600))
+asks_for_workers() { [ "$(troubles forty)" = workers_behind ]; }
+until_true 30 "doctor asks for workers, and blames no customer" asks_for_workers
+contains "backlog names the function" "worker stay 76" "$("$STINT" backlog --group forty | tr -s ' ')"
+
+queue many 600 100
+worker many --group many --concurrency 1
+is_estimated() { [ "$(metric demand_tasks many)" -ge 590 ] && [ "$(metric demand_tasks many)" -le 600 ]; }
+until_true 30 "a sample stands for many keys" is_estimated
+
+test_redis CONFIG SET maxmemory 123456789 >/dev/null
+has_memory() { [[ $(curl -s "$url/metrics") =~ used_bytes\ [1-9].*max_bytes\ 123456789 ]]; }
+until_true 10 "Redis's memory is measured" has_memory
+passed
