@@ -285,6 +285,7 @@ target_link_libraries(stint-cli PRIVATE
 target_include_directories(stint-cli PRIVATE client/cli)
 add_subdirectory(client/cli)
 include(cmake/commit.cmake)
+include(cmake/carried.cmake)
 if(ncursesw_FOUND)
   # Not its flags: they define another _XOPEN_SOURCE.
   target_include_directories(stint-cli SYSTEM PRIVATE

@@ -42,7 +42,7 @@ set(long_tests
   "node/.*_runtimes-.*"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_(.*_5.3|airflow)" python/django_6.0
-  "install/(.*_all|tutorial_.*|test_bare_root)" "drivers/.*" hiredis-new/build
+  "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
   fuzzing "released/c328de18/.*"
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
   "[^/]+-[^/]+/script/test_(recover|refused|report|settings|stop_task)")
@@ -61,7 +61,7 @@ include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
 list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
   "sim/.*_more" "torture/(busy_day|short_campaign|workflows)"
-  "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|golden.*|guard)"
+  "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|golden.*|guard|init)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
   "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"

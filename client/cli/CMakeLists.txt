@@ -8,6 +8,7 @@ target_sources(stint-cli PRIVATE
 add_subdirectory(bench)
 add_subdirectory(commands)
 add_subdirectory(completion)
+add_subdirectory(init)
 add_subdirectory(input)
 add_subdirectory(output)
 add_subdirectory(top)

@@ -92,6 +92,7 @@ COMMAND_DECLARE(bench);
 COMMAND_DECLARE(spool);
 COMMAND_DECLARE(key);
 COMMAND_DECLARE(embedded);
+COMMAND_DECLARE(init);
 COMMAND_DECLARE(completion);
 
 /* The commands that change tasks: see core/task/changes.h. */

@@ -54,6 +54,7 @@ static const struct command commands[] = {
     COMMAND("library", library, "show or load Stint's functions in Redis"),
     COMMAND("bench", bench, "measure the speed"),
     COMMAND("embedded", embedded, "show, start or stop the embedded Redis"),
+    COMMAND("init", init, "write the files to deploy an application"),
     COMMAND("completion", completion,
             "print a script for completion in a shell"),
 };

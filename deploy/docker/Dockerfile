@@ -39,6 +39,6 @@ EXPOSE 7420
 # parent, so it may be process 1. It finishes what runs after SIGTERM: give it
 # time (docker stop --time 45).
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=30s --timeout=5s --start-period=10s CMD ["stint-healthy"]
+HEALTHCHECK --interval=30s --timeout=5s --start-period=10s CMD ["stint", "healthy"]
 ENTRYPOINT ["stint"]
 CMD ["worker", "--config", "/etc/stint/worker.json"]

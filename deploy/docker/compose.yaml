@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
-# All of Stint on one machine, to try it and for small things: Redis with its
-# users and an append-only file, a broker, two workers.
-#   deploy/users deploy/docker/secrets          # passwords and users, once
-#   deploy/docker/secrets-for-compose           # a file for each of them
+# All of Stint on one machine: Redis with its users and an append-only file, a
+# broker, and two workers. The first two commands make the passwords, once.
+#   deploy/users deploy/docker/secrets
+#   deploy/docker/secrets-for-compose
 #   docker compose -f deploy/docker/compose.yaml up --build
 # The dashboard is at http://127.0.0.1:7420/: user admin, the password is in
 # deploy/docker/secrets/dashboard. For /metrics there is secrets/token.
@@ -61,7 +61,8 @@ services:
     <<: *stint
     command: [broker, --listen, "0.0.0.0:7420",
               --users-file, /run/secrets/users,
-              --token-file, /run/secrets/tokens, --allow-host, localhost]
+              --token-file, /run/secrets/tokens, --allow-host, localhost,
+              --log, json]
     environment:
       STINT_URL: redis://stint-broker@redis
       STINT_PASSWORD_FILE: /run/secrets/broker
@@ -72,23 +73,23 @@ services:
 
   worker:
     <<: *stint
-    command: [worker, --config, /etc/stint/worker.json, --shutdown, "30"]
+    command: [worker, --config, /etc/stint/worker.json, --shutdown, "30", --log, json]
     deploy: {replicas: 2}
     stop_grace_period: 45s # more than --shutdown and the grace of a run
     environment:
       STINT_URL: redis://stint-worker@redis
       STINT_PASSWORD_FILE: /run/secrets/worker
-    configs:
-      - source: worker.json
-        target: /etc/stint/worker.json
+    configs: [{source: worker.json, target: /etc/stint/worker.json}] # for worker.json
+    healthcheck: # It passes when the tasks have loaded, and restarts nothing.
+      test: [CMD, stint, healthy, worker]
+      interval: 10s
+      timeout: 5s
+      start_period: 120s
     secrets: [worker]
     depends_on:
       library: {condition: service_completed_successfully}
 
-configs:
-  worker.json:
-    file: ./worker.json
-
+configs: {worker.json: {file: ./worker.json}} # for worker.json
 secrets:
   users.acl: {file: ./secrets/users.acl.readable}
   deploy: {file: ./secrets/deploy}

@@ -32,6 +32,7 @@ spec:
           args:
             - broker
             - --listen=0.0.0.0:7420
+            - --log=json
             - --users-file=/run/stint/users
             - --token-file=/run/stint/tokens
             - --allow-host=localhost # kubectl port-forward

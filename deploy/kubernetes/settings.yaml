@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Where Redis is, and what the workers can run.
+# Where Redis is.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -8,18 +8,3 @@ data:
   deploy: redis://stint-deploy@redis:6379
   worker: redis://stint-worker@redis:6379
   broker: redis://stint-broker@redis:6379
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: stint-worker
-data:
-  worker.json: |
-    {
-      "groups": ["main"],
-      "concurrency": 4,
-      "tasks": {
-        "sha256": {"exec": ["sha256sum", "--", "{args}"]},
-        "sleep": {"exec": ["sleep", "{args.0}"]}
-      }
-    }

@@ -12,6 +12,9 @@ spec:
   replicas: 2 # without this line where an autoscaler sets it
   selector:
     matchLabels: {app: stint-worker}
+  # An old pod leaves when a new one has loaded its tasks and has stayed ready.
+  minReadySeconds: 10
+  progressDeadlineSeconds: 300
   strategy:
     rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
   template:
@@ -42,6 +45,7 @@ spec:
             - --name=$(POD_NAME)
             - --shutdown=45
             - --grace=5
+            - --log=json
           env:
             - name: POD_NAME
               valueFrom:
@@ -51,6 +55,11 @@ spec:
                 configMapKeyRef: {name: stint-redis, key: worker}
             - name: STINT_PASSWORD_FILE
               value: /run/stint/password/worker
+          readinessProbe:
+            exec:
+              command: [stint, healthy, worker]
+            periodSeconds: 10
+            timeoutSeconds: 6
           # No liveness probe that asks Redis: while it is away a worker keeps
           # the results of what it ran, and a restart would lose them. A worker
           # that crashes is started again without one.
@@ -64,12 +73,11 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
-            - {name: config, mountPath: /etc/stint}
+            - {name: config, mountPath: /etc/stint} # for worker.json
             - {name: password, mountPath: /run/stint/password}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - name: config
-          configMap: {name: stint-worker}
+        - {name: config, configMap: {name: stint-worker}} # for worker.json
         - name: password
           secret:
             secretName: stint-passwords

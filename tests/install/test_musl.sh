@@ -88,4 +88,6 @@ inside+=("STINT_URL=$url" LD_LIBRARY_PATH=/mine)
 exits "a task is queued" 0 "${inside[@]}" "$stint" queue-task env --id env
 exits "a worker runs it" 0 "${inside[@]}" "$stint" worker --config /app/worker.json --drain
 exits "it has output" 0 "${inside[@]}" "$stint" task-status env --output
+equal "its program sees the worker's environment" "HOME=/tmp LD_LIBRARY_PATH=/mine PATH=/bin" \
+    "$(grep -oE '[A-Z_]+=.*' <<<"$out" | grep -v ^STINT_ | sort | xargs)"
 passed

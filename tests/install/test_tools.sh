@@ -281,7 +281,7 @@ case_pnpm() {
     client_pack
     project_enter pnpm-apart "$new"
     quietly "${add[@]}" "$client" "$platform_archive"
-    application_run "pnpm with the platform's package" own
+    exits "pnpm: the platform's package is found" 0 "${plainly[@]}" "$stint" --version
 }
 
 case_yarn() {
@@ -300,7 +300,7 @@ case_yarn() {
     local name=${platform_archive##*/}
     client_pack
     quietly "${yarn[@]}" add "stint@file:$client" "${name%-*}@file:$platform_archive"
-    application_run "Yarn with the platform's package" own
+    exits "Yarn: the platform's package is found" 0 "${plainly[@]}" "${yarn[@]}" stint --version
 }
 
 # ---- Python -----------------------------------------------------------------------

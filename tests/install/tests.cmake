@@ -4,7 +4,7 @@
 
 stint_add_test(install/build COMMAND bash ${tests_dir}/install/build.sh)
 set_property(TEST install/build PROPERTY FIXTURES_SETUP packages)
-foreach(name test_pip test_npm test_tools test_musl test_bare_root)
+foreach(name test_pip test_npm test_tools test_musl test_image test_bare_root)
   stint_add_test(install/${name} COMMAND bash ${tests_dir}/install/${name}.sh)
 endforeach()
 foreach(name test_pip test_npm)

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/* Fits the files of deploy/ to one application. */
+#ifndef STINT_CLI_TEMPLATES_H
+#define STINT_CLI_TEMPLATES_H
+
+#include <stddef.h>
+
+/* What a worker serves. Tables hold sets of these. */
+enum language {
+    PROGRAMS = 1, /* those of a worker.json */
+    PYTHON = 2,
+    NODE = 4,
+    CELERY = 8,
+    APPS = PYTHON | NODE | CELERY,
+    ALL_LANGUAGES = PROGRAMS | APPS
+};
+
+/* None of its texts needs quotes in YAML, JSON, a unit or a shell. */
+struct application {
+    enum language language;
+    const char *name;    /* for images, services and folders */
+    const char *serve;   /* the worker's option, such as --python=tasks */
+    const char *dir;     /* the way from the application to the files */
+    const char *context; /* the way back */
+};
+
+/* Returns the text of deploy/PATH for the application. Free it. */
+char *template_fill(const char *path, const struct application *app);
+/* Returns the text with the values of @NAME@ and its like. Free it. */
+char *template_expand(const char *text, const struct application *app);
+
+#endif
