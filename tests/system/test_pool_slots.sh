@@ -53,8 +53,10 @@ both_have_had_it() {
 until_true 20 "it goes from one to the other" both_have_had_it
 queue_many 4 f shared '["pid"]'
 ends COMPLETED f1 f2 f3 f4
+serve idle --python x --processes 1
+ends COMPLETED whole # on the idle worker
+leave
 touch go4
-ends COMPLETED whole
 leave "${workers[0]}"
 leave "${workers[1]}"
 

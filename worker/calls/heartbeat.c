@@ -104,6 +104,7 @@ static void on_heartbeat(const struct redisReply *reply,
     unwoken_hear(g, reply_str(reply, 2, &len));
     due_hear(g, reply_str(reply, 2, &len));
     g->has_others = strstr(reply_str(reply, 2, &len), "others") != NULL;
+    g->has_idle = strstr(reply_str(reply, 2, &len), "idle") != NULL;
     if (reply_i64(reply, 3) == 1 && !worker_rests(w))
         g->has_casts = g->is_hungry = 1;
     g->n_lists = was_listed ? g->n_lists + 1 : 0;

@@ -6,8 +6,9 @@
  *
  * A task that has waited for WAIT_MS goes back, so that another worker can run
  * it. A prefetched one stays if its group has no other worker. So does one that
- * has come back to a worker which clears its only process for it. Such a worker
- * takes nothing else, and a task that went round would stop all workers. */
+ * has come back to a worker which clears its only process for it, while no other
+ * worker is idle. Such a worker takes nothing else, and a task that went round
+ * would stop all workers. */
 #include <sys/param.h>
 
 #include "decide/decide.h"
@@ -58,7 +59,8 @@ static int64_t assigned_release(struct worker *w, int64_t now_ms)
             next_ms = sooner(next_ms, h->run_mono_ms + WAIT_MS);
             continue;
         }
-        if (lacks_process(w, h) && h->type->is_awaited && !is_awaited) {
+        if (lacks_process(w, h) && h->type->is_awaited && !is_awaited &&
+            !h->group->has_idle) {
             is_awaited = 1;
             next_ms = sooner(next_ms, now_ms + REST_MS);
             continue;

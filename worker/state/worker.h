@@ -210,6 +210,7 @@ struct worker_group {
     int has_function_marker; /* We have taken a marker of parked tasks. */
     int has_passed_on;       /* We leave, and have passed the marker on. */
     int has_others;          /* The last heartbeat has seen other workers. */
+    int has_idle;            /* One of them runs nothing. */
     int has_casts;           /* Runs of broadcasts wait for us. */
     int has_more;            /* The last assign was full, and has left tasks. */
     /* Redis has taken back a task that we had prefetched: see

@@ -26,7 +26,8 @@
 --               calls have missed a wake-up. Then the word `marker` follows if a wake-up for any
 --               idle worker is waiting, and `signal` if one for this worker is. The word `due`
 --               follows if the group may have due tasks. The word `others` follows if the worker
---               has ASSIGNED tasks and the group has other workers.
+--               has ASSIGNED tasks and the group has other workers. The word `idle` follows it if
+--               one of these takes tasks, and runs none of this group.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
 --   lost        How many of the listed runs the worker must end, because their tasks were stopped
@@ -51,6 +52,7 @@ local offers = require 'features.offers'
 local byte, find, format, match = string.byte, string.find, string.format, string.match
 
 local HELD_MAX = 5000 -- how many tasks a worker may hold
+local WORKERS_READ = 50 -- by idle_worker()
 local GIVEN_UP = {FAILED = true, EXPIRED = true, LOST = true}
 local BLANK, R, A = byte(' RA', 1, 3)
 
@@ -155,6 +157,18 @@ local function due_tasks(base, now)
     return may_be_due and ' due' or ''
 end
 
+-- Returns " idle" if another worker takes tasks of the group and runs none, and otherwise ''.
+local function idle_worker(base, worker, now)
+    for _, name in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf', 'BYSCORE',
+                                     'LIMIT', '0', num(WORKERS_READ))) do
+        if name ~= worker and redis.call('EXISTS', base .. keys.RUNNING_OF .. name) == 0
+            and not offers.is_resting(base, name) then
+            return ' idle'
+        end
+    end
+    return ''
+end
+
 -- Stops the copies of broadcasts that wait for a resting worker, which will never run them.
 local function stop_waiting_copies(w, worker, now)
     local ids = redis.call('ZRANGE', w.base .. keys.CAST_OF .. worker, 0, bounds.COPIES_STEP - 1)
@@ -205,7 +219,7 @@ return function(KEYS, ARGV)
         reply[3] = format('%s%s%s%s', reply[3], marker, signal, due_tasks(base, now))
         if redis.call('EXISTS', assigned) == 1
             and redis.call('ZCARD', base .. keys.WORKERS) > 1 then
-            reply[3] = format('%s others', reply[3])
+            reply[3] = format('%s others%s', reply[3], idle_worker(base, worker, now))
         end
     end
     reply[5], reply[6] = num(n_held), num((#reply - 6) / 2)
