@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 
 #include "pools.h"
+#include "text/last_line.h"
 #include "text/log.h"
-#include "text/utf8.h"
 #include "time/clock.h"
 
 #define BACK_OFF_MS     100
@@ -247,21 +247,6 @@ static void place_describe_end(const struct place *p, char *text, size_t cap)
                  WTERMSIG(r->status));
 }
 
-/* Returns the line of stderr that names the error. For Python that is the last
- * line. Node names the error before the stack, and ends with its version. */
-static const char *cause_find(const char *tail)
-{
-    const char *last = tail, *named = NULL;
-    for (const char *at = tail; *at != '\0'; at += *at == '\n') {
-        const char *word = strstr(at, "Error");
-        last = at;
-        if (word != NULL && word < at + strcspn(at, " \n"))
-            named = at;
-        at += strcspn(at, "\n");
-    }
-    return named != NULL && strncmp(last, "Node.js v", 9) == 0 ? named : last;
-}
-
 /* Adds the line of its stderr that is likely to say why. */
 static void cause_add(const struct resident *r, char *text, size_t cap)
 {
@@ -271,9 +256,8 @@ static void cause_add(const struct resident *r, char *text, size_t cap)
     if (r->has_capture)
         capture_stderr(&r->capture, NEWS_BYTES, &tail);
     if (tail.len > 0 && len + 3 < cap) {
-        const char *cause = cause_find(tail.data);
-        size_t n = utf8_cut(cause, strcspn(cause, "\n"), cap - len - 3);
-        snprintf(text + len, cap - len, ": %.*s", (int)n, cause);
+        memcpy(text + len, ": ", sizeof(": "));
+        last_line(text + len + 2, cap - len - 2, tail.data);
     }
     buf_close(&tail);
 }
