@@ -31,7 +31,8 @@ static const char *cause_of(const struct trouble_look *l,
         [TROUBLE_LIMIT_CLOGGED] = 1,     [TROUBLE_PARENTS_LATE] = 1,
         [TROUBLE_SCHEDULE_LATE] = 1,     [TROUBLE_SCHEDULE_OVERDUE] = 1,
         [TROUBLE_WORKFLOW_STRANDED] = 1};
-    if (!follows[f->code])
+    /* Schedules that a rollback to Celery has left need no worker. */
+    if (!follows[f->code] || f->words == &trouble_beat_unserved)
         return NULL;
     const struct trouble_group *g =
         f->group ? trouble_group_find(l, f->group, strlen(f->group)) : NULL;
