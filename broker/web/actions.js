@@ -123,7 +123,8 @@ async function ask(action, what, sure, many = 1, offer = null, lone = 0) {
     }
     if (!warning && !sure) return {};
     const danger = Boolean(warning);
-    const yes = await confirm(`${verb} ${what}?`, warning ?? '', verb,
+    const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
+    const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}`, verb,
         {danger, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }

@@ -313,7 +313,10 @@ function key(e) {
 /* ---- Start ------------------------------------------------------------------ */
 
 function listen() {
-    window.addEventListener('hashchange', () => show());
+    window.addEventListener('hashchange', () => {
+        document.querySelector('dialog[open]')?.close(); /* It asks about the page before. */
+        show();
+    });
     document.addEventListener('keydown', key);
     document.getElementById('help').addEventListener('click', help);
     document.querySelector('.skip').addEventListener('click', (e) => {

@@ -70,7 +70,7 @@ export const purgeButton = (group, name, done) => remedy('Delete the flood…', 
     if (found?.matched === 0) toast(`No task of ${name} is due any more.`);
     if (!found?.matched || !await confirm(`Delete ${tasks(found.matched)} of ${name}?`,
         'These were queued to run at once. Retries, schedules and tasks that were planned for a '
-        + 'time stay. This cannot be undone.', `Delete ${tasks(found.matched)}`, {danger: true}))
+        + 'time stay. Those that are queued meanwhile go too. This cannot be undone.', `Delete ${tasks(found.matched)}`, {danger: true}))
         return false;
     const sum = await carryOut('Deleting', path, body, found.matched);
     toast(`${tasks(sum.done)} deleted.${neededText(sum.needed)}`);

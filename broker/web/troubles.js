@@ -10,7 +10,7 @@ import {text} from './parts.js';
 import {actionButton, closeBreakerButton, limitButton, pausesOf, purgeButton, resumeGroupButton,
     runNowButton} from './remedies.js';
 
-const NAMED = 3;         /* of one code; one more line counts the rest */
+const NAMED = 3;         /* of one code; one more line unfolds the rest */
 const ERRORS_MS = 30000; /* between two counts of the errors, while runs fail */
 const FAILING = ['runs_failing', 'tasks_retrying'];
 
@@ -91,6 +91,7 @@ function whole(t, opened, done) {
             h('summary', null, severity(t), h('span', {class: 'what'}, text(t.text, 1000),
                 t.error && [': ', h('span', {class: 'mono'}, text(t.error, 300))])),
             t.most?.limit_key && h('p', null, hitsText(t.most), '.'),
+            t.effects.map((one) => h('p', null, 'As a result: ', text(one.text, 1000))),
             h('p', {class: 'remedy'}, 'What to do: ', withCommands(t.remedy)),
             h('p', {class: 'muted'}, 'In alerts and metrics, this problem is ',
                 h('span', {class: 'mono'}, t.code), '.')),
@@ -99,14 +100,27 @@ function whole(t, opened, done) {
             limitOf(t) && limitButton(t.group_name, limitOf(t), t.isPaused, done)));
 }
 
+/* One line that unfolds to further problems with the same code. */
+function rest(same, opened, done) {
+    const [{code}] = same;
+    const toggle = (e) => opened[e.target.open ? 'add' : 'delete'](code);
+    return line(same[0], h('details', {open: opened.has(code), on: {toggle}},
+        h('summary', null, severity(same[0]),
+            h('span', {class: 'what'}, `${count(same.length)} more of this kind`)),
+        h('ul', {class: 'alerts'}, same.map((t) => whole(t, opened, done)))));
+}
+
 /* Returns the lines for a list of problems, the critical ones first. */
 function lines(troubles, opened, done) {
     const byCode = new Map();
-    for (const t of troubles) if (!t.cause) byCode.set(t.code, [...byCode.get(t.code) ?? [], t]);
+    for (const t of troubles) {
+        t.effects = troubles.filter((one) => one.cause === t.code
+            && (!t.group_name || one.group_name === t.group_name));
+        if (!t.cause) byCode.set(t.code, [...byCode.get(t.code) ?? [], t]);
+    }
     return [...byCode.values()].sort(([a], [b]) => isCritical(b) - isCritical(a))
         .flatMap((same) => [...same.slice(0, NAMED).map((t) => whole(t, opened, done)),
-            same.length > NAMED && line(same[0], severity(same[0]), h('span', null, withCommands(
-                `${count(same.length - NAMED)} more of ${same[0].code}; \`stint doctor\` lists them`)))]);
+            same.length > NAMED && rest(same.slice(NAMED), opened, done)]);
 }
 
 /* Returns the list, which keeps itself up to date. */

@@ -94,6 +94,7 @@ async function fleetStart(receiver) {
     f.get = async (path) => (await fetch(f.url + path)).text();
     // What happens before the first stored sample is in no point of the history.
     await until('the history has begun', () => Number(f.redis('LLEN', '{stint:main}:history:hour')) > 0);
+    await f.get('/api/v1/functions'); // The recent runs count from the broker's first reading.
     await until('all is well', async () =>
         JSON.parse(await f.get('/api/v1/troubles')).troubles.length === 0);
     return f;

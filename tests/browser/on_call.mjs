@@ -87,8 +87,10 @@ async function pagesAnswer(url) {
 
     page = await follow('schedule nightly-backup', 'Schedules');
     contains('the failing schedule has its error', 'no-tape', await row(page, 'failing'));
-    page = await follow('schedule weekly-report', 'Schedules');
     contains('the late one is there', 'weekly-report', await row(page, 'late'));
+    page = await open('#/', url);
+    contains('the overview has it under its cause', 'As a result', await page.getByLabel('Problems')
+        .getByRole('listitem').filter({hasText: 'schedule weekly-report'}).textContent());
 
     page = await follow('customer/acme', 'Tasks');
     contains('the link lists the tasks of the customer', 'customer/acme', await row(page, 'slow'));

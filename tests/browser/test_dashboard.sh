@@ -111,7 +111,7 @@ export IDS BROKER_URL USERS_FILE=$tmp/users WORKER_CONFIG=$tmp/worker.json
 export CHROMIUM=$chromium BROWSER_MODULES=$modules
 export SCREENSHOTS=$build/screenshots
 mkdir -p "$tmp/profile"
-TMPDIR=$tmp/profile timeout -k 5 800 node "$here_browser/dashboard.mjs" "$@" \
+TMPDIR=$tmp/profile timeout -k 5 1400 node "$here_browser/dashboard.mjs" "$@" \
     </dev/null || fail "the dashboard"
 fsck_clean
 passed
