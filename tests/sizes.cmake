@@ -43,7 +43,7 @@ set(long_tests
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_(.*_5.3|airflow)" python/django_6.0
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
-  fuzzing "released/c328de18/.*"
+  fuzzing "released/(c328de18|49efee17)/.*"
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
   "[^/]+-[^/]+/script/test_(recover|refused|report|settings|stop_task)")
 
