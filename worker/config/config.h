@@ -42,6 +42,7 @@ struct task_type {
     int may_grow;   /* Some of the room needs a further process. */
     int n_awaiting; /* how many of its ASSIGNED tasks wait only for a process */
     int64_t rest_mono_ms; /* Until then, it has only the room that is ready. */
+    int shares;           /* Its runs can share a process. */
     int is_awaited; /* The only process of its pool is being cleared for it. */
     int is_omitted; /* An assign has left it out, so its tasks may wait. */
     int has_marker; /* We have taken a marker of its parked tasks. */

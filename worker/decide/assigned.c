@@ -91,9 +91,11 @@ static void assigned_await(struct worker *w)
             type_of(w, h)->n_awaiting++;
     }
     for (int i = 0; i < c->n_types; i++) {
-        int n = 0; /* those of the pool so far */
+        int n =
+            0; /* those of the pool so far that need the same kind of room */
         for (int k = 0; k <= i && c->types[i].n_awaiting > 0; k++)
-            if (c->types[k].pool == c->types[i].pool)
+            if (c->types[k].pool == c->types[i].pool &&
+                c->types[k].shares == c->types[i].shares)
                 n += c->types[k].n_awaiting;
         if (n > 0)
             rooms_expect(w, &c->types[i], n);

@@ -57,6 +57,7 @@ static void ready_note(struct worker *w, struct task_type *t,
 {
     t->ready = MAX(q->n - q->n_unready - claims, 0);
     t->may_grow = q->n_unready > 0;
+    t->shares = q->shares;
     if (t->ready > 0)
         t->rest_mono_ms = 0;
     t->is_awaited = q->is_closed && t->rest_mono_ms != 0;
@@ -184,6 +185,8 @@ void rooms_expect(const struct worker *w, const struct task_type *t, int n)
     const struct room_query q = {.how = config_how(t),
                                  .function = t->name,
                                  .collects = t->collect.tasks > 0};
+    for (const struct held *h = w->held.in[HELD_STARTING].first; h; h = h->next)
+        n -= h->type->pool == t->pool && h->type->shares != t->shares;
     if (e->ops->expect != NULL)
         e->ops->expect(e, &q, n + pool_claims(w, t->pool));
 }

@@ -197,6 +197,7 @@ struct room_query {
     int is_unloaded; /* None of its processes has said hello yet. */
     int is_loading;  /* No process is ready, and their start takes long. */
     int is_stalled;  /* Retired processes have long kept it from taking runs. */
+    int shares;      /* Its runs can share a process. */
     int is_closed;   /* Its only process is being cleared, and takes no runs. */
     int has_turns;   /* Runs that must be alone have long been waiting. */
     int is_brisk;    /* Its processes have just ended runs. */

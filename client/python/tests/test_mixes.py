@@ -194,7 +194,10 @@ class Mixes(test_serve.Tools):
                     self.assertEqual(
                         (task["status"], task["times_failed"]),
                         (status, status != "COMPLETED"), one + self.log())
-                    self.assertLessEqual(len(task["runs"]), 2, task)
+                    # A run goes back if its process stalls before it begins.
+                    begun = [run for run in task["runs"] if
+                             "could not start" not in (run["error"] or "")]
+                    self.assertLessEqual(len(begun), 2, task)
                 self.assertIn(f" processes={len(CORES)} ", self.log())
                 self.assertLessEqual(
                     most, len(CORES) + names.count("exclusive"), self.log())

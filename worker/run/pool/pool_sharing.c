@@ -221,8 +221,9 @@ static void pool_clear(struct pool *pool, const struct census *c)
 void sharing_expect(struct pool *pool, int n, int needs_own)
 {
     const struct census c = sharing_census(pool);
-    int n_wanted = needs_own ? n + pool->n_waiting - pool->n_waiting_alone
-                             : MIN(n, c.n_vacant);
+    int n_wanted = needs_own ? n : MIN(n, c.n_vacant);
+    for (const struct pool_run *e = pool->first; needs_own && e; e = e->next)
+        n_wanted += !e->run->is_alone && needs_own_process(e);
     n = n_wanted - c.n_coming - c.n_idle;
     for (int i = 0; i < n && i < c.n_unused; i++)
         place_add(pool);
