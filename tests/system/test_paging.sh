@@ -85,7 +85,7 @@ let_time_pass
 S limit customer --running 2
 S limit customer/late --pause
 start first 8
-queue 200 0.5 -10m customer/flood
+queue 200 3600 -10m customer/flood
 queue 5 0 -10m customer/late
 queue 60 0.5 now 'customer/c&'
 let_time_pass
@@ -96,6 +96,7 @@ S group main --purge --yes
 # ---- No workers ----------------------------------------------------------------------------
 
 stop "$worker_pid"
+S group main --purge --yes
 queue 5 0 -10m
 pages_once "a fleet without workers" StintWorkNotStarting group_unserved start second 2
 
