@@ -116,6 +116,7 @@ set(packaged_tests "install/(test|tutorial)_.*"
   "system/test_(nestjs|node_libraries|python_apps)" "released/.*-frameworks")
 set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
-# These compile all of Stint while other tests run.
-set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing)
+# These compile all of Stint, or compute for minutes, while other tests run.
+set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing "browser/.*"
+  system/test_python_apps "released/.*-frameworks")
 set(slow_properties TIMEOUT 2400)
