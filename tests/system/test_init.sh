@@ -147,7 +147,7 @@ systemd_check() {
         $(sed -n 's/%H/host/; s/^ExecStart=//p' "$unit") >"$tmp/worker.log" 2>&1 </dev/null &
     pid=$!
     pids+=("$pid")
-    [ "$language" != celery ] || user=operator scheme=redis+socket
+    [ "$language" != celery ] || user=operator scheme=socket
     task_check "$language, systemd" \
         "$scheme://$user:$(sed -n "s/^$user //p" "$sys/etc/redis/passwords")@$sys/run/redis/redis.sock"
     kill_hard "$redis"
