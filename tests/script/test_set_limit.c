@@ -369,8 +369,8 @@ TEST(test_refused)
     EXPECT("-INVALID a limit is NAME or NAME/KEY, with a NAME of "
            "A-Za-z0-9_.- and any KEY of up to 512 bytes",
            "set_limit", "a b", "running", "1");
-    EXPECT("-INVALID the settings of a limit are running, rate, per, burst and "
-           "waiting",
+    EXPECT("-INVALID the settings of a limit are running, rate, per, burst, "
+           "waiting and paused",
            "set_limit", "a", "runing", "1");
     EXPECT("-INVALID running must be from 0 to 1000000", "set_limit", "a",
            "running", "1000001");
