@@ -91,8 +91,8 @@ static void assigned_await(struct worker *w)
             type_of(w, h)->n_awaiting++;
     }
     for (int i = 0; i < c->n_types; i++) {
-        int n =
-            0; /* those of the pool so far that need the same kind of room */
+        /* Those of the pool so far that need the same kind of room. */
+        int n = 0;
         for (int k = 0; k <= i && c->types[i].n_awaiting > 0; k++)
             if (c->types[k].pool == c->types[i].pool &&
                 c->types[k].shares == c->types[i].shares)
