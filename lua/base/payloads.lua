@@ -71,6 +71,11 @@ function payloads.option(task, name)
     return value and (gsub(value, '\\/', '/'))
 end
 
+-- Returns the first 44 bits of a SHA-1, as a number.
+function payloads.digest_in(sha1)
+    return tonumber(sub(sha1, 1, 11), 16)
+end
+
 -- Returns a digest of a payload: a number of 44 bits that is almost always different for
 -- different payloads. For a payload of over 1 KiB, the digest covers only the length, the
 -- beginning and the end.
@@ -78,7 +83,7 @@ function payloads.digest_of(task)
     if #task > 2 * DIGEST_BYTES then
         task = num(#task) .. ' ' .. sub(task, 1, DIGEST_BYTES) .. sub(task, -DIGEST_BYTES)
     end
-    return tonumber(sub(redis.sha1hex(task), 1, 11), 16)
+    return payloads.digest_in(redis.sha1hex(task))
 end
 
 return payloads

@@ -171,7 +171,9 @@ local function keep_id(w, id, r, task, now)
     local h = open_hour(w.hours, math.floor(math.min(r.stop, now) / HOUR))
     local key, member = kept_place(w.base, h, redis.sha1hex(id))
     local ending, order = 1, w.order
-    local digest = r.declared_start and declared.digest(r, task) or payloads.digest_of(task)
+    -- A repeated call brings the payload that was queued, also if that was replaced since.
+    local digest = r.declared_start and declared.digest(r, task)
+        or r.origin and payloads.digest_in(r.origin) or payloads.digest_of(task)
     while ENDINGS[ending] ~= r.status do
         ending = ending + 1
     end

@@ -162,6 +162,13 @@ function unique.was_queued_as(base, id, task)
     return origin and origin == origin_of({}, task)
 end
 
+-- Returns true if a deleted task, whose id was kept with `digest`, was queued with the payload
+-- `task`, and then replaced or edited.
+function unique.is_origin(q, task, digest)
+    local origin = origin_of(q, task)
+    return origin and payloads.digest_in(origin) == digest
+end
+
 -- A new task has the same id as a stored task, which is normally an error. Returns true if the
 -- new task is to be treated as a duplicate of the stored one instead. For that, the stored task
 -- must own the unique key `key`, and the new task's `rules` must have on_duplicate=replace. If

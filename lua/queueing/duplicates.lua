@@ -28,7 +28,9 @@ function duplicates.look_up_ids(q)
         if not existing[i] then
             local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, q.ids[i])
             if ending then
-                existing[i] = digest == payloads.digest_of(q.tasks[i]) and q.tasks[i] or '-'
+                local task = q.tasks[i]
+                existing[i] = (digest == payloads.digest_of(task)
+                               or unique.is_origin(q, task, digest)) and task or '-'
             end
         end
     end

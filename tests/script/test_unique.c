@@ -319,6 +319,25 @@ TEST(test_a_repeated_call_gets_the_same_answer)
     }
 }
 
+/* The first client never got its answer. Meanwhile its task was replaced, has run,
+ * and was deleted. */
+TEST(test_a_call_is_repeated_after_its_replaced_task_was_deleted)
+{
+    for (int width = 1; width < 3000; width += 2000) {
+        const char *task = rules_text("{\"args\":[%*d]}", width, 1);
+        rules_clean(NULL);
+        EXPECT("", "queue_task", "0", "a", "f", "+0", "", "unique=k", task);
+        assert_string_equal(queue("b", "+0", "unique=k dup=2 ttl=0", "2"),
+                            "0 REPLACED id a");
+        rules_run_once("a", "COMPLETED");
+        EXPECT("1 0", "prune", "100", "1000");
+        ASSERT_NO_WRITE(EXPECT("", "queue_task", "1", "a", "f", "+0", "",
+                               "unique=k", task));
+        EXPECT_START("0 EXISTS", "queue_task", "1", "a", "f", "+0", "",
+                     "unique=k", "{\"args\":[3]}");
+    }
+}
+
 TEST(test_requeue_takes_the_key_again_or_is_refused)
 {
     rules_bring("a", "COMPLETED", "unique=k");
