@@ -307,17 +307,33 @@ static int64_t campaign_progress(const struct campaign *c)
     return n;
 }
 
+/* Prints the end of a client's log, which says what Stint keeps refusing. */
+static void client_show_log(const struct campaign *c, int slot)
+{
+    char path[300], tail[600];
+    snprintf(path, sizeof(path), "%s/client%d.log", c->dir, slot);
+    FILE *f = fopen(path, "r");
+    if (f == NULL)
+        return;
+    if (fseek(f, -(long)sizeof(tail), SEEK_END) < 0)
+        (void)fseek(f, 0, SEEK_SET);
+    fwrite(tail, 1, fread(tail, 1, sizeof(tail), f), stderr);
+    fclose(f);
+}
+
 static void campaign_show_stuck(const struct campaign *c)
 {
-    for (int i = c->size.workers; i < c->size.workers + c->size.clients; i++)
-        if (!c->fleet.members[i].has_ended)
-            fprintf(
-                stderr,
+    for (int i = c->size.workers; i < c->size.workers + c->size.clients; i++) {
+        if (c->fleet.members[i].has_ended)
+            continue;
+        fprintf(stderr,
                 "torture: client %d has not moved for %" PRId64 " s without "
-                "a fault, after %" PRIu64 " tasks and %d steps of rounds: "
-                "see client%d.log\n",
+                "a fault, after %" PRIu64 " tasks and %d steps of rounds. "
+                "Its log ends so:\n",
                 i, c->size.drain_ms / 1000, atomic_load(&c->control->queued[i]),
-                atomic_load(&c->control->round_steps[i]), i);
+                atomic_load(&c->control->round_steps[i]));
+        client_show_log(c, i);
+    }
 }
 
 /* Clients have three times the campaign's length, and the time of the drain. They
