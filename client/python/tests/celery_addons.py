@@ -2,7 +2,7 @@
 """The application of the tests, with Sentry, celery-batches and a scheduler."""
 import sentry_sdk
 from celery import Task, beat
-from celery_app import app
+from celery_app import app, note
 from celery_batches import Batches
 from sentry_sdk.integrations.celery import CeleryIntegration
 
@@ -11,9 +11,9 @@ sentry_sdk.init(integrations=[CeleryIntegration(monitor_beat_tasks=True)],
 app.conf.task_annotations = {"needs_none": {"Strategy": Task.Strategy}}
 
 
-@app.task(name="counts", base=Batches, flush_every=2, flush_interval=1)
+@app.task(name="counts", base=Batches, flush_every=2, flush_interval=600)
 def counts(requests):
-    return len(requests)
+    note("counted", [one.args[0] for one in requests])
 
 
 @app.task(name="needs_none", Strategy="own:strategy")

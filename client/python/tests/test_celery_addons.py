@@ -102,6 +102,27 @@ class Addons(Case):
         task = self.task(waiting.id)
         self.assertEqual((task["status"], task["runs"]), ("QUEUED", []))
 
+    def test_waiting_calls_go_to_celery_once_new_calls_do(self):
+        rerouted = """{"task_routes": {"counts": "batches"},
+            "broker_transport_options": {"stint_queues": ["celery"]}}"""
+        for settings, name in ((rerouted, "batches"),
+                                ('{"broker_transport": None}', "celery")):
+            flush()
+            calls = [shop.app.send_task("counts", [n]) for n in (1, 2)]
+            drain = self.start("--drain", "--concurrency", "1", "--group",
+                               "celery", app="celery_addons", settings=settings)
+            self.assertEqual(drain.process.wait(WAIT_S), 0)
+            self.assertNotIn("its calls wait", drain.log())
+            self.assertEqual([self.task(one.id)["status"] for one in calls],
+                             ["COMPLETED"] * 2)
+            worker = self.python("-m", "celery", "-A", "celery_addons",
+                                 "worker", "-c", "1", "-Q", name,
+                                 settings=settings)
+            self.until(lambda: shop.noted("counted"))
+            self.assertEqual(shop.noted("counted"), [[1, 2]])
+            worker.process.terminate()
+            worker.process.wait(WAIT_S)
+
     def test_any_scheduler_leaves_out_the_ticks_of_the_workers(self):
         def sent(name):
             return sum(task["args"] == [name]

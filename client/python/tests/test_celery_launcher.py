@@ -103,10 +103,12 @@ class Launcher(Case):
         self.assertEqual(worker.process.wait(WAIT_S), 0)
 
     def test_the_exit_status(self):
-        worker = self.celery(settings="""{"stint_beat": "yes", "beat_schedule":
+        worker = self.celery("-l", "warning", settings="""{"stint_beat": "yes",
+            "beat_schedule":
             {"odd": {"task": "add", "schedule": 5, "relative": True}}}""")
         self.assertEqual(worker.process.wait(WAIT_S), 2)
         self.assertIn("it has relative=True", worker.log())
+        self.assertIn("--log-level=warn", worker.log())
 
     def test_a_script_that_imports_the_application(self):
         worker = self.script(IMPORTS)

@@ -40,7 +40,7 @@ class Worker:
         node = Node(app, anon_nodename(), name, self._queues)
         node.make_bootsteps()
         node.register()
-        for text in waiting_tasks(app):
+        for text in waiting_tasks(app, node.handed_back):
             logging.getLogger("stint.celery").warning("Stint lacks %s.", text)
         node.build_tracers()
         listener, ends = Listener(node), threading.Event()

@@ -41,7 +41,8 @@ _HEEDED = frozenset((*_SETTINGS.values(), *"""
     loglevel pidfile pool purge queues schedule_filename scheduler uid
     umask""".split()))
 _POOLS = ("prefork", "solo", "threads", "gevent", "eventlet")
-_LEVELS = {logging.DEBUG: "debug", logging.INFO: "info", logging.WARNING: None}
+_LEVELS = {logging.DEBUG: "debug", logging.INFO: "info",
+           logging.WARNING: "warn"}
 
 
 def _say(text: object) -> None:
@@ -56,10 +57,14 @@ def _pool_of(worker: Any) -> str | None:
                 None)
 
 
+def _is_given(context: Any, name: str) -> bool:
+    return bool(context and context.get_parameter_source(name)
+                == click.core.ParameterSource.COMMANDLINE)
+
+
 def _ignored(worker: Any, context: Any) -> Iterator[str]:
     for flag in context.command.params if context else ():
-        if (flag.name not in _HEEDED and context.get_parameter_source(flag.name)
-                == click.core.ParameterSource.COMMANDLINE):
+        if flag.name not in _HEEDED and _is_given(context, flag.name):
             yield max(flag.opts, key=len)
     if worker.options.get("autoscale"):
         yield "the minimum of --autoscale"
@@ -88,13 +93,13 @@ def _settings_of(worker: Any, context: Any, is_named: bool) -> dict[str, Any]:
     return {**_launch.changes_of(worker.app), **settings}
 
 
-def _words_of(worker: Any, queues: list[str]) -> Iterator[str]:
+def _words_of(worker: Any, context: Any, queues: list[str]) -> Iterator[str]:
     name, host = nodesplit(worker.hostname)
     if (name, host) != ("celery", gethostname()):
         yield "--name=" + _names.worker_of(
             name if host == gethostname() else "%s.%s" % (name, host))
-    if level := _LEVELS.get(worker.loglevel, "error"):
-        yield "--log-level=" + level
+    if worker.loglevel != logging.WARNING or _is_given(context, "loglevel"):
+        yield "--log-level=" + _LEVELS.get(worker.loglevel, "error")
     yield from ("--group=" + queue for queue in queues)
 
 
@@ -110,7 +115,7 @@ def _command_of(worker: Any, context: Any) -> tuple[list[str], dict[str, str]]:
               "launch": _launch.launch_of(worker, settings, is_named)}
     return ([_program(), "worker", "--celery",
              given if is_named else _launch.name_of(app),
-             *_words_of(worker, queues)],
+             *_words_of(worker, context, queues)],
             {**os.environ, "STINT_PYTHON": sys.executable,
              "STINT_LAUNCHER_PID": str(os.getpid()),
              _launch.VARIABLE: json.dumps(handed)})

@@ -24,6 +24,7 @@ from .._functions.registry import handlers
 from . import (
     _beat,
     _bootsteps,
+    _handing_back,
     _names,
     _outages,
     _revoking,
@@ -133,6 +134,8 @@ class Node:
         self.may_have_endings = threading.Event()
         #: Celery's name of each function.
         self.names: dict[str, str] = {}
+        #: The tasks whose calls this worker gives to Celery's worker.
+        self.handed_back: set[str] = set()
         #: Newer releases of Celery do all for a hard time limit in on_timeout.
         self.fails_at_timeout = "task_failure" in inspect.unwrap(
             Request.on_timeout).__code__.co_names
@@ -160,10 +163,12 @@ class Node:
             #: The queues whose tasks the application sends to Stint.
             self.moved = [queue for queue in self.queues
                           if _switch.has_moved(own, queue)]
-        for name, one in app.tasks.items():
-            self.names[_names.function_of(name)] = name
-            if _unheeded.can_run(one):
-                self._register_task(name, one)
+            for name, one in app.tasks.items():
+                self.names[_names.function_of(name)] = name
+                if _unheeded.can_run(one):
+                    self._register_task(name, one)
+                elif queues := _handing_back.queues_for(self, own, one):
+                    self._register_handing_back(name, queues)
         self.schedules = Schedules(app, self.groups[:-1], self.is_switched,
                                    self.is_launched)
 
@@ -173,6 +178,12 @@ class Node:
                or _sending.NO_TIMEOUT_S,
                lambda: Delivery(self, one, current_run()).perform(),
                runs_once=not (one.acks_late or self.reruns_lost))
+
+    def _register_handing_back(self, name: str, queues: dict[str, str]) -> None:
+        self.handed_back.add(name)
+        _serve(_names.function_of(name), __name__, _sending.NO_TIMEOUT_S,
+               lambda: _handing_back.hand_back(self, name, queues,
+                                               current_run()))
 
     def serve_entries(self) -> None:
         """Makes each entry of beat_schedule a function of Stint."""
@@ -291,5 +302,6 @@ class Node:
                 " `celery worker`. This worker runs only those that Stint has "
                 "already.", ", ".join(map(_names.name_of_queue, left)))
         if text := _unheeded.warning_for(self.app, early, self.queues,
-                                         has_beat=self.is_launched):
+                                         has_beat=self.is_launched,
+                                         handed_back=self.handed_back):
             _log.warning("%s", text)

@@ -91,7 +91,11 @@ class Channel(kombu_redis.Channel):  # type: ignore[misc]
         else:
             if "celery_beat_task" in (message.get("headers") or ()):
                 message["properties"]["stint_tick"] = True  # it is noted
-            super()._put(queue, self._for_celery(message), **kwargs)
+            self.put_in_list(queue, message, **kwargs)
+
+    def put_in_list(self, queue: str, message: Message, **kwargs: Any) -> None:
+        """Leaves the message to Celery's worker."""
+        super()._put(queue, self._for_celery(message), **kwargs)
 
     def send(self, queue: str, message: Message, **how: bool) -> None:
         """Queues a task. Its body is in base64 if it was in a list before."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 import json
 import os
 import weakref
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import Any
 
 from celery import Task, signals
@@ -125,11 +125,13 @@ def can_run(task: Any) -> bool:
     return bool(task.Strategy == Task.Strategy)
 
 
-def waiting_tasks(app: Any) -> Iterator[str]:
-    if names := [name for name, one in app.tasks.items() if not can_run(one)]:
+def waiting_tasks(app: Any, handed_back: Container[str]) -> Iterator[str]:
+    if names := [name for name, one in app.tasks.items()
+                 if not can_run(one) and name not in handed_back]:
         yield ("the Strategy of %s: Stint cannot run such a task, so its calls "
                "wait. Route it to a queue that stint_queues leaves to Celery's "
-               "worker. If it works without its Strategy, set that to %r in "
+               "worker, and Stint's worker hands the waiting calls over. If it "
+               "works without its Strategy, set that to %r in "
                "task_annotations" % (", ".join(names), Task.Strategy))
 
 
@@ -156,7 +158,8 @@ def _late_changes(app: Any, early: dict[str, str],
 
 
 def warning_for(app: Any, early: dict[str, str], queues: Sequence[Any], *,
-                has_beat: bool = False) -> str:
+                has_beat: bool = False,
+                handed_back: Container[str] = ()) -> str:
     """Returns the warning, or "". `early` is what `early_settings` returned
     when the worker read them, and `queues` are those that it serves.
     `has_beat` is as for _beat.is_wanted."""
@@ -164,7 +167,8 @@ def warning_for(app: Any, early: dict[str, str], queues: Sequence[Any], *,
     for name in (*_settings(app), *_signals(), *_parts(app)):
         if not name.startswith("beat_") or _beat.is_wanted(app, has_beat):
             found.setdefault(_ADVICE.get(name, _OTHERWISE), []).append(name)
-    lines = [*waiting_tasks(app), *_late_changes(app, early, queues),
+    lines = [*waiting_tasks(app, handed_back),
+             *_late_changes(app, early, queues),
              *_soft_limits(app), *("%s: %s" % (", ".join(names), advice)
                                    for advice, names in found.items())]
     return "These have no effect on Stint:" + "".join(
