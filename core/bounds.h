@@ -53,7 +53,7 @@
 #define SIGNAL_BYTES_MAX    (64 * 1024)   /* data of a signal */
 #define OUTPUT_BYTES_MAX    (64 * 1024)   /* output: of more, the middle is left
                                              out */
-#define ERROR_BYTES_MAX     1000          /* error text */
+#define ERROR_BYTES_MAX     1000          /* error message */
 #define CAUSE_BYTES_MAX     (64 * 1024)   /* the copy of a child's error: of a
                                              larger one, the class and the
                                              message stay */
@@ -95,8 +95,8 @@
                                              in a frame */
 #define COLLECT_WAIT_S      60            /* `wait` of `collect`: it takes a
                                              slot */
-#define TROUBLES_MAX        8             /* troubles that it shows at once */
-#define TROUBLE_BYTES_MAX   240           /* text of a trouble */
+#define TROUBLES_MAX        8             /* problems that it shows at once */
+#define TROUBLE_BYTES_MAX   240           /* message of a problem */
 #define ECHO_LINE_BYTES_MAX (1024 * 1024) /* a line that it copies to its
                                              output: a longer one is split */
 #define ECHO_BYTES_MAX      (16 * 1024 * 1024) /* such lines that wait for
@@ -107,7 +107,7 @@
 /* ---- Manual: groups ------------------------------------------------------- */
 
 #define PARTS_MAX           256           /* parts of a group */
-#define SEARCH_TEXT_MAX     200           /* bytes of a text to search for:
+#define SEARCH_TEXT_MAX     200           /* bytes of a string to search for:
                                              Redis looks, too */
 #define EVENTS_MAX          10000         /* events that one call shows */
 

@@ -56,7 +56,7 @@ _Noreturn void check_failed(const char *file, int line, const char *what);
 /* This text follows the message that a task does not exist, if the caller wants
  * its result. */
 #define ERR_WHY_GONE                                                           \
-    ". An ended task is deleted after its result_ttl, or when Redis is short " \
-    "of memory"
+    ". A finished task is deleted after its result_ttl, or when Redis is "     \
+    "short of memory"
 
 #endif

@@ -110,10 +110,10 @@ static void memory_log(struct watched *w, int64_t now_ms)
 {
     static const char *const texts[] = {
         "Redis has enough memory again",
-        "Redis is short of memory, so ended tasks and their results are kept "
-        "only for kept_s seconds",
-        "Redis is short of memory, and deleting ended tasks gains nothing: "
-        "living tasks, needed results or other data fill it"};
+        "Redis is short of memory, so finished tasks and their results are "
+        "kept only for kept_s seconds",
+        "Redis is short of memory, and deleting finished tasks does not help: "
+        "unfinished tasks, needed results or other data fill it"};
     const struct shard *s = &w->shard;
     enum told state = memory_state(s, now_ms);
     int64_t kept_ms = shard_kept_ms(s, now_ms);
@@ -185,8 +185,9 @@ static void memory_on_limits(const struct redisReply *reply,
         m->has_shortages = reply_n(reply) > SHORTAGES;
     } else if (err->code == STINT_AUTH && !m->has_read) {
         log_warn(r->log, log_event("memory"), log_text("error", err->text),
-                 log_text("text", "ended tasks cannot give way when Redis is "
-                                  "short of memory: load today's users.acl"));
+                 log_text("text",
+                          "finished tasks cannot be deleted early when "
+                          "Redis is short of memory: load today's users.acl"));
     }
     m->has_read |= reply != NULL || err->code == STINT_AUTH;
     if (r->want_tick != NULL)

@@ -76,8 +76,8 @@ static void shard_refused(struct shard *s, const char *error)
         return;
     s->refused_mono_ms = now_ms + WARN_AGAIN_MS;
     log_warn(s->reaper->log, log_event("memory"), log_text("error", error),
-             log_text("text", "ended tasks cannot give way when Redis is "
-                              "short of memory"));
+             log_text("text", "finished tasks cannot be deleted early when "
+                              "Redis is short of memory"));
 }
 
 /* ---- Looking at the memory -------------------------------------------------- */

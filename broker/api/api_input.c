@@ -200,7 +200,7 @@ bool member_text(struct http_call *c, const json_t *o, const char *name,
         return true;
     if (*text && strlen(*text) == json_string_length(v))
         return true;
-    return input_refuse(c, name, "must be text");
+    return input_refuse(c, name, "must be a string");
 }
 
 bool member_number(struct http_call *c, const json_t *o, const char *name,

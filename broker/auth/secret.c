@@ -85,7 +85,8 @@ char *secret_read(const char *path, size_t most, char why[static TEXT_FILE_WHY])
                      : NULL;
     close(fd);
     if (text != NULL && strlen(text) != len) {
-        snprintf(why, TEXT_FILE_WHY, "it is no text: it has a NUL byte");
+        snprintf(why, TEXT_FILE_WHY,
+                 "it is not a text file: it has a NUL byte");
         secret_forget(text, len);
         free(text);
         return NULL;

@@ -40,7 +40,7 @@ static int64_t scheduled_of(const struct snapshot_group *g)
       "Broadcasts, queued or running.")                                        \
     X("tasks_assigned", g->stats.assigned, "Tasks a worker has prefetched.")   \
     X("tasks_running", g->stats.running, "Tasks that run.")                    \
-    X("tasks_retained", g->stats.retained, "Ended tasks that are still kept.") \
+    X("tasks_retained", g->stats.retained, "Finished tasks that are kept.")    \
     X("group_workers", g->stats.workers, "Live workers of the group.")         \
     X("group_paused", g->stats.paused != 0, "1: nothing of it is handed out.")
 

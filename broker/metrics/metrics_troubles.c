@@ -20,6 +20,6 @@ static int trouble_show(const struct stint_trouble *t, void *arg)
 int metrics_troubles_show(struct metric_writer *e, stint *s)
 {
     metric_family(e, "stint_trouble", METRIC_GAUGE,
-                  "1 for each trouble that stint doctor lists.");
+                  "1 for each problem that stint doctor lists.");
     return s != NULL ? stint_troubles(s, NULL, trouble_show, e, NULL) : 0;
 }

@@ -34,13 +34,13 @@ static const char *take_words(struct broker_config *s, const json_t *value,
     struct config_words *words = to;
     (void)s;
     if (!json_is_array(value))
-        return "must be an array of texts";
+        return "must be an array of strings";
     for (size_t i = 0; i < json_array_size(value); i++) {
         const char *text = json_string_value(json_array_get(value, i));
         if (text == NULL || *text == '\0')
-            return "must be an array of texts";
+            return "must be an array of strings";
         if (words->n == CONFIG_WORDS_MAX)
-            return "has over " HTTP_TEXT(CONFIG_WORDS_MAX) " texts";
+            return "has over " HTTP_TEXT(CONFIG_WORDS_MAX) " strings";
         words->at[words->n++] = text;
     }
     return NULL;
@@ -53,7 +53,7 @@ static const char *take_text(struct broker_config *s, const json_t *value,
     const char **text = to;
     (void)s;
     if (!json_is_string(value) || *json_string_value(value) == '\0')
-        return "must be a text";
+        return "must be a string";
     if (*text == NULL)
         *text = json_string_value(value);
     return NULL;

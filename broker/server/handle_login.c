@@ -120,7 +120,7 @@ int handle_login(stint *s, struct http_call *c, struct stint_err *err)
         call_problem(c, 409, "state", "there are no users here", NULL);
     } else if (name == NULL || password == NULL ||
                strlen(password) > VERIFY_PASSWORD_LEN) {
-        call_problem(c, 400, "invalid", "user and password must be texts",
+        call_problem(c, 400, "invalid", "user and password must be strings",
                      NULL);
     } else if (!login_count(c, name, 0)) {
         server_say(c->server, STINT_LOG_WARN, "login_refused",

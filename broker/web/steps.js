@@ -101,7 +101,8 @@ async function retryFrom(task, step) {
     if (!await confirm(`Retry from ${short(step.name, 60)}?`,
         'The workflow forgets this step and all later ones, and runs them again, with all their '
             + 'children, even the completed ones. To repeat only what has failed, use Requeue. If the '
-            + 'workflow has undone earlier steps, retry from the first of those.', 'Retry', {danger: true})) return false;
+            + 'workflow has compensated for earlier steps, retry from the first of those.',
+        'Retry', {danger: true})) return false;
     const told = await act('requeue', task, {from_step: step.name});
     toast(`The workflow was requeued.${undoneText(told)}`);
     return true;

@@ -11,12 +11,12 @@
 
 enum { AWAY_MS = 30000 }; /* A restart or a failover takes less. */
 
-#define BLIND ". Until then, this broker sees no other trouble"
+#define BLIND ". Until then, this broker cannot see other problems"
 
 static const char *remedy_of(const struct stint_err *err)
 {
     return err->code == STINT_UNREACHABLE || err->code == STINT_UNKNOWN
-               ? "start Redis, or mend the way to it" BLIND
+               ? "start Redis, or fix the connection to it" BLIND
                : "Redis answers, so remove the cause that its error "
                  "names" BLIND;
 }

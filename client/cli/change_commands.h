@@ -18,7 +18,7 @@ extern const char cmd_run_now_usage[];
 #define CHANGE_COMMANDS \
     {"stop-task", cmd_change_run, "stop tasks", cmd_stop_task_usage, NULL, CHANGE_STOP}, \
     {"stop-run", cmd_change_run, "stop one run of schedules", cmd_stop_run_usage, NULL, CHANGE_STOP_RUN}, \
-    {"requeue-task", cmd_change_run, "queue ended tasks again", cmd_requeue_task_usage, NULL, CHANGE_REQUEUE}, \
+    {"requeue-task", cmd_change_run, "queue finished tasks again", cmd_requeue_task_usage, NULL, CHANGE_REQUEUE}, \
     {"resume-task", cmd_change_run, "let stopped schedules go on", cmd_resume_task_usage, NULL, CHANGE_RESUME}, \
     {"delete-task", cmd_change_run, "remove tasks", cmd_delete_task_usage, NULL, CHANGE_DELETE}, \
     {"enable-task", cmd_change_run, "let disabled tasks run", cmd_enable_task_usage, NULL, CHANGE_ENABLE}, \

@@ -40,7 +40,7 @@ static const struct command commands[] = {
     COMMAND("stats", stats, "show all counts of each group"),
     COMMAND("groups", groups, "show a summary of all groups"),
     COMMAND("group", group, "show, pause, purge or set up a group"),
-    COMMAND("memory", memory, "show or set when ended tasks give way"),
+    COMMAND("memory", memory, "show or set when finished tasks are evicted"),
     COMMAND("limit", limit, "set how many tasks may run, start or wait"),
     COMMAND("limits", limits, "show all limits"),
     COMMAND("events", events, "show what has happened to tasks"),
@@ -75,7 +75,7 @@ static const struct {
 static void help_print(FILE *to)
 {
     fputs("usage: stint COMMAND [options]\n\n"
-          "Stint is a distributed task queue on Redis.\n\n",
+          "Stint is a distributed task queue on Redis. A group is a queue.\n\n",
           to);
     for (size_t i = 0; i < COMMANDS; i++)
         fprintf(to, "  %-12s  %s\n", commands[i].name, commands[i].help);

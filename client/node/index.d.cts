@@ -23,7 +23,7 @@ export interface Run {
     readonly scheduledTime: Date | null;
     /** The name of the task's function. */
     readonly function: string;
-    /** The task's group. */
+    /** The task's group, which is a queue. */
     readonly groupName: string;
     /** The positional arguments. Within the handler, they are what its schema has
      * returned. */
@@ -109,7 +109,7 @@ export interface Run {
     /** Reports how far the run is, for the dashboard and taskStatus(). It does nothing while
      * a workflow replays. */
     progress(percent?: number | null, text?: string | null): void;
-    /** Adds a text to the output of the run. */
+    /** Adds a line to the output of the run. */
     log(text: unknown): void;
     /** Ends one run of a Collector. Pass its result, or an Error to fail it. The first
      * answer counts. */
@@ -256,7 +256,7 @@ export interface FunctionOptions extends TaskOptions {
     /** With false, each run has a process to itself. Use it for a handler that blocks. */
     concurrent?: boolean;
     /** The process is replaced if it uses more memory than this after a run. Pass bytes,
-     * or a text such as '512M'. */
+     * or a string such as '512M'. */
     max_rss?: number | string;
     /** The process is replaced after this many runs. */
     max_tasks?: number;
@@ -466,7 +466,7 @@ type Snake<S> = S extends `${infer A}${infer B}`
 /** The options `T`, each of which may be named in snake case or in camel case. */
 export type Spelled<T> = T & {[K in keyof T as Exclude<Camel<K> | Snake<K>, keyof T>]?: T[K]};
 
-/** The id of a task. An integer stands for its text. Where a method looks for a task, GROUP/ID
+/** The id of a task. An integer stands for its digits. Where a method looks for a task, GROUP/ID
  * also names its group. */
 export type Id = string | number | bigint;
 
@@ -637,7 +637,7 @@ export interface TaskStatus {
     function: string;
     /** The label of the task, or else the name of its function. */
     task_name: string;
-    /** The group of the task. */
+    /** The group (queue) of the task. */
     group_name: string;
     /** The state of the task: QUEUED, ASSIGNED or RUNNING, or one of the end states
      * COMPLETED, FAILED, TIMEOUT, STOPPED and EXPIRED. */
@@ -645,8 +645,8 @@ export interface TaskStatus {
     /** What QUEUED means for this task: `due`, `later`, `waiting`, `paused`, `retrying`,
      * `schedule` or `disabled`. It is null if the task has another status. */
     kind: Kind | null;
-    /** The positional arguments. They are null if `locked` or `cut` says so. The broker
-     * shows `(hidden)` for values that the caller may not see. */
+    /** The positional arguments. They are null if `locked` or `cut` says so. Over HTTP,
+     * the broker shows `(hidden)` for values that the caller may not see. */
     args: any[];
     /** The named arguments. They can be null or hidden, as `args` can. */
     vars: Record<string, any>;
@@ -688,8 +688,8 @@ export interface TaskStatus {
      * the output, and a run has saved a state. */
     state?: any;
     /** The names of the signals that the task has accepted and not read, oldest first. A
-     * signal without a name is an empty text. It is there only if you ask for the output,
-     * and there are any. */
+     * signal without a name is an empty string. It is there only if you ask for the
+     * output, and there are any. */
     unread_signals?: string[];
     /** Why the last run failed, or why the task ended without one. Otherwise it is null.
      * It is there only if you ask for the output. */
@@ -819,7 +819,7 @@ export interface TaskCounts {
     stopped: number;
     /** The EXPIRED tasks that are kept. */
     expired: number;
-    /** False if the group keeps over 100,000 ended tasks, and the statuses of the older ones are
+    /** False if the group keeps over 100,000 finished tasks, and the statuses of the older ones are
      * estimates. */
     complete: boolean;
 }
@@ -854,7 +854,7 @@ export interface GroupStats {
     stopped: number;
     /** How many tasks have ever ended as EXPIRED. */
     expired: number;
-    /** The ended tasks that are still kept. */
+    /** The finished tasks that are still kept. */
     retained: number;
     /** The workers that have a live lease on the group. */
     workers: number;
@@ -1032,17 +1032,17 @@ export interface Filter extends OfGroup {
     /** The name of its function. */
     function?: string;
     /** The id of a task, or else the beginning of ids. It names no group, and an action
-     * takes it only as a text. */
+     * takes it only as a string. */
     id?: Id;
-    /** Text in its label. */
+    /** A substring of its label. */
     task_name?: string;
     /** One of its tags. */
     tag?: string;
     /** The name of its batch. */
     batch?: string;
-    /** Text in the error of its last run. */
+    /** A substring of the error of its last run. */
     error?: string;
-    /** Text in its id, function, label, error, arguments or unique key. */
+    /** A substring of its id, function, label, error, arguments or unique key. */
     text?: string;
     /** It is due, has begun to run or has ended at this time or later. */
     from?: Time;
@@ -1136,7 +1136,7 @@ export class Client {
     /** Returns the counts of one group, or of each group. */
     stats(options?: OfGroup): Promise<GroupStats[]>;
     /** Counts the tasks that one group or each group has now, by status. In stats(), the counts
-     * of ended tasks only grow. */
+     * of finished tasks only grow. */
     taskCounts(options?: OfGroup): Promise<TaskCounts[]>;
     /** Counts the tasks that are due and have not started, by what they wait for. */
     backlog(options?: OfGroup): Promise<Late[]>;
@@ -1195,7 +1195,7 @@ export class Client {
      * With `ids`, it changes these tasks, so that none of them
      * runs or fails because another was changed first. An id without a task then counts as
      * failed, and neither dry_run nor the action requeue is possible. A deletion by `status`
-     * leaves the ended tasks that something needs, and counts them as `needed`. A requeue warns
+     * leaves the finished tasks that something needs, and counts them as `needed`. A requeue warns
      * of children whose workflows have gone on without them. With `skip_lone_children`, it leaves
      * them out, and counts them as `lone_children`. */
     act(action: Action, filter: Spelled<Filter> | OfGroup & {ids: Id[]},
@@ -1249,7 +1249,7 @@ export class Client {
     /** Stops a task. Returns true if it is STOPPED now, and false if it is running and
      * its worker has yet to end the run. */
     stopTask(id: Id, options?: OfGroup): Promise<boolean>;
-    /** Queues an ended task again, due at once. `reset` sets its counters to 0.
+    /** Queues a finished task again, due at once. `reset` sets its counters to 0.
      * `dependents` also requeues the tasks that failed because of it. Returns true if its
      * stop_time has passed, so that it runs once and does not repeat. A workflow goes on
      * from the step that has failed. With `fromStep`, it repeats that step and all later
@@ -1271,7 +1271,7 @@ export class Client {
     /** Forgets which earlier schedules an owner has had, so that they can be synchronized
      * again without `rollback`. It changes no schedule. */
     forgetOwner(owner: string): Promise<void>;
-    /** Returns the schedules, those in trouble first. With `trouble`, only those. */
+    /** Returns the schedules, those with a problem first. With `trouble`, only those. */
     schedules(options?: OfGroup & {trouble?: boolean}): Promise<Schedule[]>;
     /** Makes the breaker of a function open after this many `failures` with the same
      * error within `window` seconds. With 0 failures, breakers never open. */
@@ -1322,7 +1322,7 @@ export class StepFailed extends StintError {
                 options?: {cause?: unknown});
     /** The name of the step. */
     readonly step: string;
-    /** What its function has thrown, as text. */
+    /** What its function has thrown, as a string. */
     readonly error: string;
     /** The name of the class of that error, or null. */
     readonly errorClass: string | null;
@@ -1355,7 +1355,7 @@ export class ChildFailed extends StepFailed {
 export class Refused extends StintError {
     constructor(code: string, errors: Record<string, string>, index?: number,
                 id?: string | null);
-    /** A text for each option that is wrong. */
+    /** A message for each option that is wrong. */
     readonly errors: Record<string, string>;
     /** The place of the task in the list of queueTasks(). */
     readonly index: number;

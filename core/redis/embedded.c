@@ -503,7 +503,7 @@ static int server_died(int dir, struct stint_err *err)
                        "the append-only file of the "
                        "embedded Redis is broken. Copy STINT_HOME/redis, then "
                        "%s-check-aof --fix redis/appendonlydir/*.manifest: "
-                       "that drops all behind the break",
+                       "that drops all after the break",
                        strstr(text, "valkey-check-aof") != NULL ? "valkey"
                                                                 : "redis");
     return err_set(err, STINT_UNREACHABLE,

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-# Alerts for a fleet of Stint. Stint decides what is a trouble, and publishes it
+# Alerts for a fleet of Stint. Stint decides what is a problem, and publishes it
 # as stint_trouble: docs/reference/troubles.md lists the codes. These rules only say
-# how long a trouble may last, and whom it wakes. Severity `page`: somebody waits
+# how long a problem may last, and whom it wakes. Severity `page`: somebody waits
 # or something may be lost; `ticket`: look at it this week.
 groups:
   - name: stint
@@ -44,13 +44,13 @@ groups:
             {{ . | first | label "code" }}{{ else }}unknown{{ end }}
           description: stint doctor says more, and what to do.
 
-      # ---- Troubles ----------------------------------------------------------
+      # ---- Problems ----------------------------------------------------------
       - alert: StintFault
         expr: max by (code, shard) (stint_trouble{job="stint",severity="fault"})
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "Redis has the trouble {{ $labels.code }}"
+          summary: "Redis has the problem {{ $labels.code }}"
           description: stint doctor says more, and what to do.
       - alert: StintNoWorkers
         expr: max by (group) (stint_trouble{job="stint",code="group_unserved"})
@@ -167,5 +167,5 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Stint has the trouble {{ $labels.code }}"
+          summary: "Stint has the problem {{ $labels.code }}"
           description: stint doctor says more, and what to do.

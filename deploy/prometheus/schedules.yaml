@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Alerts about schedules. docs/guides/schedules.md says what each trouble means.
+# Alerts about schedules. docs/guides/schedules.md says what each problem means.
 groups:
   - name: stint-schedules
     rules:

@@ -161,7 +161,7 @@ local function report_missing_payload(f, id, name, key, text, r)
                              redis.call('HGET', key, id))
             put(w, 'HDEL', key, id)
         elseif w then
-            damage.set_aside(w, id, f.now, 'nothing is left of this ended task but its entry in '
+            damage.set_aside(w, id, f.now, 'nothing is left of this finished task but its entry in '
                 .. keys.FINISHED, '')
             put(w, 'ZREM', key, id)
         end

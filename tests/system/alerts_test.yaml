@@ -35,7 +35,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, code: memory_full, shard: "h:1"}
             exp_annotations:
-              summary: "Redis has the trouble memory_full"
+              summary: "Redis has the problem memory_full"
               description: &doctor stint doctor says more, and what to do.
       - eval_time: 12m
         alertname: StintNoWorkers
@@ -116,7 +116,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, code: schedule_missing, group: i}
             exp_annotations:
-              summary: "Stint has the trouble schedule_missing"
+              summary: "Stint has the problem schedule_missing"
               description: *doctor
 
   - name: the symptom pages while its causes take turns, and a short wait does not

@@ -72,7 +72,7 @@ equal "failed tasks stay" 100 "$(count_status FAILED)"
 is_there new500 || fail "a new task has gone"
 is_there parent || fail "a needed task has gone"
 exits "an id stays taken" 2 "$STINT" queue-task sleep_ms --id old1 --group quiet
-until_true 20 "the fleet knows" says 'keeps ended tasks for about [0-9]* s$'
+until_true 20 "the fleet knows" says 'keeps finished tasks for about [0-9]* s$'
 until_true 20 "and the log" grep -q 'event=memory.* kept_s=[0-9]' reaper.log
 test_redis HIDDEN SET maxmemory 0 >/dev/null
 until_true 20 "with room, the shortage is over" eval '! says uses'
@@ -80,9 +80,9 @@ until_true 20 "with room, the shortage is over" eval '! says uses'
 # Other data fill the budget. Failed tasks go last, and a little of each kind stays.
 test_redis SETRANGE other $((20 * mib)) x >/dev/null
 exits "a budget" 0 "$STINT" memory --budget 20M
-until_true 30 "deleting gains nothing" says 'gains nothing'
+until_true 30 "deleting gains nothing" says 'does not help'
 advice=$("$STINT" doctor | grep -A 1 retention_shortened)
-contains "doctor says so" "deleting more ended tasks gains nothing" "$advice"
+contains "doctor says so" "deleting more finished tasks does not help" "$advice"
 contains "and leads to the living tasks" "stint list --kind later" "$advice"
 left="$(count_status COMPLETED) $(count_status FAILED)"
 [[ $left =~ ^[23][0-9]\ [23][0-9]$ ]] || fail "3 % of each kind should stay: $left"

@@ -96,7 +96,7 @@ contains "also counts the child of a workflow that is gone" "7 of the tasks are 
 exits "the option does not go with ids" 2 "$STINT" requeue-task deep --skip-lone-children
 
 child=$(of half 'steps["book"]["children"][0]')
-contains "why leads to a failed undo" "has an undo to finish" "$("$STINT" why half)"
+contains "why leads to a failed undo" "has a compensation to finish" "$("$STINT" why half)"
 contains "and says how to finish it" "requeue this child itself" "$("$STINT" why "$child")"
 s requeue-task "$child"
 drain

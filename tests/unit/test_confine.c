@@ -165,7 +165,7 @@ TEST(test_refused)
     refused("{\"env\": [\"A=1\"]}", "env must hold");
     refused("{\"env\": [\"A*B\"]}", "env must hold");
     refused("{\"env\": [1]}", "env must hold");
-    refused("{\"setenv\": {\"A\": 1}}", "setenv: A must be text");
+    refused("{\"setenv\": {\"A\": 1}}", "setenv: A must be a string");
     refused("{\"setenv\": {\"A=B\": \"1\"}}", "cannot be set");
     refused("{\"setenv\": {\"STINT_RUN_ID\": \"1\"}}", "cannot be set");
     refused("{\"no_new_privs\": 1}", "no_new_privs must be a boolean");

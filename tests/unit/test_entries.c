@@ -159,7 +159,7 @@ TEST(what_is_wrong_in_csv_has_a_place)
          "1 !id: an earlier column sets the same option\n"
          "1 !vars: an earlier column sets the same option\n"},
         {HEAD "f,\"a\"b\nf,a,b,,c\nf,\"b\n",
-         "2 !column 2: has text behind its closing quote\n"
+         "2 !column 2: has text after its closing quote\n"
          "3 !column 5: has no name in the first row\n"
          "4 !column 2: has a quote at its beginning, but none at its end\n"},
         {HEAD "f,Zo\xeb\n",

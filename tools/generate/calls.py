@@ -174,7 +174,8 @@ A call means the same on the command line, over HTTP, in Python and in Node.js.
 - An action on many tasks needs a filter. The empty filter means every task: it
   is `{}`, or `--all` on the command line. `stop`, `stop-run` and `delete`
   warn of it in Node.js and over HTTP, and refuse it elsewhere. They always
-  refuse a filter without a value. Name the group or the statuses instead.
+  refuse a filter without a value. Name the group (queue) or the statuses
+  instead.
 - The command line writes `from_step` as `--from-step`. Node.js takes both
   `from_step` and `fromStep`, also for the [options of a task](options.md).
 - HTTP calls the group `group_name`. Python and Node.js take both names, and

@@ -13,6 +13,7 @@ INTRODUCTION = '''\
 This page has every function and type of libstint. `man libstint` has the same,
 and also explains callbacks, threads and forks.
 [The examples](../examples/README.md) are whole programs.
+A *group* is a queue, and the *broker* serves the dashboard and HTTP.
 
     cc program.c $(pkg-config --cflags --libs stint)
 '''

@@ -17,6 +17,7 @@ This page has every public class and function of the package `stint`.
 [The tutorial](../tutorial/python.md) and
 [Stint for Python](../../client/python/README.md) show how to use them.
 `**options` stands for the [options of a task](options.md).
+A *group* is a queue.
 '''
 # What users need although `stint` does not export it: heading, module, name.
 FURTHER = [('Settings of @task', '_tasks/settings', 'Settings'),

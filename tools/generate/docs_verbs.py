@@ -21,7 +21,8 @@ All other verbs are called like this:
 
     FCALL stint_VERB 1 KEY 1 0 ARGUMENTS...
 
-- KEY is `{stint:GROUP}` for a group, or `{stint}` for the fleet.
+- KEY is `{stint:GROUP}` for a group, which is a queue, or `{stint}` for the
+  fleet.
 - `1` is the version of the protocol, and `0` tells the verb to use Redis's
   clock.
 - Each reply is a list of strings and lists. It begins with Redis's time in µs,

@@ -468,7 +468,7 @@ static int module_take(struct task_type *t, const json_t *v,
     const char *name = json_string_value(v);
     if (name == NULL || strlen(name) > MODULE_BYTES_MAX)
         return err_set(err, STINT_INVALID,
-                       "module: must be a text of at most %d bytes",
+                       "module: must be a string of at most %d bytes",
                        MODULE_BYTES_MAX);
     memcpy(t->module, name, strlen(name) + 1);
     return 0;

@@ -114,7 +114,7 @@ static int children_read(struct step_ask *ask, struct frame_text member,
         ask->children = buf_take(&all);
     else
         err_set(err, STINT_INVALID,
-                "step: children must be a list of at most %d texts GROUP/ID",
+                "step: children must be a list of at most %d strings GROUP/ID",
                 STEP_CHILDREN_MAX);
     buf_close(&all);
     return rc;
@@ -151,12 +151,12 @@ int step_ask_read(struct step_ask *ask, const char *json,
         (ask->op != STEP_OP_LOAD &&
          !journal_name_is_valid(ask->name, strlen(ask->name))))
         return err_set(err, STINT_INVALID,
-                       "step: name must be a text of 1 to %d bytes without "
+                       "step: name must be a string of 1 to %d bytes without "
                        "control characters",
                        STINT_STEP_NAME_LEN);
     if (string_read(all[DETAIL], ask->detail, sizeof(ask->detail)) < 0)
         return err_set(err, STINT_INVALID,
-                       "step: detail must be a text of at most %d bytes",
+                       "step: detail must be a string of at most %d bytes",
                        STEP_DETAIL_LEN);
     ask->timeout_ms = 0;
     if (ask->op == STEP_OP_BEGIN && all[TIMEOUT_MS].text != NULL &&

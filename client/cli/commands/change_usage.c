@@ -40,7 +40,7 @@ const char cmd_requeue_task_usage[] =
     "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
-    "Queues an ended task again. The task is due now, and its failures are\n"
+    "Queues a finished task again. The task is due now, and its failures are\n"
     "counted anew. It waits for parents that have not ended, or that are requeued\n"
     "with it. If its stop_time has passed, it runs once and is not repeated. If\n"
     "it has ended between two steps, it goes on waiting. A schedule does not make\n"

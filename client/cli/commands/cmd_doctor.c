@@ -7,9 +7,9 @@
 const char cmd_doctor_usage[] =
     "usage: stint doctor [options]\n"
     "\n"
-    "Checks how Redis is set up, lists all troubles with their codes, and\n"
+    "Checks how Redis is set up, lists all problems with their codes, and\n"
     "says what to do. It changes nothing. The exit status is 1 if there is\n"
-    "a fault. A trouble that follows from another is listed under it.\n"
+    "a fault. A problem that follows from another is listed under it.\n"
     "\n"
     "  --durability N    Report a fault if Redis keeps less than this\n"
     "                    level, which is 1, 2 or 3.\n";

@@ -16,7 +16,7 @@ const char cmd_errors_usage[] =
     "  --function F      Only tasks of this function.\n"
     "  --tag T           Only tasks with this tag.\n"
     "  --batch B         Only members of this batch.\n"
-    "  --error TEXT      Only tasks with this text in their error.\n"
+    "  --error TEXT      Only tasks with this string in their error.\n"
     "  --from T          Only tasks that failed at this time or later. Write\n"
     "                    it as for queue-task.\n"
     "  --until T         Only tasks that failed at this time or earlier.\n"

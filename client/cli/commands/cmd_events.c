@@ -14,7 +14,7 @@ const char cmd_events_usage[] =
     "  --group G         Only the events of this group.\n"
     "  --id ID           Only the events of this task.\n"
     "  --ended           Only the events in which a task has ended.\n"
-    "  --after CURSOR    Begin behind this cursor, which --json shows, or\n"
+    "  --after CURSOR    Begin after this cursor, which --json shows, or\n"
     "                    at this time in ms since the epoch. Default: the\n"
     "                    oldest event, or with --follow the present.\n"
     "  --limit N         Print at most N events, or all with 0.\n"

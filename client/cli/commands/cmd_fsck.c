@@ -49,7 +49,7 @@ static void fault_print(const char *group, const char *fault,
     fputs(": ", stdout);
     cell_print(fault, 0);
     if (f->repair)
-        printf(": %s", mend_word(mend));
+        printf(": %s", mend == STINT_MENDED ? "fixed" : mend_word(mend));
     putchar('\n');
 }
 
@@ -83,7 +83,7 @@ static void sum_print(struct fsck *f, const struct stint_repaired *sum)
     printf("checked %" PRIu64 " tasks, %" PRIu64 " faults", sum->checked,
            sum->faults);
     if (f->repair)
-        printf(": %" PRIu64 " mended, %" PRIu64 " set aside, %" PRIu64 " left",
+        printf(": %" PRIu64 " fixed, %" PRIu64 " set aside, %" PRIu64 " left",
                sum->mended, sum->set_aside, sum->left);
     putchar('\n');
 }

@@ -23,7 +23,8 @@ const char cmd_group_usage[] =
     "  --close-breaker FUNCTION\n"
     "                    Release the held tasks of this function.\n"
     "  --retention SECONDS\n"
-    "                    Keep ended tasks for at most this long, also those\n"
+    "                    Keep finished tasks for at most this long, even "
+    "those\n"
     "                    that have ended already. It may have a unit, as in\n"
     "                    90m, 12h or 7d. 0 lifts that.\n"
     "  --events N        Keep about N entries of events. 0 means none.\n"
@@ -41,7 +42,7 @@ const char cmd_group_usage[] =
     "\n"
     "With parts, the rate of a group grows with the shards of a Redis\n"
     "Cluster. You can change their number only while the group has no\n"
-    "tasks, not even ended ones. So choose it generously, since parts cost\n"
+    "tasks, not even finished ones. So choose it generously: parts cost\n"
     "little. Order and priority apply only within a part. If a shard gets\n"
     "more than its share of them, stint doctor says which slots to move.\n";
 

@@ -23,7 +23,7 @@ const char cmd_list_usage[] =
     "A line has the id, status, function and group of a task, the time of\n"
     "its next or else its last run, its label, and the last line of its\n"
     "error. Group by group, running tasks come first, then assigned ones,\n"
-    "then queued ones by priority and time. Ended tasks of all groups\n"
+    "then queued ones by priority and time. Finished tasks of all groups\n"
     "follow, newest first.\n";
 
 /* A long list is printed in tables of this many rows. */

@@ -14,11 +14,11 @@ const char cmd_memory_usage[] =
     "usage: stint memory [options]\n"
     "\n"
     "While a shard of Redis uses more than a share of its maxmemory, Stint\n"
-    "deletes the oldest ended tasks that nothing needs. This command shows\n"
-    "that share, and the shards that are short of memory.\n"
+    "deletes the oldest finished tasks that nothing needs. This command\n"
+    "shows that share, and the shards that are short of memory.\n"
     "\n"
     "  --share PERCENT   Set the share, from 1 to 99. It is 80 at first. With\n"
-    "                    off, ended tasks never give way.\n"
+    "                    off, no task is deleted early.\n"
     "  --budget SIZE     Use this size where maxmemory is 0. It is in bytes,\n"
     "                    or has a unit, as in 512M or 2GB. The least is 1M,\n"
     "                    and 0 means no budget.\n";
@@ -66,9 +66,10 @@ static void memory_print(const struct stint_memory *m, const json_t *shortages)
     const json_t *t;
     size_t i;
     if (m->share == 0)
-        puts("ended tasks never give way");
+        puts("finished tasks are never deleted early");
     else
-        printf("ended tasks give way above %d %% of maxmemory\n", m->share);
+        printf("finished tasks are deleted early above %d %% of maxmemory\n",
+               m->share);
     if (m->budget_bytes > 0)
         printf("where maxmemory is 0, the budget is %.1f MiB\n",
                (double)m->budget_bytes / MIB);
@@ -78,10 +79,10 @@ static void memory_print(const struct stint_memory *m, const json_t *shortages)
                number_of(t, "used_bytes") / MIB,
                number_of(t, "limit_bytes") / MIB);
         if (number_of(t, "kept") > 0)
-            printf(", and keeps ended tasks for about %.0f s",
+            printf(", and keeps finished tasks for about %.0f s",
                    number_of(t, "kept"));
         puts(json_is_true(json_object_get(t, "stuck"))
-                 ? "; deleting ended tasks gains nothing"
+                 ? "; deleting finished tasks does not help"
                  : "");
     }
 }

@@ -10,7 +10,7 @@ const char cmd_stats_usage[] =
     "\n"
     "  --group G         Show only this group.\n"
     "  --kept            Count the tasks that are there now. Without it, the\n"
-    "                    counts of ended tasks are totals that only grow.\n"
+    "                    counts of finished tasks are totals that only grow.\n"
     "  --functions       Show the runs of each function, and how long they\n"
     "                    waited and took. Half of them stayed within P50,\n"
     "                    and 95 in 100 within P95.\n";

@@ -13,7 +13,7 @@ const char cmd_workers_usage[] =
     "Shows every worker as of its last heartbeat. LOAD is the load average\n"
     "of its host over a minute. SKEW is its host's clock minus Redis's.\n"
     "VERSION is that of Stint, and RELEASE that of your code. If a live\n"
-    "worker cannot do all of its work, TROUBLE says why. --json adds its\n"
+    "worker cannot do all of its work, PROBLEM says why. --json adds its\n"
     "functions, its longest runs and its counts.\n";
 
 static const char *load_text(double load, char text[TIME_TEXT_LEN])
@@ -69,7 +69,7 @@ static int workers_show(const struct common *common)
     static const char *const heads[] = {
         "NAME",    "STATUS",  "RUNNING",   "OF",      "LOAD",
         "SKEW",    "GROUPS",  "HOST",      "PID",     "VERSION",
-        "RELEASE", "STARTED", "HEARTBEAT", "TROUBLE",
+        "RELEASE", "STARTED", "HEARTBEAT", "PROBLEM",
     };
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);

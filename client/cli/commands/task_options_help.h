@@ -8,7 +8,8 @@
     "  --args JSON           The positional arguments of the function, as a JSON\n" \
     "                        array.\n" \
     "  --vars JSON           The named arguments of the function, as a JSON object.\n" \
-    "  --group-name G        The group whose workers run the task. Default: main.\n" \
+    "  --group-name G        The group (queue) whose workers run the task. Default:\n" \
+    "                        main.\n" \
     "  --broadcast           The task runs once on every live worker of its group.\n" \
     "\n" \
     "Names:\n" \

@@ -18,7 +18,7 @@ const char cmd_init_usage[] =
     "\n"
     "Writes the files that run the application of this directory in\n"
     "production, and prints the next steps. It overwrites nothing. If a file\n"
-    "is there with another text, it stays, and the exit status is 1.\n"
+    "exists with other content, it stays, and the exit status is 1.\n"
     "\n"
     "  --dir DIR         Write into this directory. Default: deploy.\n"
     "  --python MODULE   The worker serves this Python module.\n"
@@ -178,7 +178,7 @@ static const char *file_write(char *path, const char *text)
     if (fd < 0 && errno == EEXIST) {
         if (file_has(path, text))
             return "unchanged";
-        message("%s is there with another text, and stays. To compare the two, "
+        message("%s exists with other content, and stays. To compare the two, "
                 "use another --dir",
                 path);
         return NULL;

@@ -267,7 +267,7 @@ static void job_take(struct crontab_import *c)
                  "minutes, replace the cronline by \"period\": 5400");
     if (zone && l->input[0])
         note_add(c, "warning",
-                 "as in cron, the text behind % is the command's input; write "
+                 "as in cron, the text after % is the command's input; write "
                  "\\% for a percent sign");
     if (zone && l->user[0] && l->text[strlen(l->text) - 1] == '&')
         note_add(c, "warning",

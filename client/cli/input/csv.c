@@ -76,7 +76,7 @@ bool csv_put(struct csv *c, int byte)
     else if (byte == ' ' && (c->state == CSV_BEGIN || c->state == CSV_QUOTE))
         return false;
     else if (c->state == CSV_QUOTE)
-        cell_fault(c, "has text behind its closing quote");
+        cell_fault(c, "has text after its closing quote");
     else {
         cell_add(c, (char)byte);
         if (c->state == CSV_BEGIN)

@@ -96,7 +96,7 @@ const char common_usage[] =
     "  --color auto|always|never\n"
     "                    Colour the tables. auto means on a terminal,\n"
     "                    unless NO_COLOR is set.\n"
-    "  -h, --help        Print this text.\n";
+    "  -h, --help        Print this help.\n";
 
 void usage_print(const struct command *c, FILE *to)
 {

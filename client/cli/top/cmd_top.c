@@ -23,7 +23,7 @@ const char cmd_top_usage[] =
     "Tab, the arrows, j and k select a pane and a row. s stops a running\n"
     "task, r requeues a failed one, p pauses or resumes a group, and d\n"
     "disables or resumes a worker. Each of these asks first. / shows only\n"
-    "the rows with a text, ? explains the keys, and q quits.\n";
+    "the rows with a string, ? explains the keys, and q quits.\n";
 
 /* Returns the width of the terminal, or else COLUMNS, or else 80. */
 static size_t columns_here(void)

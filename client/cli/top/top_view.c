@@ -211,7 +211,7 @@ static void troubles_draw(const struct top_model *m, size_t at, struct frame *f)
     for (size_t i = 0, n = trouble_rows(m); i < n; i++) {
         const struct top_troubles *all = &m->look->troubles;
         char more[80];
-        snprintf(more, sizeof more, "%zu more troubles: see stint doctor",
+        snprintf(more, sizeof more, "%zu more problems: see stint doctor",
                  all->n - i);
         frame_put(f, at + i, i + 1 == n && all->n > n ? more : all->at[i].text,
                   0, false, all->at[i].is_fault ? PAINT_BAD : PAINT_WARN);
@@ -377,8 +377,8 @@ static void help_draw(struct frame *f)
         "tab, arrows  another pane       j k g G pages  another row",
         "s  stop the running task        r  requeue the failed task",
         "p  pause or resume the group    d  disable or resume the worker",
-        "/  only rows that have a text   esc  all of them again",
-        "q  quit                         ?  this text",
+        "/  filter the rows by a string  esc  show all rows again",
+        "q  quit                         ?  this help",
         "",
         "A change asks before it is made: y does it, any other key does not.",
         "in/s, done/s: tasks queued and completed a second. The small charts",

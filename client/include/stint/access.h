@@ -27,8 +27,8 @@ STINT_API STINT_CHECKED int stint_session(stint *s, const char *name,
                                           int64_t *left_ms,
                                           struct stint_err *err);
 
-/* Adds a text of 1 to 2,048 bytes to the audit log, which keeps the last
- * 10,000. It does not add a text that the log already has.
+/* Adds an entry of 1 to 2,048 bytes to the audit log, which keeps the last
+ * 10,000. It does not add an entry that the log already has.
  *
  * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_add_audit(stint *s, const char *entry,

@@ -160,7 +160,7 @@ stint_async_stop_task(stint_async *a, const char *group, const char *id,
                       stint_done_fn done, void *arg, stint_call **call,
                       struct stint_err *err);
 
-/* Queues an ended task again, and passes what stint_requeue_task returns to
+/* Queues a finished task again, and passes what stint_requeue_task returns to
  * `done`. */
 STINT_API STINT_CHECKED int
 stint_async_requeue_task(stint_async *a, const char *group, const char *id,

@@ -25,7 +25,7 @@ extern "C" {
 /* The most bytes that the name of a group, function or worker has. */
 #define STINT_NAME_LEN 128
 
-/* The size of the text of an error. */
+/* The size of the message of an error. */
 #define STINT_ERROR_LEN 200
 
 /* Every error code, with its word in the replies of scripts, and its text. The
@@ -87,10 +87,10 @@ struct stint_errors {
 #define STINT_ERRORS_INIT {0, {{"", ""}}}
 /* clang-format on */
 
-/* Returns a constant text that explains an error code. It is never NULL. */
+/* Returns a constant string that explains an error code. It is never NULL. */
 STINT_API const char *stint_code_text(enum stint_code code);
 
-/* Returns the version of the library as a constant text, such as "0.3.0". */
+/* Returns the version of the library as a constant string, such as "0.3.0". */
 STINT_API const char *stint_version(void);
 
 #ifdef __cplusplus

@@ -40,7 +40,8 @@ struct stint_batch {
 typedef int (*stint_batch_fn)(const struct stint_batch *b, void *arg);
 
 /* Calls `fn` for the batch `name`. If `name` is NULL, it calls `fn` for up to
- * 100 batches: the closed ones first, and then the latest open and ended ones.
+ * 100 batches: the closed ones first, and then the latest open and finished
+ * ones.
  *
  * Errors: NOT_FOUND. */
 STINT_API STINT_CHECKED int stint_batches(stint *s, const char *name,

@@ -55,8 +55,8 @@ STINT_API void stint_close(stint *s);
  * STINT_TASK_OPTIONS_INIT, which sets the defaults. A NULL member also means
  * its default.
  *
- * A time is text: "now", a distance from Redis's clock such as "+45s" or "-2h",
- * a date in RFC 3339, or the seconds since the epoch. */
+ * A time is a string: "now", a distance from Redis's clock such as "+45s" or
+ * "-2h", a date in RFC 3339, or the seconds since the epoch. */
 struct stint_task_options {
     size_t size;
     /* The name of the function to run. It is required. */
@@ -99,7 +99,7 @@ struct stint_task_options {
     int priority;
     /* With 1, the task does not start until it is enabled. */
     int disabled;
-    /* How long the ended task is kept. Default: 86400. */
+    /* How long the finished task is kept. Default: 86400. */
     double result_ttl_s;
     /* With 1, Stint keeps neither results nor runs. */
     int discard_results;
@@ -155,7 +155,7 @@ struct stint_task_options {
     /* The batch that the task waits for. */
     const char *after_batch;
     /* The workflow that has called this task, as PART/ID@LIFE. A workflow gets
-     * this text from its worker when it opens a call. */
+     * this string from its worker when it opens a call. */
     const char *caller;
     /* If it is not 0, the task goes on when its caller is stopped. */
     int detached;
@@ -175,7 +175,7 @@ typedef struct stint_task stint_task;
  * 1970. Seconds since the epoch have ten digits from 2001 to 2286. It accepts
  * "0" and any other text, which the function that uses the time checks.
  *
- * Errors: INVALID, with a text that shows how to write a date. */
+ * Errors: INVALID, with a message that shows how to write a date. */
 STINT_API STINT_CHECKED int stint_time_check(const char *text,
                                              struct stint_err *err);
 
@@ -445,7 +445,7 @@ struct stint_status {
     /* "next" or "end". */
     const char *on_failure;
     /* Why a part of the task cannot be decrypted, or NULL. Args and vars that
-     * cannot be decrypted are "null", and such texts of runs are NULL. With
+     * cannot be decrypted are "null", and such strings of runs are NULL. With
      * STINT_WITH_OUTPUT, this also covers the saved state and the signals that
      * the task keeps. */
     const char *locked;
@@ -524,14 +524,14 @@ struct stint_search_options {
     /* The task with this id. If there is none, all tasks whose ids begin with
      * it. */
     const char *id;
-    /* Text in the task's label. */
+    /* A substring of the task's label. */
     const char *task_name;
     /* One of the task's tags. */
     const char *tag;
-    /* Text in the error of the last run. */
+    /* A substring of the error of the last run. */
     const char *error;
-    /* Text in the function, id, label, error or unique key, or in a string,
-     * name or number of args or vars. */
+    /* A substring of the function, id, label, error or unique key, or of a
+     * string, name or number of args or vars. */
     const char *text;
     /* Two times, written as for tasks. They apply to when a QUEUED or ASSIGNED
      * task is due, when a RUNNING task began, and when any other task ended. */
@@ -624,15 +624,15 @@ STINT_API STINT_CHECKED int stint_kinds(stint *s, const char *group,
                                         stint_kind_fn fn, void *arg,
                                         int *complete, struct stint_err *err);
 
-/* The tasks that a group has now, by status. Unlike in struct stint_stats, an
- * ended task counts only until it is requeued or deleted. It is valid during
+/* The tasks that a group has now, by status. Unlike in struct stint_stats, a
+ * finished task counts only until it is requeued or deleted. It is valid during
  * the callback. */
 struct stint_counts {
     size_t size;
     const char *group;
     /* All tasks with that status, whatever they wait for. */
     int64_t queued, assigned, running;
-    /* The ended tasks that are kept. */
+    /* The finished tasks that are kept. */
     int64_t completed, failed, timeout, stopped, expired;
     /* How many records Redis has read for these counts. */
     int64_t scanned;
@@ -644,7 +644,7 @@ struct stint_counts {
 typedef int (*stint_counts_fn)(const struct stint_counts *counts, void *arg);
 
 /* Counts the tasks of a group, or of each group if `group` is NULL. It reads
- * the records of the newest 100,000 ended tasks of a group, so it costs more
+ * the records of the newest 100,000 finished tasks of a group, so it costs more
  * than stint_stats. Older tasks count as FAILED if they are kept beyond their
  * first day, and otherwise as COMPLETED.
  *
@@ -653,14 +653,14 @@ STINT_API STINT_CHECKED int stint_task_counts(stint *s, const char *group,
                                               stint_counts_fn fn, void *arg,
                                               struct stint_err *err);
 
-/* Waits until `n` tasks have ended. It passes the number of ended tasks to
+/* Waits until `n` tasks have ended. It passes the number of finished tasks to
  * `fn`, which may be NULL. It sets *n_not_completed to the number of tasks that
  * did not end as COMPLETED, including those that were deleted meanwhile.
  *
  * With a negative `timeout_s` it waits without a limit, unless Redis is away
  * for longer than the handle's timeout.
  *
- * Errors: NOT_FOUND (the text names the id), TIMEOUT (also if Redis is away
+ * Errors: NOT_FOUND (the message names the id), TIMEOUT (also if Redis is away
  * until then). Redis always gets at least a second to answer. */
 STINT_API STINT_CHECKED int stint_wait(stint *s, const char *group,
                                        const char *const *ids, size_t n,
@@ -695,7 +695,7 @@ STINT_API STINT_CHECKED int stint_follow_task(stint *s, const char *group,
 
 /* If `group` is NULL, these functions look for the task in every group. They
  * fail with NOT_FOUND if there is no such task, and with STATE if its status
- * forbids the change. The text of the error then names the status. */
+ * forbids the change. The message of the error then names the status. */
 
 /* Stops a task. Returns 0 if the task was QUEUED or ASSIGNED, and is STOPPED
  * now. Returns 1 if it is RUNNING: its worker is told to end the run, and the
@@ -704,7 +704,7 @@ STINT_API STINT_CHECKED int stint_stop_task(stint *s, const char *group,
                                             const char *id,
                                             struct stint_err *err);
 
-/* Queues an ended task again, due now. It sets times_failed to 0, and with
+/* Queues a finished task again, due now. It sets times_failed to 0, and with
  * `reset` also times_run. The task waits for parents that have not ended. If
  * its stop_time has passed, it runs once, with its retries, and is not
  * repeated. A schedule does not make up for the runs that it has missed, even
@@ -914,7 +914,7 @@ struct stint_acted {
     /* The tasks that the call has looked at. */
     uint64_t scanned;
     /* The tasks that "delete" has kept because something needs them. They are
-     * not in the other counts. If the filter names a status, an ended task
+     * not in the other counts. If the filter names a status, a finished task
      * stays while a dependent task, a workflow, a batch or a waiting client
      * needs it. If the filter names a kind, QUEUED tasks that are needed
      * stay. */
@@ -1119,7 +1119,7 @@ struct stint_stats {
     int64_t due;
     /* How many tasks have ever ended with each status. */
     int64_t completed, failed, timeout, stopped, expired;
-    /* The ended tasks that are still kept. */
+    /* The finished tasks that are still kept. */
     int64_t retained;
     /* How long the oldest due task has been due, or 0. It may wait for a worker,
      * a limit or a breaker: stint_backlog says for which. */
@@ -1296,11 +1296,11 @@ STINT_API STINT_CHECKED int stint_stray_limits(stint *s,
 /* Spreads a group over 1 to 256 parts. Running workers serve the new parts at
  * once.
  *
- * The group must be empty. That includes ended tasks, and the ids that stay
+ * The group must be empty. That includes finished tasks, and the ids that stay
  * taken for an hour after them. You can always pass the present number, which
  * also repairs a change that was interrupted.
  *
- * Errors: INVALID, STATE (the group has tasks; the text says how many), BUSY
+ * Errors: INVALID, STATE (the group has tasks; the message says how many), BUSY
  * (another client is changing it), TOO_BIG (all groups together would have over
  * 4,000 parts). */
 STINT_API STINT_CHECKED int stint_set_parts(stint *s, const char *group,
@@ -1468,7 +1468,7 @@ struct stint_finding {
     const char *text;
     /* What to do about it, or NULL. */
     const char *advice;
-    /* The trouble that it reports (see stint_troubles), or NULL. */
+    /* The problem that it reports (see stint_troubles), or NULL. */
     const struct stint_trouble *trouble;
 };
 
@@ -1476,7 +1476,7 @@ struct stint_finding {
  * stop. */
 typedef int (*stint_finding_fn)(const struct stint_finding *f, void *arg);
 
-/* Checks how Redis is set up, and calls `fn` for each finding. Each trouble of
+/* Checks how Redis is set up, and calls `fn` for each finding. Each problem of
  * stint_troubles is a finding, too. It changes nothing.
  *
  * `durability` is the level that you need, or 0 for any. It sets *level to the
@@ -1490,7 +1490,7 @@ STINT_API STINT_CHECKED int stint_doctor(stint *s, int durability,
                                          int *level, size_t *n_faults,
                                          struct stint_err *err);
 
-/* Removes the ended tasks of a group, with their runs and ids, as if their
+/* Removes the finished tasks of a group, with their runs and ids, as if their
  * retention were over. It sets *n to their number. If the group is then empty
  * and no worker serves it, its counts and its name are removed too. Use it for
  * the groups of your tests and benchmarks. Children of a removed task are
@@ -1569,9 +1569,9 @@ struct stint_cron_time {
  * time that comes twice matches only the first time, unless the hour field
  * begins with a star.
  *
- * Errors: INVALID (the text says what is wrong, and in which field), NOT_FOUND
- * (there are fewer than `n` matches before the year 10000), SYSTEM (the zone
- * cannot be read), NOMEM. */
+ * Errors: INVALID (the message says what is wrong, and in which field),
+ * NOT_FOUND (there are fewer than `n` matches before the year 10000), SYSTEM
+ * (the zone cannot be read), NOMEM. */
 STINT_API STINT_CHECKED int stint_cron_next(const struct stint_cron_options *o,
                                             struct stint_cron_time *times,
                                             size_t n, struct stint_err *err);

@@ -24,7 +24,7 @@ STINT_API STINT_CHECKED int stint_task_declare(stint_task *t,
 /* Returns what queueing has done with a declaration: "created", "changed",
  * "unchanged", or "restarted" if the task is a schedule that a failure had
  * ended. It is also "unchanged" if the library had to repeat the call because
- * an answer was lost. The text is a constant. Returns NULL if `t` is not a
+ * an answer was lost. The string is a constant. Returns NULL if `t` is not a
  * declaration. */
 STINT_API const char *stint_task_declared(const stint_task *t);
 

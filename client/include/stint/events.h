@@ -122,8 +122,8 @@ stint_event_reader(stint *s, const char *name, const char *who,
 /* The most bytes that the position of stint_reader_notes has. */
 #define STINT_NOTES_LEN 32768
 
-/* Works like stint_event_reader, but the position is a longer text of your own,
- * without blanks. It also sets *now_ms to Redis's time. */
+/* Works like stint_event_reader, but the position is a longer string of your
+ * own, without blanks. It also sets *now_ms to Redis's time. */
 STINT_API STINT_CHECKED int stint_reader_notes(stint *s, const char *name,
                                                const char *who,
                                                int64_t lease_ms, const char *at,

@@ -64,8 +64,8 @@ typedef int (*stint_failure_fn)(const struct stint_failure *f, void *arg);
  * largest first. It ignores o->limit and o->cursor. With o->status, it leaves
  * out the tasks that are being retried.
  *
- * It searches the ended tasks, the due ones and those that are due later, and
- * looks at no more than o->scan of each. 0 means 100,000. Each of these
+ * It searches the finished tasks, the due ones and those that are due later,
+ * and looks at no more than o->scan of each. 0 means 100,000. Each of these
  * searches stops after 3 s, unless o->scan is SIZE_MAX. It sets *complete to 0
  * if one of these bounds has left tasks out.
  *

@@ -55,7 +55,7 @@ struct stint_measure {
     /* The runs that were lost with their worker. */
     int64_t lost;
     /* The runs of schedules that were not retried, and after which the schedule
-     * went on. The counts of ended tasks do not have these. */
+     * went on. The counts of finished tasks do not have these. */
     int64_t schedule_completed, schedule_failed, schedule_timeout;
     /* The runs that have failed or timed out within the last five to ten
      * minutes, and the runs that have completed since the first of those
@@ -88,7 +88,7 @@ struct stint_point {
     /* The tasks that were queued since the previous point. */
     int64_t queued_total;
     /* The tasks that have ended since the previous point. A run that is
-     * retried, or after which a schedule went on, counts as an ended task
+     * retried, or after which a schedule went on, counts as a finished task
      * here. A step of a workflow counts only if it fails again and is still
      * retried. */
     int64_t completed, failed, timeout, stopped, expired;

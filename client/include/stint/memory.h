@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Stint deletes ended tasks early to keep room for those that have not ended.
- * While a shard of Redis uses more than a share of its maxmemory, the reaper
- * deletes the oldest ended tasks that nothing needs, completed ones before
- * failed ones. A Redis without a cluster is one shard. */
+/* Stint deletes finished tasks early to keep room for those that have not
+ * ended. While a shard of Redis uses more than a share of its maxmemory, the
+ * reaper deletes the oldest finished tasks that nothing needs, completed ones
+ * before failed ones. A Redis without a cluster is one shard. */
 #ifndef STINT_MEMORY_H
 #define STINT_MEMORY_H
 
@@ -14,8 +14,8 @@ extern "C" {
 
 /* ---- Memory and retention ------------------------------------------------ */
 
-/* The settings that say when ended tasks are deleted early. Initialize it with
- * STINT_MEMORY_INIT. */
+/* The settings that say when finished tasks are deleted early. Initialize it
+ * with STINT_MEMORY_INIT. */
 struct stint_memory {
     size_t size;
     /* Deleting begins above this percentage of a shard's maxmemory. 0 means
@@ -34,10 +34,10 @@ struct stint_shortage {
     const char *shard;
     /* The memory that the shard uses, and its maxmemory or the budget. */
     int64_t used_bytes, limit_bytes;
-    /* About how long the shard keeps ended tasks at present. This is 0 if it
+    /* About how long the shard keeps finished tasks at present. This is 0 if it
      * has deleted none early within the last hour. */
     double kept_s;
-    /* 1 if the shard is above the share, and deleting ended tasks gains
+    /* 1 if the shard is above the share, and deleting finished tasks gains
      * nothing. Unfinished tasks, needed results or other data fill it then. */
     int is_stuck;
 };
@@ -89,7 +89,7 @@ STINT_API STINT_CHECKED int stint_shard_memory(stint *s,
                                                void *arg,
                                                struct stint_err *err);
 
-/* Makes a group keep its ended tasks for at most `seconds`, unless something
+/* Makes a group keep its finished tasks for at most `seconds`, unless something
  * needs them. This also applies to tasks that have ended already. With 0, each
  * task is kept as its result_ttl says.
  *

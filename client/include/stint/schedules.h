@@ -59,10 +59,10 @@ typedef int (*stint_schedule_fn)(const struct stint_schedule *c, void *arg);
 
 /* The flags of stint_schedules. */
 enum {
-    /* Only the schedules that are in trouble. */
+    /* Only the schedules that have a problem. */
     STINT_ONLY_TROUBLE = 1,
     /* Read only about STINT_FEW_MAX schedules, and as many again of those that
-     * are in trouble. This is for callers that ask often, and includes
+     * have a problem. This is for callers that ask often, and includes
      * STINT_SHORT_SEARCH. */
     STINT_FEW_SCHEDULES = 2,
     /* Search only 20,000 tasks for schedules that an older version has stored. */
@@ -73,13 +73,13 @@ enum {
 #define STINT_FEW_MAX 500
 
 /* Passes the schedules of `group` to `fn`, or those of all groups if `group` is
- * NULL. Those in trouble come first, and the ended ones last.
+ * NULL. Those with a problem come first, and the finished ones last.
  *
- * It reads at most 10,000 schedules and 64 MiB, and as much again for those in
- * trouble. Until the reaper has found the schedules that an older version has
- * stored, it searches up to five million tasks for them. It also searches while
- * a Redis without functions still has the scripts of that version. It sets
- * *complete to 0 if it may have left some out.
+ * It reads at most 10,000 schedules and 64 MiB, and as much again for those
+ * with a problem. Until the reaper has found the schedules that an older
+ * version has stored, it searches up to five million tasks for them. It also
+ * searches while a Redis without functions still has the scripts of that
+ * version. It sets *complete to 0 if it may have left some out.
  *
  * Errors: INVALID (the name of the group). If some groups of a cluster are away,
  * `fn` still gets the schedules of the others. */

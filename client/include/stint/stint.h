@@ -39,17 +39,17 @@
 #include <stint/async.h>   /* make calls on an event loop */
 #include <stint/backlog.h> /* what holds the tasks that are due */
 #include <stint/base.h>
-#include <stint/batches.h>  /* tasks that are counted together */
-#include <stint/breaker.h>  /* hold the tasks of a function that fails */
-#include <stint/client.h>   /* queue tasks, look at them */
-#include <stint/declare.h>  /* declare schedules, edit tasks */
-#include <stint/duties.h>   /* be the reaper without running tasks */
-#include <stint/events.h>   /* read what has happened to tasks */
-#include <stint/failures.h> /* failed tasks, grouped by error */
-#include <stint/measures.h> /* how long tasks wait and run */
-#include <stint/memory.h>   /* how long ended tasks stay when memory is short */
-#include <stint/notify.h>   /* tell the service manager */
-#include <stint/releases.h> /* the versions of code that workers run */
+#include <stint/batches.h>   /* tasks that are counted together */
+#include <stint/breaker.h>   /* hold the tasks of a function that fails */
+#include <stint/client.h>    /* queue tasks, look at them */
+#include <stint/declare.h>   /* declare schedules, edit tasks */
+#include <stint/duties.h>    /* be the reaper without running tasks */
+#include <stint/events.h>    /* read what has happened to tasks */
+#include <stint/failures.h>  /* failed tasks, grouped by error */
+#include <stint/measures.h>  /* how long tasks wait and run */
+#include <stint/memory.h>    /* deleting finished tasks when memory is short */
+#include <stint/notify.h>    /* tell the service manager */
+#include <stint/releases.h>  /* the versions of code that workers run */
 #include <stint/schedules.h> /* watch and synchronize schedules */
 #include <stint/troubles.h>  /* is anything wrong? */
 #include <stint/worker.h>    /* run tasks */

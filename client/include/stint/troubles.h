@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Lists what is wrong with Redis, the workers and the groups. `stint doctor`,
  * `stint top`, the dashboard, the metrics and the webhooks all show this one
- * list of troubles. */
+ * list of problems. */
 #ifndef STINT_TROUBLES_H
 #define STINT_TROUBLES_H
 
@@ -28,7 +28,7 @@ struct stint_trouble {
     const char *shard;
     /* The group, or NULL. */
     const char *group_name;
-    /* The worker, schedule, function, limit or release that has the trouble, or
+    /* The worker, schedule, function, limit or release that has the problem, or
      * NULL. */
     const char *subject;
     /* The function, or the key of a limit, to which most of the affected tasks
@@ -44,28 +44,28 @@ struct stint_trouble {
     double value;
     /* The schedule, or NULL. */
     const struct stint_schedule *schedule;
-    /* 1 if this is not a trouble yet, or not any more: see `with_fading`. */
+    /* 1 if this is not a problem yet, or not any more: see `with_fading`. */
     int is_fading;
-    /* The code of an earlier trouble of the list from which this one follows, or
-     * NULL. Show the cause instead of such a trouble. */
+    /* The code of an earlier problem of the list from which this one follows,
+     * or NULL. Show the cause instead of such a problem. */
     const char *cause;
 };
 
 /* The thresholds of stint_troubles. */
 struct stint_trouble_options {
     size_t size;
-    /* Due tasks are a trouble when they have waited for this long. With 0, the
+    /* Due tasks are a problem when they have waited for this long. With 0, the
      * threshold is a minute, or half a minute if the remaining work will take
      * at least another half minute. */
     double late_s;
-    /* Failed runs are a trouble if there are at least `min_failures`, and their
+    /* Failed runs are a problem if there are at least `min_failures`, and their
      * share is at least `failure_rate`. The share is that of a function's
      * recent runs, or of a group's runs within `window_s`. */
     double failure_rate, window_s;
     int64_t min_failures;
     /* With 1, tasks that wait for their parents can be late, too. */
     int with_parents;
-    /* With 1, `fn` also gets troubles that have reached only half their
+    /* With 1, `fn` also gets problems that have reached only half their
      * threshold, and the waits in a paused group. An alert that has fired can
      * use these to keep firing. */
     int with_fading;
@@ -79,13 +79,13 @@ struct stint_trouble_options {
 #define STINT_TROUBLE_OPTIONS_INIT {sizeof(struct stint_trouble_options), 0, 0.1, 300, 5, 0, 0, 0}
 /* clang-format on */
 
-/* Receives one trouble. Return non-zero to stop. */
+/* Receives one problem. Return non-zero to stop. */
 typedef int (*stint_trouble_fn)(const struct stint_trouble *t, void *arg);
 
-/* Calls `fn` for each trouble of Redis, of the workers and of each group, in
- * this order. It passes up to 500 troubles of one code, and changes nothing.
+/* Calls `fn` for each problem of Redis, of the workers and of each group, in
+ * this order. It passes up to 500 problems of one code, and changes nothing.
  *
- * A primary of a cluster that does not answer is a trouble, and so is a group
+ * A primary of a cluster that does not answer is a problem, and so is a group
  * that cannot be read. It leaves out what this user of Redis may not see.
  *
  * Errors: INVALID, and those of a connection. */

@@ -27,10 +27,10 @@ STINT_API const char *stint_run_id(const stint_run *r);
 /* Returns the name of the task's function. */
 STINT_API const char *stint_run_function(const stint_run *r);
 
-/* Returns the positional arguments, as the text of a JSON array. */
+/* Returns the positional arguments, as a JSON array in a string. */
 STINT_API const char *stint_run_args(const stint_run *r);
 
-/* Returns the named arguments, as the text of a JSON object. */
+/* Returns the named arguments, as a JSON object in a string. */
 STINT_API const char *stint_run_vars(const stint_run *r);
 
 /* Returns the positional argument `i` as a borrowed value of jansson, or NULL
@@ -96,7 +96,7 @@ STINT_API int stint_run_set_result(stint_run *r, const char *json);
 STINT_API int stint_run_set_result_json(stint_run *r,
                                         const struct json_t *value);
 
-/* Sets the text that says why the run has failed. The text is copied, and cut
+/* Sets the message that says why the run has failed. It is copied, and cut
  * at 1,000 bytes. */
 STINT_API void stint_run_set_error(stint_run *r, const char *text);
 

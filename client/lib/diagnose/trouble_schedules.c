@@ -55,7 +55,7 @@ int trouble_look_schedules(struct trouble_look *l,
                             TROUBLE_UNCHECKED, .group = g->name,
                             .subject = "schedules",
                             .detail = "there are too many to read at once, so "
-                                      "more may be in trouble"});
+                                      "more may have problems"});
     return 0;
 }
 

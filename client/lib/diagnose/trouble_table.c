@@ -19,12 +19,12 @@ enum { WARNING, FAULT };
     "functions of a flood, and `stint list --kind later` the tasks that are "  \
     "not due yet"
 #define RETRY_NOW                                                              \
-    "mend the cause, which `stint errors --group {group}` shows.[ Then retry " \
+    "fix the error that `stint errors --group {group}` shows.[ Then retry "    \
     "at once: "                                                                \
     "`stint {command} --matching --group {group} --function {word} --kind "    \
     "retrying --yes`.]"
 #define FREE_MEMORY                                                            \
-    "raise maxmemory.[ Or let ended tasks give way to living ones: "           \
+    "raise maxmemory.[ Or let Stint delete finished tasks early: "             \
     "`{command}`.] " FIND_TASKS
 
 /* clang-format off */
@@ -53,7 +53,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_DISK_UNWRITTEN] = {"disk_unwritten", FAULT, "persistence",
         "Redis acknowledges tasks that it may not store",
         "the append-only file waits for a rewrite that has failed: " REDIS " acknowledges tasks that it may not store",
-        "mend its disk, then run BGREWRITEAOF. Do not restart Redis before that has succeeded"},
+        "fix its disk, then run BGREWRITEAOF. Do not restart Redis before that has succeeded"},
     [TROUBLE_SAVE_FAILED] = {"save_failed", WARNING, "disk",
         "a snapshot or a rewrite has failed",
         REDIS " could not save its data in the background: {detail}",
@@ -71,8 +71,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         REDIS " is nearly full: {detail}",
         FREE_MEMORY},
     [TROUBLE_RETENTION_SHORTENED] = {"retention_shortened", WARNING, "memory",
-        "ended tasks are deleted early, because memory is short",
-        "memory is short, so " REDIS " keeps ended tasks for only about {time}",
+        "finished tasks are deleted early, because memory is short",
+        "memory is short, so " REDIS " keeps finished tasks for only about {time}",
         "raise maxmemory, or keep less: give tasks with large results a short result_ttl"},
     [TROUBLE_CONNECTIONS_HIGH] = {"connections_high", WARNING, "connections",
         "Redis has nearly as many connections as it allows",
@@ -81,18 +81,18 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_DATA_LOST] = {"data_lost", FAULT, "data",
         "Redis has lost its data",
         "Redis has lost its data: a worker noticed that {time} ago. Tasks, schedules and limits are gone, or are as in an older snapshot",
-        "deploy again, to set the schedules and limits that the code of the workers does not declare by itself. The "
-        "restart of the workers ends this trouble. Queue the lost tasks again, and check persistence with `stint doctor`"},
+        "deploy again, to set the schedules and limits that the code of the workers does not declare by itself. This "
+        "problem clears when the workers restart. Queue the lost tasks again, and check persistence with `stint doctor`"},
     [TROUBLE_PARTS_UNEVEN] = {"parts_uneven", WARNING, "cluster",
         "a shard has more than its share of a group's parts",
         "{name} has {n} of the {of} parts of group {group}, and so bounds its rate. An even share is {detail}",
-        "move the slots of some parts, whose tasks wait meanwhile: `deploy/move-slots{command}`"},
+        "move the hash slots of some parts, whose tasks wait meanwhile: `deploy/move-slots{command}`"},
 
     /* ---- Workers ---- */
     [TROUBLE_LOAD_FAILING] = {"load_failing", WARNING, "workers",
         "workers end, because they cannot load their tasks",
         "worker {name}[ of release {subject}] could not load its tasks {time} ago[, and group {group} has {of} tasks due]: {detail}",
-        "fix that error, or go back to the release before. The worker's log has the traceback"},
+        "fix that error, or roll back to the previous release. The worker's log has the traceback"},
     [TROUBLE_NO_WORKERS] = {"no_workers", WARNING, "workers",
         "no worker takes tasks",
         "no worker takes tasks[: {detail}][; {of} due tasks wait, {n} of them in group {name}]",
@@ -100,7 +100,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_WORKER_IMPAIRED] = {"worker_impaired", WARNING, "workers",
         "a worker cannot do all of its work",
         "{name} has trouble: {detail}",
-        "remove the cause; `stint workers` shows all troubles of a worker"},
+        "remove the cause; `stint workers` shows all problems of a worker"},
     [TROUBLE_WORKER_DEAD] = {"worker_dead", WARNING, "workers",
         "a worker has died",
         "worker {name} has died: its last heartbeat came {time} ago",
@@ -116,7 +116,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_RESULTS_WAITING] = {"results_waiting", WARNING, "workers",
         "results wait in a worker, because Redis does not take them",
         "{n} results wait in worker {name}, because Redis does not take them",
-        "look for a trouble of Redis, or a slow network. Do not kill the worker, or these tasks run again"},
+        "look for a problem with Redis, or a slow network. Do not kill the worker, or these tasks run again"},
 
     /* ---- Tasks that wait ---- */
     [TROUBLE_GROUP_UNSERVED] = {"group_unserved", WARNING, "groups",
@@ -142,7 +142,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
         "a breaker holds the tasks of a function",
         "the breaker of {name} in group {group} is open or closing, and holds {n} tasks",
-        "`stint group {group}` shows a task with the error. When that is mended, the breaker closes by itself"},
+        "`stint group {group}` shows a task with the error. Once you have fixed it, the breaker closes by itself"},
     [TROUBLE_LIMIT_CLOGGED] = {"limit_clogged", WARNING, "backlog",
         "tasks wait long for a limit",
         "{of} tasks of group {group} wait for a limit, for up to {time}" MOST,
@@ -164,7 +164,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
         RETRY_NOW "[ If the failed tasks are children of workflows, requeue those workflows, which stay FAILED otherwise. To run other failed tasks again: "
         "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --skip-lone-children --yes`. "
-        "A workflow that has undone its work fails again, and stint why then says what it needs]"},
+        "A workflow that has compensated for its steps fails again, and stint why then says what it needs]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
@@ -172,14 +172,14 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_RELEASE_FAILING] = {"release_failing", WARNING, "errors",
         "a release has brought a new error",
         "release {subject} has brought a new error in {name}, of group {group}",
-        "`stint releases` shows the errors that began in it. Mend them, or go back to the release before"},
+        "`stint releases` shows the errors that began in it. Fix them, or roll back to the previous release"},
 
     /* ---- Schedules and workflows ---- */
     [TROUBLE_SCHEDULE_FAILING] = {"schedule_failing", WARNING, "schedules",
         "a schedule is failing",
         "schedule {subject} of group {group} is failing[, {detail}]",
-        "mend the cause, which `stint schedules` shows.[ Then run it at once: `stint {command} {subject} --group {group}`.] "
-        "The next run that succeeds ends this trouble"},
+        "fix the error that `stint schedules` shows.[ Then run it at once: `stint {command} {subject} --group {group}`.] "
+        "This problem clears with the next run that succeeds"},
     [TROUBLE_SCHEDULE_LATE] = {"schedule_late", WARNING, "schedules",
         "a schedule is late",
         "schedule {subject} of group {group} is late[: {detail}]",
@@ -198,13 +198,13 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "remove the cause, or stop the child, so that its step fails. `stint list --waits-for parent` lists all that wait"},
 
     [TROUBLE_UNCHECKED] = {"unchecked", WARNING, "data",
-        "some troubles may be hidden, because data cannot be read",
+        "some problems may be hidden, because data cannot be read",
         "the {subject}[ of group {group}] could not be checked: {detail}",
         "`stint fsck` finds damaged data"},
 };
 
 const struct trouble_words trouble_memory_stuck = {
-    "memory is short in " REDIS ", and deleting more ended tasks gains nothing: living tasks, needed results or other data fill it",
+    "memory is short in " REDIS ", and deleting more finished tasks does not help: unfinished tasks, needed results or other data fill it",
     "raise maxmemory. " FIND_TASKS ". A task also keeps the results of the tasks and batches that it waits for"};
 const struct trouble_words trouble_flood_of_workflows = {NULL,
     "start more workers. Workflows of {detail} have called these tasks. If they are a mistake, run `{command}`. "
@@ -214,7 +214,7 @@ const struct trouble_words trouble_beat_unserved = {NULL,
     "remove them: run `stint worker --celery APP --drain` without broker_transport. Without Celery, name the group with `--group`"};
 const struct trouble_words trouble_function_busy = {
     "{of} tasks of group {group} have waited for up to {time} for a free process that has their function" MOST,
-    "start more workers with that function. If `stint why ID` says that its processes fail to start, mend that first"};
+    "start more workers with that function. If `stint why ID` says that its processes fail to start, fix that first"};
 const struct trouble_words trouble_behind_limits = {
     "group {group} has too few workers: about {of} tasks wait for them, for up to {time}[; the next are mostly of {name}]",
     "start more workers. The limits would let these tasks through, but the tasks that have their slots wait for a worker"};
@@ -223,7 +223,7 @@ const struct trouble_words trouble_limit_paused = {
     "[`stint limit {word} --group {group} --resume` ends the pause, and ]`stint audit` says who began it"};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors. A task drops its error when a retry succeeds, and a workflow as soon as it gets past "
-    "the step, so some may not have ended: see `stint list --group {group} --function {word}`. If no more runs fail, this trouble ends by itself"};
+    "the step, so some may not have ended: see `stint list --group {group} --function {word}`. If no more runs fail, this problem clears by itself"};
 /* clang-format on */
 
 enum { WORD_CAP = 200 };

@@ -368,7 +368,7 @@ class Endings(Case):
         client.requeue_task("member")
         task = self.ends("member")
         for text in task["result"], task["output"]:
-            self.assertIn("does not mend its chord", text)
+            self.assertIn("does not fix its chord", text)
 
     def test_duplicates_within_a_chord_and_a_chain(self):
         with Paused():

@@ -244,7 +244,8 @@ class Values(Case):
 
         with self.assertLogs("stint", "WARNING") as warned:
             self.queue(logs).get()
-        self.assertIn("a text has got <SimpleNamespace>", warned.output[0])
+        self.assertIn("a string now contains <SimpleNamespace>",
+                      warned.output[0])
         self.assertEqual(done, ["namespace(id=7)", "<SimpleNamespace>"] * 2)
 
     def test_a_later_step_may_return_a_stand_in(self):

@@ -6,10 +6,11 @@
 -- FLAGS: allow-oom
 -- Arguments: <id> [<how:unneeded|dry> [queued]]
 --   ARGV[3] id   The id of a task.
---   ARGV[4] how  With `unneeded`, the call leaves an ended task that something still needs. With
---                `dry`, it changes nothing, and only answers NEEDED, LEFT or OK. A deletion by
---                kind adds `queued`. The call then deletes only a QUEUED task that nothing needs.
---                A due task that has waited for its start time or its parents counts as needed.
+--   ARGV[4] how  With `unneeded`, the call leaves a finished task that something still needs.
+--                With `dry`, it changes nothing, and only answers NEEDED, LEFT or OK. A deletion
+--                by kind adds `queued`. The call then deletes only a QUEUED task that nothing
+--                needs. A due task that has waited for its start time or its parents counts as
+--                needed.
 -- Reply: <now_us> <verdict:OK|NEEDED|ASKED|MORE|LEFT>
 --   verdict  OK means that the task is deleted. With `how`, the other words say why it is not:
 --            - NEEDED: a dependent task, a workflow, a batch or a waiting client needs it.

@@ -12,8 +12,8 @@
 --   ARGV[4] running  1 if the caller is a running task, which may add to a closed batch.
 --   ARGV[5] rule     `batch=NAME` or `behind=NAME`, as in the rules of the tasks.
 -- Reply: <now_us> <permits> [<part>]...
---   permits  A text that tells `queue_task` the state of each batch that gets members. The caller
---            appends it to the header of `queue_task`.
+--   permits  A string that tells `queue_task` the state of each batch that gets members. The
+--            caller appends it to the header of `queue_task`.
 -- Refuses: INVALID
 -- end generated: call
 local bounds = require 'base.bounds'

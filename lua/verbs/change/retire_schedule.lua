@@ -10,8 +10,8 @@
 --   ARGV[4] owner  The name of the owner. The call leaves a task of another owner, or of none, as
 --                  it is.
 --   ARGV[5] token  The token that `fleet_owner` has returned.
---   ARGV[6] part   The part to which the schedule moves, or an empty text if it is removed. That
---                  part gets a message, which the caller delivers.
+--   ARGV[6] part   The part to which the schedule moves, or an empty string if it is removed.
+--                  That part gets a message, which the caller delivers.
 --   ARGV[7] dry    With 1, the call changes nothing.
 -- Reply: <now_us> <verdict:DELETED|LEAVING|ABSENT|SUPERSEDED>
 --   verdict  LEAVING means that the schedule stays until its run ends, and ABSENT that the owner

@@ -8,7 +8,7 @@
 -- FLAGS: allow-oom
 -- Arguments: <most> <keep>
 --   ARGV[3] most  The call handles at most this many tasks.
---   ARGV[4] keep  The most ended tasks that the group keeps.
+--   ARGV[4] keep  The most finished tasks that the group keeps.
 -- Reply: <now_us> <handled> <more:0|1>
 --   handled  How many tasks the call has handled.
 --   more     1 if there may be more to do, so that the caller should call again; otherwise 0.

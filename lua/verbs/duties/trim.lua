@@ -15,7 +15,7 @@
 -- Reply: <now_us> <deleted> <next> <freed> <newest> <completed_bytes> <completed_oldest>
 --        <failed_bytes> <failed_oldest> <asked:0|1> <expiring>
 --   deleted           How many tasks the call has deleted.
---   next              Where to go on. It is empty if the call has reached the last ended task.
+--   next              Where to go on. It is empty if the call has reached the last finished task.
 --   freed             About how many bytes the deleted tasks took.
 --   newest            The latest end of a deleted task, or 0.
 --   completed_bytes   The size of the tasks of the kind `completed` that the call has passed,

@@ -16,9 +16,9 @@
 --   recover   When the next lease of a worker ends.
 --   prune     When `prune` next has something to delete.
 --   fire      When the next broadcast is due.
---   retained  How many ended tasks are kept.
+--   retained  How many finished tasks are kept.
 --   messages  How many messages wait for delivery.
---   endings   How many ended tasks have children that are not told yet.
+--   endings   How many finished tasks have children that are not told yet.
 --   activity  A word that changes whenever a task is queued, started or reported.
 --   parts     The most parts that the group may ever have had, as far as this part knows. A group
 --             that never had parts leaves it out.

@@ -22,7 +22,7 @@
 --   release     After `releases`, the name of each of the last 200 releases, the newest first.
 --   first_seen  When the first worker of that release started, in ms since the epoch.
 --   owner       After `declared`, the name of an owner of schedules.
---   places      `ID/GROUP` of each schedule that the owner declares, with blanks between.
+--   places      `ID/GROUP` of each schedule that the owner declares, separated by spaces.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num

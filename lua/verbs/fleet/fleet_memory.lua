@@ -5,14 +5,15 @@
 -- FLAGS: no-writes
 -- Arguments: none
 -- Reply: <now_us> <share> <budget> [<shard> <used> <limit> <kept> <stuck:0|1>]...
---   share   Ended tasks give way above so many percent of a shard's `maxmemory`. 0 means never.
+--   share   Finished tasks are deleted early above so many percent of a shard's `maxmemory`. 0
+--           means never.
 --   budget  The bytes that stand for `maxmemory` where that is 0, or else 0.
 --   shard   `HOST:PORT` of a primary of a cluster, or `-` without a cluster.
 --   used    The bytes that the shard uses.
 --   limit   Its `maxmemory`, or the budget.
---   kept    For about how many ms the shard keeps ended tasks. It is 0 if none has been deleted
---           early.
---   stuck   1 if the shard is above the share, and deleting ended tasks gains nothing.
+--   kept    For about how many ms the shard keeps finished tasks. It is 0 if none has been
+--           deleted early.
+--   stuck   1 if the shard is above the share, and deleting finished tasks does not help.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num

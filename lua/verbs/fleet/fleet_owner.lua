@@ -29,7 +29,7 @@
 --   ARGV[7] flags    Any of these words. `rollback` applies a set even if a later one has
 --                    replaced it. `empty` allows an empty set to remove all schedules. `dry`
 --                    changes nothing.
---   ARGV[6] places   `ID/GROUP` of schedules, with blanks between. For `begin` these are all that
+--   ARGV[6] places   `ID/GROUP` of schedules, separated by spaces. For `begin` these are all that
 --                    the owner wants, and for `end` those that are gone.
 --   ARGV[9] worker   The name of the worker whose code declares the schedules, if any. When all
 --                    workers of a set are gone, older sets apply again, and the workers of those

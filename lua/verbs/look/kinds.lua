@@ -12,8 +12,8 @@
 -- Arguments: <cursor> <depth> [status]
 --   ARGV[3] cursor  Where to go on. It is empty in the first call, and in the last reply.
 --   ARGV[4] depth   Of how many tasks in each queue the records are read. These are the tasks
---                   that are due last. With `status`, it is the number of the newest ended tasks
---                   whose records are read.
+--                   that are due last. With `status`, it is the number of the newest finished
+--                   tasks whose records are read.
 -- Reply: <now_us> <cursor> <read> <guessed> [<kind> <tasks>]...
 --   read     How many records the call has read.
 --   guessed  How many tasks the call has counted by their queue and their time alone.

@@ -16,7 +16,7 @@
 --                         version has stored, and pages may be empty. Pass `I` to skip the rest
 --                         of that search. Begin with `S0` to search all tasks, if an older
 --                         program may run its own scripts.
---   ARGV[4] only_trouble  With 1, only the schedules that are in trouble.
+--   ARGV[4] only_trouble  With 1, only the schedules that have a problem.
 -- Reply: <now_us> <cursor> [<id> <record> <task> <usual> <outcome> <trouble> <runs> <owner>
 --        <move>]...
 --   id       The id of a task.
@@ -24,12 +24,12 @@
 --            is still as it was queued.
 --   task     The task's payload: the function, a blank, and a JSON object.
 --   usual    The median duration of the recent successful runs, in ms.
---   outcome  The JSON of the run that explains the trouble, or of the last run if that did not
+--   outcome  The JSON of the run that explains the problem, or of the last run if that did not
 --            succeed. It may be empty.
---   trouble  `failing`, `late`, `overdue`, or an empty text.
+--   trouble  `failing`, `late`, `overdue`, or an empty string.
 --   runs     Up to 20 runs, newest first and with blanks between. Each is `STATUS:MS:RETRIED`,
 --            where RETRIED is 1 or 0.
---   owner    The owner of the schedule, or an empty text.
+--   owner    The owner of the schedule, or an empty string.
 --   move     `arriving` or `leaving` while the schedule waits for a run to end before it moves or
 --            is removed. Otherwise it is empty.
 -- end generated: call

@@ -24,8 +24,9 @@
 --                         named. Pass QUEUED as the only status.
 --                       - FAILING leaves out the tasks that have not ended and have had no
 --                         failure since their last success.
---                       - BRIEF returns outcomes only if the filter searches for a text.
---                       - OLDEST returns ended tasks in the order in which they will be deleted.
+--                       - BRIEF returns outcomes only if the filter searches for a string.
+--                       - OLDEST returns finished tasks in the order in which they will be
+--                         deleted.
 --                       - WORKFLOWS takes only the tasks that have stored a step.
 --                       - RECORDS searches all tasks that have a record, in no order.
 --                       - RETRIES searches only the QUEUED tasks whose last run has failed, in
@@ -37,15 +38,15 @@
 --                       - `/NAME/KEY`, as the last word, searches only the tasks that wait for
 --                         this limit.
 --   ARGV[6] function    Only tasks of this function. Empty means all.
---   ARGV[7] prefix      Only tasks whose id begins with this text.
+--   ARGV[7] prefix      Only tasks whose id begins with this string.
 --   ARGV[8] from        The earliest time in ms since the epoch, or empty. The time of a waiting
 --                       task is when it is due, and that of another task is when it last began or
 --                       ended.
 --   ARGV[9] until       The latest time, in the same form.
 --   ARGV[10] scheduled  With 1, only tasks that have a cronline or repeat.
---   ARGV[11] error      Text that the error must contain, in lower case.
---   ARGV[12] text       Text that any field of the task must contain, in lower case.
---   ARGV[13] needed     Text that the payload must contain, in lower case.
+--   ARGV[11] error      A string that the error must contain, in lower case.
+--   ARGV[12] text       A string that any field of the task must contain, in lower case.
+--   ARGV[13] needed     A string that the payload must contain, in lower case.
 -- Reply: <now_us> <cursor> <scanned> [<id> <record> <task> <due> <outcome> <after>]...
 --   scanned  How many tasks the call has looked at.
 --   id       The id of a task.

@@ -21,7 +21,7 @@
 --   timeout      How many tasks have ever ended TIMEOUT.
 --   stopped      How many tasks have ever ended STOPPED.
 --   expired      How many tasks have ever ended EXPIRED.
---   retained     How many ended tasks are still kept.
+--   retained     How many finished tasks are still kept.
 --   oldest_due   Since when the oldest due task has been due, in ms since the epoch, or 0. It may
 --                wait for a worker, a limit or a breaker.
 --   workers      How many workers have a lease on the group.
@@ -31,7 +31,7 @@
 --   paused       Since when the group has been paused, in ms since the epoch, or 0.
 --   events       How many entries of events the group keeps. It is empty if that was never set.
 --   parts        How many parts the group once had, if that was more than today. The parts that
---                it has given up still hold their counts of ended tasks.
+--                it has given up still hold their counts of finished tasks.
 --   dormant      How many tasks are due in over five years. The reply has this only if the call
 --                asks for it.
 --   breakers     How many breakers are open. The reply has this only if the call asks for it.

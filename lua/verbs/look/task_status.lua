@@ -25,7 +25,7 @@
 --   rest     With `outcomes`, the size in bytes of the outcomes for which there was no room. With
 --            `runs 0`, the saved state of the task.
 --   unread   With `runs 0`, the names of the signals that the task has not read, if there are
---            any. A signal without a name is an empty text.
+--            any. A signal without a name is an empty string.
 -- Refuses: TOOBIG
 -- end generated: call
 local bounds = require 'base.bounds'

@@ -17,7 +17,7 @@
 --   ARGV[6] active    How many of the workers that know the function take new tasks.
 --   ARGV[7] capacity  How many tasks the active workers can run at once.
 --   ARGV[8] busy      How many tasks the active workers are running.
---   ARGV[9] troubled  How many live workers of the group have a trouble.
+--   ARGV[9] troubled  How many live workers of the group have a problem.
 --   ARGV[10] dead     The name of the task's worker if it is dead. Otherwise it is empty.
 --   ARGV[5] call      `LIFE[.CALL]`, which follows the `@` in the option `caller` of a child.
 -- Reply: <now_us> FLEET <function> <worker>
@@ -38,7 +38,7 @@
 --   ended     How many tasks of the group have ended in the last minute. In a reply with reasons,
 --             it is empty unless the task waits only for a worker.
 --   reasons   The reasons, the decisive one first. Each is a list of its name, and then the name
---             and the text of each value. `schema/reasons.toml` has the sentence for each name.
+--             and the string of each value. `schema/reasons.toml` has the sentence for each name.
 --   cause     The name of a phrase in `schema/reasons.toml` that says what holds the task.
 --   weight    The larger it is, the less likely the cause ends by itself. It is 0 if the task
 --             only waits for other tasks.

@@ -40,7 +40,7 @@ void overstay_begin(struct pool_run *e, int64_t now_ms)
     log_warn(e->pool->pools->o.log, log_event("overstay"),
              log_text("id", e->run->id), log_text("function", e->run->function),
              log_text("text", "its function does not return, and may still be "
-                              "at work beside its retry or its undo"));
+                              "running beside its retry or its compensation"));
     place_write_off(e);
 }
 
@@ -53,7 +53,7 @@ int overstay_hear(struct place *p, const json_t *frame, int is_last)
     if (is_last && !json_is_true(json_object_get(frame, "lingers")))
         log_warn(p->pool->pools->o.log, log_event("return"), log_text("id", id),
                  log_text("text", "its function has returned only now, perhaps "
-                                  "behind its retry or its undo"));
+                                  "after its retry or its compensation"));
     if (is_last)
         json_object_del(p->written_off, name);
     return 1;

@@ -120,7 +120,7 @@ static int limit_read(struct cgroup_limits *l, const char *key, const json_t *v,
                    ? 0
                    : err_set(err, STINT_INVALID,
                              "cgroup: memory must be "
-                             "bytes, or text like \"512M\"");
+                             "bytes, or a string like \"512M\"");
     if (strcmp(key, "pids") == 0)
         return quantity_read(v, 0, &l->pids) == 0 && l->pids > 0
                    ? 0

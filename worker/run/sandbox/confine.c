@@ -70,7 +70,7 @@ static int rlimits_read(struct confine *c, const json_t *object,
             return err_set(err, STINT_INVALID, "%s must be %s, at least %d",
                            limits[i].step,
                            i == CONFINE_MEMORY || i == CONFINE_CORE
-                               ? "bytes, or text like \"512M\""
+                               ? "bytes, or a string like \"512M\""
                                : "an integer",
                            (int)limits[i].min);
         c->limits_set |= 1U << i;
@@ -87,7 +87,7 @@ static int umask_read(struct confine *c, const json_t *value,
     if (len < 1 || len > 4 || strspn(text, "01234567") != len ||
         strtol(text, NULL, 8) > 0777)
         return err_set(err, STINT_INVALID,
-                       "umask must be text of octal digits, like \"0027\"");
+                       "umask must be a string of octal digits, like \"0027\"");
     c->umask = (mode_t)strtol(text, NULL, 8);
     c->has_umask = 1;
     return 0;
@@ -185,7 +185,7 @@ static int setenv_read(struct confine *c, const json_t *object,
                            "set",
                            name);
         if (!value)
-            return err_set(err, STINT_INVALID, "setenv: %.60s must be text",
+            return err_set(err, STINT_INVALID, "setenv: %.60s must be a string",
                            name);
         c->env_set[n] = string_entry(name, value);
         if (!c->env_set[n++])

@@ -51,7 +51,7 @@ const READERS = {
         if (Object.prototype.toString.call(v) !== '[object Object]')
             refuse(name, 'must be a plain object');
         if (['number', 'bigint'].includes(typeof v.id))
-            refuse('id', 'also matches the beginning of ids: pass ids instead, or a text');
+            refuse('id', 'also matches the beginning of ids: pass ids instead, or a string');
         return namedRead('act', v, FILTER, true);
     },
 };

@@ -77,7 +77,7 @@ async function filterRead(caller, given) {
         const text = given[name] ?? '';
         if (typeof text !== 'string' || Buffer.byteLength(text) > TEXT_BYTES_MAX)
             throw new StintError('INVALID',
-                                 `${name}: must be up to ${TEXT_BYTES_MAX} bytes of text`);
+                                 `${name}: must be a string of up to ${TEXT_BYTES_MAX} bytes`);
         filter[name] = lower(text);
     }
     for (const [name, option] of Object.entries(LIKE)) {

@@ -229,7 +229,7 @@ class Workflow {
             name = key = this.counted(given);
             if (this.#startsOver && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
-                    'a finally. Call startOver behind that block.');
+                    'a finally. Call startOver after that block.');
             if (this.#isOver && this.#stop === undefined && 'value' in (this.#outcome ?? {}))
                 warnOnce(`${this.run.function} has returned before step ${given}, which does not ` +
                          'run. Is an await missing?');
@@ -577,7 +577,7 @@ class Workflow {
         if (ahead)
             this.#trouble ??= new Trouble(markFinal(new StintError('INVALID', 'startOver would forget step ' +
                 `${ahead}, to which this run has not come, so a loop would repeat past rounds. Start over ` +
-                'only behind the stored rounds, and requeue. Or requeue with --from-step and its name, ' +
+                'only after the stored rounds, and requeue. Or requeue with --from-step and its name, ' +
                 'but only if that step and all later ones are gone or may run a second time')));
         if (this.#startsOver)
             this.#pausesCheck();
@@ -606,7 +606,7 @@ class Workflow {
         for (const [name, promise] of this.#outcome && this.#losers || [])
             if (promise.hasLost)
                 warn(this.run, `step ${name} has lost a race, and has done its work afterwards, ` +
-                    'perhaps behind its undo. Await it before you undo its work.');
+                    'perhaps after its compensation. Await it before you undo its work.');
         const [missed] = [...this.#unawaited ?? []].find(([, one]) => !one.isAwaited) ?? [];
         if (missed !== undefined && this.#seen === 0 && 'value' in (outcome ?? {}))
             warn(this.run, `nothing has awaited step ${missed}. Is an await missing?`);

@@ -39,7 +39,8 @@ def _lack(name: str) -> str:
 def printed(text: str, why: str) -> str:
     """Returns a text that stands for another. It may go into a request or a
     result, so that warns."""
-    logging.getLogger("stint").warning("a text has got %s: %s", text, why)
+    logging.getLogger("stint").warning("a string now contains %s: %s", text,
+                                       why)
     return text
 
 

@@ -43,7 +43,7 @@ class NotFound(Error, LookupError):
 
 
 class StateError(Error):
-    """The task's status forbids the change. The text names the status."""
+    """The task's status forbids the change. The message names the status."""
 
     def __init__(self, text: str) -> None:
         super().__init__(text, "STATE")
@@ -96,7 +96,7 @@ class StepFailed(Error):
         super().__init__("step %s failed: %s" % (step, error), "FAILED")
         #: The name of the step.
         self.step: str = step
-        #: What its function has raised, as text.
+        #: What its function has raised, as a string.
         self.error: str = error
         #: The full name of the class of that exception, or None.
         self.error_class: str | None = error_class

@@ -100,7 +100,7 @@ def _read(call: str, given: Iterable[tuple[str, Any]],
         try:
             if call == "act" and name == "id" and isinstance(value, int):
                 raise _Wrong("also matches the beginning of ids: pass ids "
-                             "instead, or a text")
+                             "instead, or a string")
             if value is not None and kinds[name] in _READERS:
                 value = _READERS[kinds[name]](value)
         except _Wrong as why:

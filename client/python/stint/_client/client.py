@@ -74,9 +74,9 @@ def _bare(id: str) -> str:
 
 
 def _not_found(id: str) -> NotFound:
-    return NotFound("there is no task %.128s. An ended task is deleted after "
-                    "its result_ttl, or when Redis is short of memory. To "
-                    "read it later, give it a longer result_ttl" % id)
+    return NotFound("there is no task %.128s. A finished task is deleted "
+                    "after its result_ttl, or when Redis is short of memory. "
+                    "To read it later, give it a longer result_ttl" % id)
 
 
 def _several(one: str, other: str, id: str) -> Error:
@@ -302,7 +302,7 @@ class Client:
     def schedules(self, *, group: str | None = None, trouble: bool = False
                   ) -> Schedules:
         """Returns the schedules as `stint schedules --json` prints them, those
-        in trouble first. With `trouble`, it returns only those."""
+        with a problem first. With `trouble`, it returns only those."""
         return schedules_read(self._link, group, trouble)
 
     def _nudge(self, queued: Tasks) -> None:
@@ -519,7 +519,7 @@ class Client:
 
     def task_counts(self, *, group: str | None = None) -> fleet.Rows:
         """Counts the tasks that each group has now, by status, as `stint stats
-        --kept --json`. In `stats`, the counts of ended tasks only grow."""
+        --kept --json`. In `stats`, the counts of finished tasks only grow."""
         return [fleet.task_counts(self._link, name)
                 for name in sorted(self._link.groups_wanted(group))]
 
@@ -828,9 +828,9 @@ class Client:
         """Changes all tasks that `search` finds, as --matching does. Returns
         the counts matched, done and failed. `action` is the name of an action,
         such as "stop", "requeue" or "run-now". A deletion by `status` leaves
-        the ended tasks that something needs, and one by `kind` the QUEUED ones.
-        It adds their count as needed. The filter `id` cuts no number in two:
-        order-1 leaves order-10 out, and counts it as left_by_number.
+        the finished tasks that something needs, and one by `kind` the QUEUED
+        ones. It adds their count as needed. The filter `id` cuts no number in
+        two: order-1 leaves order-10 out, and counts it as left_by_number.
 
         A requeue warns of children whose workflows have gone on without them.
         With `skip_lone_children`, it leaves them out, and adds their count as

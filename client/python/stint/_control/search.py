@@ -80,7 +80,7 @@ def _read(link: Link, name: str, value: Any) -> Any:
     if option == "stop_time":
         return max(0, int(value) + (link.now_ms() if value[0] in "+-" else 0))
     if name != "scheduled" and not isinstance(value, str):
-        raise Refused({name: "must be text"})
+        raise Refused({name: "must be a string"})
     if name == "waits_for" and (value := value.lower()) not in WAITS:
         raise Refused({name: "must be one of " + ", ".join(WAITS)})
     if name == "limit_key" and not is_limit(value):

@@ -36,7 +36,7 @@ class Settings(Options, total=False):
     #: The process is replaced after this many runs of the function.
     max_tasks: int | None
     #: The process is replaced if it uses more memory than this after a run.
-    #: Pass bytes, or a text such as "512M".
+    #: Pass bytes, or a string such as "512M".
     max_rss: int | str | None
 
 
@@ -70,7 +70,7 @@ _READERS = {
     "default_timeout": (_timeout, "must be a number of seconds > 0"),
     "grace": (_seconds, "must be a number of seconds >= 0"),
     "max_tasks": (_count, "must be a whole number >= 1"),
-    "max_rss": (_size, 'must be bytes, or a text such as "512M"'),
+    "max_rss": (_size, 'must be bytes, or a string such as "512M"'),
     "collect": (_collect, 'must be True, or a dict such as '
                           '{"tasks": 100, "wait": 0.2}'),
 }

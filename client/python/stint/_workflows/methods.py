@@ -34,8 +34,8 @@ def _span(seconds: Any, what: str) -> str:
     if (isinstance(seconds, bool) or not isinstance(seconds, (int, float))
             or not seconds <= TEN_YEARS_S):
         raise refusal(ValueError(
-            "%s must be seconds or a timedelta, or a text such as 90s, 5m, 2h "
-            "or 7d, at most ten years, or a time with a zone, not %.40r"
+            "%s must be seconds or a timedelta, or a string such as 90s, 5m, "
+            "2h or 7d, at most ten years, or a time with a zone, not %.40r"
             % (what, seconds)))
     return "+%d" % round(max(0, seconds) * 1000)
 

@@ -109,7 +109,7 @@ class Pause:
             if "start_over" in self.ending and not self._has_warned:
                 self._has_warned = True
                 warn(self._run, "a step after start_over does not run, not "
-                     "even in a finally. Call start_over behind that block.")
+                     "even in a finally. Call start_over after that block.")
             if not _is_pause(sys.exc_info()[1]):
                 self._warn()
                 if self._catches[strand] >= CATCHES_MAX:

@@ -731,7 +731,7 @@ class Workflow:
             pause.error = pause.error or outcome.final(Error(
                 "start_over would forget step %s, to which this run has not "
                 "come, so a loop would repeat past rounds. Start over only "
-                "behind the stored rounds, and requeue. Or requeue with "
+                "after the stored rounds, and requeue. Or requeue with "
                 "--from-step and its name, but only if that step and all later "
                 "ones are gone or may run a second time" % ahead,
                 "INVALID"))

@@ -155,5 +155,5 @@ def tell(node: Node) -> None:
         try:
             _look(node, group)
         except Exception as why:
-            _log.warning("%s could not look for ended tasks of %s: %r", node,
+            _log.warning("%s could not look for finished tasks of %s: %r", node,
                          group, why)

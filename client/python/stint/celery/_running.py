@@ -92,7 +92,7 @@ def _chord_warning(request: Any) -> str | None:
     body = next(filter(None, (request.chord, *(
         step.get("options", {}).get("chord") for step in steps))), None)
     return body and (
-        "Requeueing %s does not mend its chord, which has counted it as failed."
+        "Requeueing %s does not fix its chord, which has counted it as failed."
         " To run the chord's body %s, send the chord again."
         % (request.id, body.get("task")))
 

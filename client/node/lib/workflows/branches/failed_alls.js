@@ -52,7 +52,7 @@ function restEnd(step) {
         const leftMs = Math.max(0, (journal.open.get(name) ?? 0) - performance.now());
         const timer = inside.run(step, setTimeout, () => {
             warn(run, `step ${name} has failed while the rest of its Promise.all goes on, perhaps ` +
-                'behind an undo. Use Promise.allSettled.');
+                'even after a compensation. Use Promise.allSettled.');
             go();
         }, Math.min(REST_MS, leftMs / 2));
         rest.then(() => go(clearTimeout(timer)));

@@ -243,8 +243,8 @@ async def _await_rest(flow: Workflow, name: str, rules: Rules,
         if (await asyncio.wait([rest], timeout=min(_GRACE_S, seconds / 2)))[1]:
             flow.names.warn_once(
                 "step %s has failed while a thread or the rest of its gather "
-                "goes on, perhaps behind an undo. Bound a thread by the step's "
-                "own timeout. For a gather, use a TaskGroup or "
+                "goes on, perhaps even after a compensation. Bound a thread "
+                "by the step's own timeout. For a gather, use a TaskGroup or "
                 "return_exceptions=True." % name.partition("#")[0])
 
 
