@@ -176,6 +176,9 @@ A call means the same on the command line, over HTTP, in Python and in Node.js.
   warn of it in Node.js and over HTTP, and refuse it elsewhere. They always
   refuse a filter without a value. Name the group (queue) or the statuses
   instead.
+- If the command line has a filter twice, the last one counts. In `search` and
+  `act` of Python, a `function`, `id`, `tag` or `batch` that no task can have
+  matches none. Both warn.
 - The command line writes `from_step` as `--from-step`. Node.js takes both
   `from_step` and `fromStep`, also for the [options of a task](options.md).
 - HTTP calls the group `group_name`. Python and Node.js take both names, and
