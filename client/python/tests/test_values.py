@@ -486,7 +486,7 @@ class Values(Case):
         self.assertEqual(job.get(), {
             "at": "2026-01-02T03:04:05.000006Z",
             "lines": [{"price": "1", "photo": "_w=="}]})
-        self.assertIn("gets dicts and strings", job.status()["output"])
+        self.assertIn("gets dicts and texts", job.status()["output"])
         self.assertRaisesRegex(stint.TaskFailed, "holds a datetime",
                                trusts.delay().get)
 

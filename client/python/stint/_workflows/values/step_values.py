@@ -304,7 +304,7 @@ def frame_of_workflow(run: Run, codec: Codec, value: Any) -> outcome.Frame:
             _json.check(data)
             value = data
             warn(run, "the result holds more than JSON, and whoever reads it "
-                 "gets dicts and strings. To keep its types, annotate it.")
+                 "gets dicts and texts. To keep its types, annotate it.")
     return outcome.done(value, codec)
 
 
