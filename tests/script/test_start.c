@@ -71,6 +71,30 @@ TEST(test_in_a_paused_group_tasks_go_back_in_their_order)
     assert_string_equal(rules_assign("w2", 2, 0, "f"), "b a");
 }
 
+TEST(test_no_start_before_start_time_if_the_clock_has_gone_back)
+{
+    for (int limited = 0; limited < 2; limited++) {
+        rules_clean(NULL);
+        rules_queue_at("a", "f", "+1000", "", limited ? "limit=l" : "");
+        rules_now += 1000;
+        assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
+        rules_now -= 1;
+        EXPECT("STALE", "start", "w1", "a", rules_ticket("a"));
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
+        rules_now += 1;
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    }
+}
+
+TEST(test_a_retry_starts_although_the_clock_has_gone_back)
+{
+    rules_queue("a", "retry=1 delay=0");
+    rules_run_once("a", "FAILED");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
+    rules_now -= 1000;
+    EXPECT("OK", "start", "w1", "a", rules_ticket("a"));
+}
+
 TEST(test_past_stop_time)
 {
     rules_queue_at("a", "f", "+0", "+1000", "");

@@ -10,7 +10,7 @@
 -- Reply: <now_us> [<verdict:OK|STALE|EXPIRED>]...
 --   verdict  One word for each task. OK also answers a repeated call. STALE means that the task
 --            was stopped, belongs to another worker, or has to wait again because a limit has
---            become stricter or its group is paused.
+--            become stricter, its group is paused, or Redis's clock has gone back.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -55,13 +55,15 @@ local function start(w, id, r, tally, now, paused_turn)
         moves.finish(w, id, r, 'EXPIRED', now)
         return 'EXPIRED'
     end
-    local is_tightened = r.limits and limits.is_tightened(w, r)
-    if is_tightened or paused_turn then
+    -- If the clock has gone back since the assignment, a task that has never run waits for its time
+    -- again, as it would in the queue (verbs/duties/rewind.lua). Any other task stays due.
+    local is_early = r.next > now and r.start == 0
+    local loses_slots = r.limits and (is_early or limits.is_tightened(w, r))
+    if is_early or loses_slots or paused_turn then
         r.token = '-'
         local verb = events.tell_as(w, 'release')
-        -- The task stays due, even if the clock has gone back since it was assigned.
-        moves.requeue(w, id, r, math.min(r.next, now), nil,
-                      is_tightened and limits.step_back(w, id, r) or paused_turn or nil)
+        moves.requeue(w, id, r, is_early and r.next or math.min(r.next, now), nil,
+                      loses_slots and limits.step_back(w, id, r) or paused_turn or nil)
         events.tell_as(w, verb)
         return 'STALE'
     end
