@@ -1,4 +1,4 @@
--- Says in a word what holds one task, for a client that follows parents and called tasks to the
+-- Says in a word what holds one task, for following parents and called tasks to the
 -- first cause of a wait. Each word has a phrase in schema/reasons.toml. This file writes nothing.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -13,7 +13,7 @@ local facts = require 'explaining.facts'
 
 local PARENTS_MAX = 20
 
--- A task may have several first causes, one behind each parent. The client names the heaviest. A
+-- A task may have several first causes, one behind each parent. The heaviest is named. A
 -- cause is heavier if it is less likely to end by itself.
 local WEIGHTS = {
     cause_parents = 0, cause_ended = 1, cause_running = 2, cause_worker = 3, cause_batch = 4,

@@ -36,6 +36,10 @@ function facts.of_task(base, id, now)
             due = due and tonumber(due) or nil}
 end
 
+function facts.exists(t)
+    return t.task ~= '' and t.task ~= '-'
+end
+
 -- Returns how many workers have a lease on the group, how many of these are disabled, how
 -- many tasks have ended in the last minute, since when the group has been paused, and how many
 -- parts it has.

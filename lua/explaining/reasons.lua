@@ -1,10 +1,10 @@
 -- Chooses the reasons why a task does not run, the decisive one first. Each reason has a
--- sentence in schema/reasons.toml, into which the client puts the values.
+-- sentence in schema/reasons.toml, into which explaining/text.lua puts the values.
 --
 -- All functions take `e`, one explanation:
 --   t        the task, from facts.of_task()
 --   r, fn    its record and its function
---   fleet    what the client has counted of the workers: see the verb why
+--   fleet    the counts of the workers: see explaining/workers.lua
 --   step     the step at which a workflow has paused, if the task is one
 --   reasons  the reasons so far
 local num = require('base.numbers').num
@@ -59,7 +59,7 @@ local function explain_parents(e)
     local step = e.r.joins and e.step and e.step.kind == 'call' and e.step.name
     local named, bytes = {}, step and #step or 0
     for _, ref in ipairs(facts.parents(e.t, step and CHILDREN_NAMED or PARENTS_NAMED)) do
-        -- Leave room for what the client adds to each name: a task's status or a batch's counts.
+        -- Leave room for what text.lua adds to each name: a task's status or a batch's counts.
         bytes = bytes + #ref + (string.find(ref, '/@', 1, true) and 64 or 12)
         if bytes < PARENTS_BYTES then
             named[#named + 1] = ref
@@ -333,7 +333,7 @@ local function explain_child(e)
     end
 end
 
--- Adds a reason about a step that has failed. The client adds its error, which may be encrypted.
+-- Adds a reason about a step that has failed. text.lua adds its error.
 local function say_failure(e, name, values)
     e.has_named_failure, values.with_error = true, 1
     say(e, name, values)

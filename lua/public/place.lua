@@ -47,13 +47,28 @@ function place.part_of(here, name)
     return here.parts > 1 and partition.finder(here.parts)(name) or 0
 end
 
+function place.key(here, group, part)
+    return format('{%s:%s%s}', here.prefix, group, part > 0 and format('~%d', part) or '')
+end
+
 -- Returns an error reply that names the key of the task, or nil if the call has that key.
 function place.refusal(here, group, id)
     local part = group == here.group and place.part_of(here, id) or 0
     if group ~= here.group or part ~= here.part then
-        return redis.error_reply(format('KEY {%s:%s%s} is the key of this task: call again with it',
-                                        here.prefix, group, part > 0 and format('~%d', part) or ''))
+        return redis.error_reply(format('KEY %s is the key of this task: call again with it',
+                                        place.key(here, group, part)))
     end
+end
+
+-- The same for the group of a filter, which may be nil.
+function place.group_refusal(here, group)
+    return group and group ~= here.group and redis.error_reply(
+        format('KEY %s is the key of this group: call again with it', place.key(here, group, 0)))
+end
+
+-- Returns a mark for a change that began at this time. A script has no random numbers.
+function place.mark(time_us)
+    return format('%.0f', time_us % 2 ^ 48)
 end
 
 local function base32(n, length)

@@ -13,6 +13,7 @@ local format, match = string.format, string.match
 local quote = syntax.quote
 
 local LOCKED = '"it is encrypted, and only a client that has the key can read it"'
+local NOT_LISTED = {result = true, output = true, error_class = true, progress = true}
 
 local status = {}
 
@@ -43,7 +44,7 @@ local function queued_reason(r, fn, now)
 end
 
 -- Returns JSON. `failure` is the JSON of the last run's error, if there is one.
-local function reason(r, fn, failure, now)
+function status.reason(r, fn, failure, now)
     if r.status == 'QUEUED' then
         return quote(queued_reason(r, fn, now))
     elseif r.status == 'RUNNING' and count(r.stopping) > 0 then
@@ -81,7 +82,7 @@ end
 
 -- Returns the JSON of what the last run has left, or ''. `earlier` is the newest line of the
 -- task's earlier runs.
-local function last_outcome(r, outcome, earlier)
+function status.last_outcome(r, outcome, earlier)
     local has_ended = records.ENDED[r.status]
     if outcome ~= '' and (has_ended or r.has_live_output) then
         return outcome
@@ -119,13 +120,14 @@ local function add_unread(fields, r, names)
     end
 end
 
--- `reply` is that of task_status with the detail "runs 0".
-function status.write(group, id, reply)
+-- `reply` is that of task_status with the detail "runs 0". A list adds the outcome as reply.last,
+-- and does not repeat its error as the reason. `left_out` is a set of fields.
+local function write(group, id, reply, budget, left_out)
     local r = reply[2] ~= '' and records.decode(reply[2]) or records.fresh(count(reply[4]))
     local now = math.floor(reply[1] / 1000)
-    local budget, fn, at = {}, match(reply[3], '^(%S*) ?()')
+    local fn, at = match(reply[3], '^(%S*) ?()')
     local queued = syntax.members(string.sub(reply[3], at), budget)
-    local last = syntax.members(last_outcome(r, reply[5], reply[6][1]), budget)
+    local last = syntax.members(reply.last or status.last_outcome(r, reply[5], reply[6][1]), budget)
     local saved = syntax.members(reply[7] or '', budget)
     local fields = {
         id = quote(id), ['function'] = quote(fn), task_name = queued.task_name or quote(fn),
@@ -135,7 +137,7 @@ function status.write(group, id, reply)
         vars = queued.sealed and 'null' or queued.vars or '{}',
         locked = (queued.sealed or last.sealed or saved.sealed) and LOCKED,
         worker = quote(r.worker == '-' and '' or r.worker),
-        reason = reason(r, fn, last.error, now),
+        reason = status.reason(r, fn, not reply.last and last.error, now),
         result = last.result or 'null', output = last.output or 'null', state = saved.state,
         error = last.error or 'null', error_class = last.error_class or 'null'}
     add_times(fields, id, r)
@@ -155,13 +157,23 @@ function status.write(group, id, reply)
     local members = {}
     for _, name in ipairs(options.STATUS_ORDER) do
         local value = fields[name] or options.BY_NAME[name] and option_value(name, r, queued)
-        if value then -- A value may be large, so it is copied only once.
+        if value and not left_out[name] then -- A value may be large, so it is copied only once.
             members[#members + 1] = format('%s"%s":', members[1] and ',' or '{', name)
             members[#members + 1] = value
         end
     end
     members[#members + 1] = '}'
     return table.concat(members)
+end
+
+function status.write(group, id, reply)
+    return write(group, id, reply, {}, {})
+end
+
+-- Writes a row of public/pages.lua as a list has it.
+function status.write_listed(here, row, budget)
+    return write(here.group, row.id, {here.now_us, row.record, row.task, row.due, '', last = row.outcome},
+                 budget, NOT_LISTED)
 end
 
 return status

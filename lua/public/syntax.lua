@@ -163,20 +163,33 @@ end
 
 -- ---- Splitting --------------------------------------------------------------------
 
--- Counts one step against the budget, which is a table that the caller keeps for one call.
+-- Returns a budget of so many marks, whose end does not fail the call. The functions below then
+-- stop early, so ask is_spent() before you use their results.
+function syntax.soft_budget(marks)
+    return {spent = syntax.MARKS_MAX - marks, is_soft = true}
+end
+
+function syntax.is_spent(budget)
+    return budget.spent > syntax.MARKS_MAX
+end
+
+-- Counts one step against the budget, which is a table that the caller keeps for one call. Returns
+-- false at the end of a soft budget.
 local function spend(budget)
     budget.spent = (budget.spent or 0) + 1
-    if budget.spent > syntax.MARKS_MAX then
+    if budget.spent <= syntax.MARKS_MAX then
+        return true
+    elseif not budget.is_soft then
         error({err = 'TOOBIG the task has too much JSON for a script: use the command line, HTTP, '
                .. 'or a package of Stint'})
     end
+    return false
 end
 
 -- Returns the position after the string that begins at `at`, or nil if it has no end.
 local function skip_string(text, at, budget)
     repeat
-        spend(budget)
-        at = find(text, '"', at + 1, true)
+        at = spend(budget) and find(text, '"', at + 1, true) or nil
         local before = (at or 1) - 1
         while at and byte(text, before) == BACKSLASH do
             before = before - 1
@@ -192,8 +205,7 @@ local function skip_value(text, at, budget)
         if first == QUOTE then
             at = skip_string(text, at, budget)
         elseif first == OPEN_ARRAY or first == OPEN_OBJECT then
-            spend(budget)
-            depth, at = depth + 1, at + 1
+            depth, at = depth + 1, spend(budget) and at + 1
         elseif first == CLOSE_ARRAY or first == CLOSE_OBJECT then
             depth, at = depth - 1, at + 1
         else

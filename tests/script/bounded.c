@@ -215,7 +215,8 @@ void make_parents(void)
 static int is_public(const char *verb)
 {
     return !strcmp(verb, "add") || !strcmp(verb, "show") ||
-           !strcmp(verb, "counts");
+           !strcmp(verb, "counts") || !strcmp(verb, "find") ||
+           !strcmp(verb, "explain") || !strcmp(verb, "act");
 }
 
 double call(const char *verb, int n, const char *const *args)

@@ -9,6 +9,9 @@
 
 enum { ARGS_MAX = 2400, KNOWN = 1 /* it takes too long, and that is known */ };
 
+#define ACT(action, status)                                                    \
+    "{\"action\":\"" action "\",\"filter\":{\"status\":\"" status "\"}}"
+
 static char kib64[64 * KIB + 16], kib256[256 * KIB + 16], largest[LARGEST + 16];
 
 static char many_values[32 * KIB];
@@ -809,6 +812,41 @@ static const struct one ones[] = {
     {"show", "a task of 500 KiB", .has = {"q", 1, "-", ":queued", 500 * KIB, 0},
      .args = {"q1"}},
     {"counts", "many places", .prepare = places},
+    {"find", "250 failed tasks",
+     .has = {"f", 250, FAILED, ":finished", 100, 100}, .args = {"{}"}},
+    {"find", "a text in 250 of 1 KiB",
+     .has = {"f", 250, FAILED, ":finished", KIB, KIB},
+     .args = {"{\"text\":\"x\"}"}},
+    {"find", "a text in 20 of 60 KiB",
+     .has = {"q", 20, "-", ":queued", 60 * KIB, 0},
+     .args = {"{\"text\":\"x\"}"}},
+    {"find", "20 of 1 MiB", .has = {"q", 20, "-", ":queued", LARGEST, 0},
+     .args = {"{}"}},
+    {"find", "many places", .prepare = places, .args = {"{}"}},
+    {"act", "requeueing 250", .has = {"f", 250, FAILED, ":finished", 100, 100},
+     .args = {ACT("requeue", "FAILED")}},
+    {"act", "stopping 250", .has = {"q", 250, "-", ":queued", 100, 0},
+     .args = {ACT("stop", "QUEUED")}},
+    {"act", "stopping 20 of 1 MiB",
+     .has = {"q", 20, "-", ":queued", LARGEST, 0},
+     .args = {ACT("stop", "QUEUED")}},
+    {"act", "deleting 1,000 parents", .prepare = make_parents,
+     .args = {ACT("delete", "QUEUED")}},
+    {"act", "requeueing one of 1 MiB",
+     .has = {"f", 1, FAILED, ":finished", LARGEST, 256 * KIB},
+     .args = {"{\"action\":\"requeue\",\"id\":\"f1\"}"}},
+    {"explain", "1,000 workers", .has = {"q", 1, "-", ":queued", 100, 0},
+     .prepare = fleet, .args = {"q1"}},
+    {"explain", "an outcome of 256 KiB",
+     .has = {"f", 1, FAILED, ":finished", 500 * KIB, 256 * KIB},
+     .args = {"f1"}},
+    {"why", "the text, 1 MiB, many places",
+     .has = {"q", 1, "-", ":queued", LARGEST, 0}, .prepare = places,
+     .args = {"main/q1", "text", "", "only", "f"}},
+    {"why", "the first cause, 1,000 parents", .prepare = make_parents,
+     .args = {"main/k1", "first"}},
+    {"fleet_list", "counting 1,000 workers", .prepare = fleet,
+     .args = {"serving", "main/q1", "\037main\037f\037-\037", ""}},
     {"set_parts", "a look", .prepare = places, .args = {"see", "-"}},
     {"fleet_heartbeat", "1,000 workers", .prepare = fleet,
      .args = {"w1", kib64, "5000", "main"}},

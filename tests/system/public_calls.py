@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Holds the verbs add, show and counts against the vectors and the command
+"""Holds the public verbs against the vectors and the command
 line. A worker for the group main must run. Run: public_calls.py SOCKET."""
 import hashlib
 import json
@@ -199,7 +199,9 @@ class Add(unittest.TestCase):
         scripts = pathlib.Path(os.environ["STINT"]).parent / "lua"
         for verb, arguments, wanted in (
                 ("add", ['{"function":"f","id":"sha"}'], "sha"),
-                ("show", ["sha"], '"QUEUED"'), ("counts", [], '"queued":1,')):
+                ("show", ["sha"], '"QUEUED"'), ("counts", [], '"queued":1,'),
+                ("find", ["{}"], '"sha"'), ("explain", ["sha"], '"reason"'),
+                ("act", ['{"action":"stop","id":"sha"}'], '"running"')):
             text = (scripts / f"{verb}.lua").read_text()
             redis.command("SCRIPT", "LOAD", text)
             self.assertIn(wanted, redis.command(
@@ -271,6 +273,285 @@ class Show(unittest.TestCase):
         self.assertLessEqual(ours.pop("oldest_due_ms"),
                              theirs.pop("oldest_due_ms"))
         self.assertEqual(ours, theirs)
+
+
+def pages(verb, group, **request):
+    """Yields the answers to a request, as long as they have a cursor."""
+    key, cursor = "{stint:%s}" % group, {}
+    while cursor is not None:
+        page = json.loads(redis.command("FCALL", "stint_" + verb, "1", key,
+                                        json.dumps({**request, **cursor})))
+        yield page
+        key = page.get("key", key)
+        cursor = page.get("cursor") and {"cursor": page["cursor"]}
+
+
+def find(group, **filter):
+    return [t for page in pages("find", group, **filter) for t in page["tasks"]]
+
+
+def act(group, action, **request):
+    """Returns the answer for one task, or the sums for a filter."""
+    every = list(pages("act", group, action=action, **request))
+    if "id" in request:
+        return every[-1]
+    names = ("done", "failed", "needed", "left_by_number")
+    sums = {name: sum(page.get(name, 0) for page in every) for name in
+            (("matched", *names) if request.get("dry_run") else names)}
+    return {name: n for name, n in sums.items() if n}
+
+
+def fail(group, error):
+    """Takes the next task of a group without workers, and fails it."""
+    def call(verb, *arguments):
+        return redis.command("FCALL", "stint_" + verb, "1",
+                             "{stint:%s}" % group, "1", "0", *arguments)
+
+    call("heartbeat", "tester", "600000", "0")
+    before = {t["id"] for t in find(group, status="RUNNING")}
+    call("assign", "tester", "t%d" % time.time_ns(), "1", "0", "f")
+    id, = {t["id"] for t in find(group, status="RUNNING")} - before
+    record = redis.command("HGET", "{stint:%s}:state" % group, id).split()
+    call("report", "tester", id, " ".join(record[1:3]), "FAILED",
+         json.dumps({"error": error}))
+
+
+def statuses(group):
+    return {t["id"]: t["status"] for t in find(group)}
+
+
+class Find(unittest.TestCase):
+    maxDiff = None
+
+    def test_it_finds_what_list_finds(self):
+        stint("limit", "one", "--running", "1", "--group", "l")
+        for i, error in enumerate(["No Route to db.example.com", 'a "b" 17']):
+            add("l", id=f"bad-{i}", args=[{"Key": i + 40}])
+            fail("l", error)
+        add("l", id="bad", task_name="Grüße", tags=["x", "y"], priority=2)
+        add("l", "g", id="later", start_time="+90h", args=['q"uote\n'])
+        add("l", id="child", depends_on=["later"], unique="Only")
+        add("l", id="off", disabled=True, repeats=0, vars={"tags": ["x"]})
+        for key in "a", "a", "b":
+            add("l", limits=["one/" + key])
+        stint("queue-task", "f", "--group", "l", "--batch", "b1")
+        digest = json.loads(stint("errors", "--group", "l", "--json")
+                            .splitlines()[0])["error_digest"]
+        for name, value in (
+                ("status", "failed,QUEUED"), ("kind", "due"), ("id", "bad"),
+                ("id", "bad-"), ("function", "g"), ("task_name", "grü"),
+                ("tag", "x"), ("batch", "b1"), ("error", "no route"),
+                ("error", '"b"'), ("text", "key"), ("text", "41"),
+                ("text", 'q"u'), ("text", "only"), ("text", "route"),
+                ("from", "+1h"), ("until", "+1h"), ("scheduled", True),
+                ("limit_key", "one"), ("limit_key", "one/a"),
+                ("waits_for", "limit"), ("waits_for", "parent"),
+                ("waits_for", "worker"), ("error_digest", digest)):
+            with self.subTest(name=name, value=value):
+                flag = "--" + name.replace("_", "-")
+                theirs = [json.loads(line) for line in stint(
+                    "list", "--group", "l", "--json", flag,
+                    *([] if value is True else [value])).splitlines()]
+                ours = find("l", **{name: value})
+                for t in ours + theirs:  # The time to a start goes on.
+                    t["reason"] = re.sub("^due in.*", "", t["reason"])
+                self.assertTrue(ours)
+                self.assertEqual(ours, theirs)
+
+    def test_the_vectors_of_digests(self):
+        rows = [v for v in vectors("error_digests.json")
+                if 0 < len(v["error"]) < 4000]
+        for i, v in enumerate(rows):
+            add("d", id=f"e{i}e")
+            fail("d", v["error"])
+            self.assertEqual(
+                len(find("d", id=f"e{i}e", error_digest=v["digest"])), 1, v)
+        self.assertGreater(len(rows), 5)
+
+    def test_pages_and_parts(self):
+        stint("group", "many", "--parts", "3")
+        ids = {add(f"many~{i % 3}".removesuffix("~0"), args=[i])
+               for i in range(150)}
+        self.assertCountEqual([t["id"] for t in find("many")], ids)
+        self.assertEqual({len(page["tasks"]) for page in
+                          pages("find", "many", limit=2)} - {0, 1}, {2})
+        for id in sorted(ids)[:6]:
+            self.assertEqual([t["id"] for t in find("many", id=id)], [id])
+        self.assertEqual(act("many", "disable", filter={"function": "f"}),
+                         {"done": 150})
+
+    def test_it_names_what_only_a_client_can_read(self):
+        keys = {**os.environ, "STINT_KEY_FILE": os.environ["SEAL_KEYS"]}
+        for id, env, args in (("sealed", keys, ["secret"]),
+                              ("large", None, ["secret"] * 7000)):
+            subprocess.run([os.environ["STINT"], "queue-task", "f", "--group",
+                            "k", "--id", id, "--args", json.dumps(args)],
+                           env=env, check=True, capture_output=True)
+        self.assertEqual(
+            [one for page in pages("find", "k", text="secret")
+             for one in page.get("skipped", ())],
+            [{"id": "sealed", "reason": "encrypted"},
+             {"id": "large", "reason": "too large"}])
+        self.assertEqual(act("k", "stop", filter={"text": "secret"}),
+                         {"failed": 2})
+        self.assertEqual(act("k", "stop", filter={"function": "f"}),
+                         {"done": 2})
+
+    def test_refusals(self):
+        for filter in ({"staus": "FAILED"}, {"status": "LOST"}, {"tag": ""},
+                       {"function": None}, {"limit": 0}, {"cursor": "0 ="},
+                       {"from": "soon"}, {"kind": "due", "status": "FAILED"}):
+            self.assertRegex(refusal(find, "l", **filter), "^INVALID", filter)
+        self.assertRegex(refusal(find, "l", group_name="m"), "^KEY {stint:m} ")
+
+
+class Explain(unittest.TestCase):
+    def compare(self, id, group, wanted):
+        answer = json.loads(fcall("explain", group, id))
+        while "cursor" in answer:
+            answer = json.loads(redis.command(
+                "FCALL_RO", "stint_explain", "1", answer["key"], id,
+                answer["cursor"]))
+        theirs = json.loads(stint("why", id, "--group", group, "--json"))
+        self.assertIn(wanted, answer["reason"])
+        for one in answer, theirs:  # Time goes on.
+            one["reason"] = re.sub(r"[\d.]+ (s|min|h)\b", "", one["reason"])
+        self.assertEqual(answer, theirs)
+
+    def test_it_says_what_why_says(self):
+        add("e", id="bad")
+        fail("e", 'no "route" to ü')
+        self.compare("bad", "e", ': no "route" to ü.')
+        add("e", id="again", retry_failed=1, retry_delay=324000)
+        fail("e", "try later!")
+        self.compare("again", "e", ": try later!")
+        stint("queue-task", "f", "--group", "e2", "--id", "far",
+              "--depends-on", "e/again")
+        self.compare("far", "e2", ": try later!")
+        stint("queue-task", "f", "--group", "e", "--batch", "b2", "--disabled")
+        stint("queue-task", "f", "--group", "e2", "--id", "last",
+              "--after-batch", "b2")
+        self.compare("last", "e2", "0 of 1")
+        self.compare(add("main", "nobody", start_time="+90h"), "main", "nobody")
+
+    def test_a_long_chain_takes_several_calls(self):
+        for i in range(60):
+            add("chain", id=f"c{i}", disabled=i == 0,
+                depends_on=[f"c{i - 1}"] * (i > 0))
+        self.assertIn("missing", json.loads(fcall("explain", "chain", "c59")))
+        self.compare("c59", "chain", "chain/c0,")
+
+    def test_workers_on_several_pages_count_once(self):
+        record = json.dumps({"groups": ["crowd"], "functions": ["f"], "busy": 2,
+                             "status": "ACTIVE", "concurrency": 2})
+        names = [f"crowd-{i}" for i in range(200)]
+        for i, name in enumerate(names):
+            redis.command("HSET", "{stint}:workers", name, record)
+            for key in "{stint}:leases", "{stint:crowd}:workers":
+                redis.command("ZADD", key, str(4102444800000 + i // 7), name)
+        self.compare(add("crowd"), "crowd", " 400 ")
+        redis.command("HDEL", "{stint}:workers", *names)
+        for key in "{stint}:leases", "{stint:crowd}:workers":
+            redis.command("ZREM", key, *names)
+
+    def test_refusals(self):
+        self.assertRegex(refusal(fcall, "explain", "e", "none"), "^NOTFOUND")
+        self.assertRegex(refusal(fcall, "explain", "e", "s/a"), "^KEY")
+        self.assertRegex(refusal(fcall, "explain", "e", "a", "x"), "^INVALID")
+        self.assertRegex(refusal(fcall, "explain", "e"), "^INVALID")
+
+
+class Act(unittest.TestCase):
+    def test_one_task(self):
+        add("a", id="7", start_time="+1h", repeats=0)
+        for action, more, field, value in (
+                ("disable", {}, "disabled", True),
+                ("enable", {}, "disabled", False),
+                ("priority", {"priority": -4}, "priority", -4),
+                ("run-now", {}, "reason", "waiting for a worker"),
+                ("stop", {}, "status", "STOPPED"),
+                ("resume", {}, "status", "QUEUED")):
+            self.assertEqual(act("a", action, id=7, **more),
+                             {"id": "7", "running": False})
+            self.assertEqual(show("7", "a")[field], value)
+        for verdict in "KEPT", "AGAIN":
+            self.assertEqual(act("a", "signal", id="7", key="k", data={"a": 1}),
+                             {"id": "7", "signal": verdict})
+        self.assertRegex(refusal(act, "a", "requeue", id="7"), "^STATE")
+        act("a", "delete", id="a/7")
+        self.assertRegex(refusal(act, "a", "requeue", id="7"), "^NOTFOUND")
+
+    def test_a_requeued_task_waits_for_its_parent_in_another_part(self):
+        stint("group", "up", "--parts", "4")
+        stint("queue-task", "f", "--group", "up", "--id", "c")
+        stint("queue-task", "f", "--group", "down", "--id", "kid",
+              "--depends-on", "up/c")
+        act("down", "stop", id="kid")
+        self.assertEqual(act("down", "requeue", id="kid"),
+                         {"id": "kid", "running": False, "runs_once": False})
+        self.assertIn("up/c (QUEUED)", fcall("explain", "down", "kid"))
+
+    def test_a_filter_requeues_parents_first(self):
+        ids = [f"t{9 - i}" for i in range(6)]
+        for i, id in enumerate(ids):
+            add("r", id=id, depends_on=ids[i - 1:i])
+        fail("r", "no")
+        self.assertEqual(set(statuses("r").values()), {"FAILED"})
+        self.assertEqual(act("r", "requeue", filter={"id": "t4"}),
+                         {"failed": 1})
+        failed = {"status": "FAILED"}
+        self.assertEqual(act("r", "requeue", filter=failed, dry_run=True),
+                         {"matched": 6})
+        self.assertEqual(act("r", "requeue", filter=failed), {"done": 6})
+        self.assertEqual([show(id, "r")["kind"] for id in ids],
+                         ["due"] + ["waiting"] * 5)
+
+    def test_stopping_many_fails_and_starts_none(self):
+        stint("limit", "one", "--running", "1", "--group", "x")
+        add("x", id="top")
+        for i in range(15):
+            add("x", depends_on=["top"], on_dependency=["fail", "run"][i % 2])
+            add("x", limits=["one"])
+        add("x", "other", id="stays")
+        self.assertEqual(act("x", "stop", filter={"function": "f"}),
+                         {"done": 31})
+        left = statuses("x")
+        self.assertEqual(left.pop("stays"), "QUEUED")
+        self.assertEqual(set(left.values()), {"STOPPED"})
+        self.assertEqual(act("x", "delete", filter={"status": "STOPPED"}),
+                         {"done": 31})
+
+    def test_a_filter_changes_each_task_once(self):
+        for i in range(30):
+            add("o", id=f"order-{i}", start_time="+1h")
+        every = {"function": "f"}
+        for action, more in (("disable", {}), ("enable", {}), ("run-now", {}),
+                             ("priority", {"priority": 3})):
+            self.assertEqual(act("o", action, filter=every, **more),
+                             {"done": 30}, action)
+        act("o", "delete", id="order-1")
+        self.assertEqual(act("o", "delete", filter={"id": "order-1"}),
+                         {"left_by_number": 10})
+        self.assertEqual(act("o", "delete", filter={"id": "order-2"}),
+                         {"done": 1})
+
+    def test_nothing_widens_an_action(self):
+        add("n", id="stays")
+        for request in ({}, {"filter": {}}, {"filter": {"tag": ""}},
+                        {"filter": {"function": "f", "tag": None}},
+                        {"filter": {"function": "f", "tga": "x"}},
+                        {"filter": {"scheduled": False}}, {"filter": "f"},
+                        {"filter": {"function": "f"}, "id": "x"},
+                        {"filter": {"function": "f"}, "dryrun": True},
+                        {"filter": {"function": "f"}, "dry_run": None},
+                        {"filter": {"function": "f"}, "cursor": "1 2 0 "},
+                        {"filter": {"status": "RUNNING"}},
+                        {"id": "stays", "dry_run": True}, {"id": ""},
+                        {"id": "stays", "reset": True}):
+            self.assertRegex(refusal(act, "n", "delete", **request), "^INVALID",
+                             request)
+        self.assertRegex(refusal(act, "n", "kill", id="stays"), "^INVALID")
+        self.assertEqual(statuses("n"), {"stays": "QUEUED"})
 
 
 unittest.main()

@@ -165,10 +165,10 @@ stint-broker set_priority run_now search measures history fleet_command
 stint-broker pause_group resume_group keep_events postpone_task
 stint-monitor stats fleet_list measures history breakers
 stint-monitor backlog kinds counts
-stint-client add show counts
-stint-worker add show counts
-stint-broker add show counts
-stint-admin add show counts
+stint-client add show counts find explain act
+stint-worker add show counts find explain act
+stint-broker add show counts find explain act
+stint-admin add show counts find explain act
 stint-client backlog kinds
 stint-worker backlog kinds
 stint-broker backlog kinds

@@ -242,6 +242,29 @@ listed() { [ "$("$STINT" list --text 'für Ann' --status COMPLETED --json | grep
 until_true 60 "and is found without its group" listed
 contains "stint_show" '"status":"COMPLETED"' \
     "$(node 0 -c FCALL_RO stint_show 1 '{stint:new1}' "$(head -n 1 "$tmp/ids")")"
+
+# followed COMMAND...: calls again as long as the answer has a cursor. The command
+# takes the key and the cursor.
+followed() {
+    local reply key='{stint:new2}' cursor=
+    while reply=$("$@" "$key" "$cursor") && echo "$reply" &&
+        [[ $reply =~ \"key\":\"([^\"]*)\",\"cursor\":\"([^\"]*) ]]; do
+        key=${BASH_REMATCH[1]} cursor=${BASH_REMATCH[2]}
+    done
+}
+explain() { node 0 -c FCALL_RO stint_explain 1 "$1" kid ${2:+"$2"}; }
+requeue() {
+    node 0 -c FCALL stint_act 1 "$1" "{\"action\":\"requeue\",\"id\":\"kid\"${2:+,\"cursor\":\"$2\"}}"
+}
+"$STINT" queue-task sleep_ms --group wide --id held --disabled >/dev/null
+"$STINT" queue-task sleep_ms --group new2 --id kid --depends-on wide/held >/dev/null
+"$STINT" stop-task new2/kid >/dev/null
+contains "stint_act asks the parent's group" '"runs_once":false' "$(followed requeue)"
+answers=$(followed explain)
+contains "stint_explain says what it lacks" '"missing":"the list of workers"' "$answers"
+equal "and then says what why says" "$("$STINT" why kid --group new2 --json)" "$(tail -n 1 <<<"$answers")"
+contains "which names the parent" 'wide/held (QUEUED)' "$answers"
+"$STINT" delete-task new2/kid wide/held >/dev/null
 kill -TERM "$worker_pid"
 ended "$worker_pid" 20
 

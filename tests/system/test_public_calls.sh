@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# stint_add, stint_show and stint_counts say what the command line says.
+# The public functions say and do what the command line does.
 . "$(dirname "$0")/lib.sh"
 
 exits "the library is loaded" 0 "$STINT" stats
@@ -11,7 +11,8 @@ cat >"$tmp/worker.json" <<'END'
     "long": {"exec": ["sleep", "600"]}}}
 END
 worker w1
-python3 -B "$here/public_calls.py" "${url#unix://}" || fail "the calls"
+cp "$here/../vectors/seal.keys" "$tmp/keys" && chmod 600 "$tmp/keys"
+SEAL_KEYS=$tmp/keys python3 -B "$here/public_calls.py" "${url#unix://}" || fail "the calls"
 ok "the calls"
 fsck_clean
 passed

@@ -28,13 +28,16 @@ MORE = {
     "edit_task": ["queued-1 old 7 0 +0 '' '' {}"],
     "task_status": ["there queued-1", "'runs 0' failed-1", "3 failed-1"],
     "why": ["limited-2", "missing-1", "queued-1 reasons",
+            "main/failed-1 text", "main/child-1 text", "main/child-1 first",
+            "main/missing-1 text", "main/limited-2 text '' only mail",
             "failed-1 child 1.2", "missing-1 child 1", "failed-1 child x"],
     "stats": ["dormant"],
     "kinds": ["'' 100000 status", "'' 1 status"],
     "set_parts": ["settings", "close t1 2 2"],
     "limits": ["unset", "0 one"],
     "batches": ["", "import 1"],
-    "fleet_list": ["", "none", "groups ''"],
+    "fleet_list": ["", "none", "groups ''", "serving main/a x ''",
+                   "serving main/a '\x1fmain\x1fmail\x1f-\x1f' ''"],
     "fleet_heartbeat": ["w1 {} 30000 main"],
 }
 
@@ -166,11 +169,11 @@ def reason_faults():
     text = (ROOT / "lua/explaining/reasons.lua").read_text()
     given = dict(re.findall(
         r"say(?:_failure)?\(e, '(\w+)'(?:, (\{.*?\}))?\)", text, re.S))
-    client = (ROOT / "client/lib/diagnose/why.c").read_text()
-    for name in set(re.findall(r'(?:whole|failure)_write\([^";{]*"(\w+)"',
-                               client)):
+    writer = (ROOT / "lua/explaining/text.lua").read_text()
+    for name in set(re.findall(r"(?:sentence.of\(|add_error\(pieces, )'(\w+)'",
+                               writer)):
         if sentences.pop(name, None) is None:
-            yield f"the client adds {name}, which has no sentence"
+            yield f"text.lua adds {name}, which has no sentence"
     known = {"group", "outcome", "troubled_worker", "trouble"}
     causes = (ROOT / "lua/explaining/causes.lua").read_text()
     for name in set(re.findall(r"'(cause_\w+)'", causes)) ^ {

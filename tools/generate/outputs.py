@@ -18,6 +18,7 @@ import docs_python
 import docs_verbs
 import filters
 import http_actions
+import lua_actions
 import lua_fields
 import lua_options
 import lua_verbs
@@ -77,6 +78,8 @@ OUTPUTS: list[Output] = [
 
     # From the verbs and the actions:
     *lua_verbs.outputs(),
+    Output('lua/public/actions.lua', lua_actions.table),
+    Output('lua/public/names.lua', lua_actions.words),
     Output('core/redis/script.h', c_verbs.write, 'verbs'),
     Output('client/python/stint/_connection/verbs.py', python_verbs.write),
     Output('client/node/lib/connection/verbs.js', commonjs(node_verbs.write)),
@@ -106,6 +109,7 @@ OUTPUTS: list[Output] = [
     Output('docs/stint.1', docs_actions.commands, 'actions'),
     Output('docs/guides/changing.md', docs_actions.table, 'actions'),
     Output('core/redis/script.h', c_verbs.positions, 'positions'),
+    Output('lua/explaining/sentences.lua', reasons.for_lua),
     Output('client/lib/diagnose/sentences.c', reasons.for_c),
     Output('client/python/stint/_control/why_sentences.py', reasons.for_python),
     Output('client/node/lib/control/why_sentences.js',

@@ -3,31 +3,46 @@
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
 -- Arguments: [<what:groups|workers|releases|unloaded|declared|none|0> [<cursor>]]
---   ARGV[3] what    `groups` and `workers` return a page of these, and `none` returns neither.
---                   Without this argument the reply has the first 1,000 of both, and with `0` the
---                   first 1,000 groups. `unloaded` returns the last workers that could not load
---                   their tasks, each with the time of its end as its `lease`.
---   ARGV[4] cursor  Where to go on. It is empty in the first call, and in the last reply.
--- Reply: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
+--        or: serving <ref> <question> <looks>
+--   ARGV[3] what      `groups` and `workers` return a page of these, and `none` returns neither.
+--                     Without this argument the reply has the first 1,000 of both, and with `0`
+--                     the first 1,000 groups. `unloaded` returns the last workers that could not
+--                     load their tasks, each with the time of its end as its `lease`.
+--   ARGV[4] cursor    Where to go on. It is empty in the first call, and in the last reply.
+--   ARGV[4] ref       `PART/ID` of a task.
+--   ARGV[5] question  With `serving`, the call counts a page of the workers of a group for the
+--                     verb `why`, which has named the arguments.
+--   ARGV[6] looks     What the earlier calls of an explanation have read. It is empty in the
+--                     first call.
+-- Reply: <now_us> NEXT <verb> <next_part> <next_arguments>
+--    or: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
 --        [<cursor>]
 --    or: <now_us> <reaper> <library> <groups> [<release> <first_seen>]...
 --    or: <now_us> <reaper> <library> <groups> [<owner> <places>]... <cursor>
---   reaper      The name of the reaper. It is empty if there is none.
---   library     The version of the library, and its SHA-1 after a blank.
---   groups      How many groups follow.
---   group       The name of a group. If it has several parts, their number follows after a blank.
---   worker      The name of a worker.
---   lease       When the worker's lease ends, in ms since the epoch.
---   json        What the worker says about itself.
---   release     After `releases`, the name of each of the last 200 releases, the newest first.
---   first_seen  When the first worker of that release started, in ms since the epoch.
---   owner       After `declared`, the name of an owner of schedules.
---   places      `ID/GROUP` of each schedule that the owner declares, separated by spaces.
+--   verb            The verb to call next.
+--   next_part       The part whose key that call takes. Empty means the key of the fleet.
+--   next_arguments  The arguments of that call. The last one is `looks`.
+--   reaper          The name of the reaper. It is empty if there is none.
+--   library         The version of the library, and its SHA-1 after a blank.
+--   groups          How many groups follow.
+--   group           The name of a group. If it has several parts, their number follows after a
+--                   blank.
+--   worker          The name of a worker.
+--   lease           When the worker's lease ends, in ms since the epoch.
+--   json            What the worker says about itself.
+--   release         After `releases`, the name of each of the last 200 releases, the newest
+--                   first.
+--   first_seen      When the first worker of that release started, in ms since the epoch.
+--   owner           After `declared`, the name of an owner of schedules.
+--   places          `ID/GROUP` of each schedule that the owner declares, separated by spaces.
+-- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local registry = require 'features.registry'
+local inquiry = require 'explaining.inquiry'
+local workers = require 'explaining.workers'
 
 local WORKERS_STEP, BYTES_MAX = 1000, 524288
 local OWNERS_STEP = '8' -- fields; one may have 3,000 places
@@ -94,10 +109,23 @@ local function add_declared(reply, base, cursor, now_us)
     return page[1] ~= '0' and page[1] or ''
 end
 
+-- Makes one look for the verb why, and sends the caller back to the task's part.
+local function count_serving(base, argv, now, now_us)
+    local part, question = string.match(argv[4] or '', '^([^/]+)/'), inquiry.words(argv[5] or '')
+    if not part or #question ~= 5 or not argv[6] then
+        return redis.error_reply('INVALID pass the arguments that the verb why has named')
+    end
+    return {num(now_us), 'NEXT', 'why', part,
+            {argv[4], 'text', inquiry.extended(argv[6], (workers.look(base, now, question)))}}
+end
+
 return function(KEYS, ARGV)
     local base, what, cursor = KEYS[1], ARGV[3] or '', ARGV[4] or ''
     local now, now_us = protocol.enter(ARGV, base)
     protocol.check_format(base)
+    if what == 'serving' then
+        return count_serving(base, ARGV, now, now_us)
+    end
     local reply = {num(now_us), redis.call('GET', base .. keys.LEADER) or '', protocol.LIBRARY, '0'}
     local next_cursor
     if what == 'groups' then

@@ -12,34 +12,12 @@
 -- end generated: call
 local canonical = require 'public.canonical'
 local encode = require 'public.encode'
-local options = require 'public.options'
 local place = require 'public.place'
-local syntax = require 'public.syntax'
+local request = require 'public.request'
 local values = require 'public.values'
 local queue_task = require 'verbs.run.queue_task'
 
 local format = string.format
-
-local BYTES_MAX = 32768 -- A script needs too long to check more JSON.
-
--- The text may name an option as the user has written it, and a line feed would end the reply.
-local function invalid(text)
-    return redis.error_reply('INVALID ' .. string.gsub(text, '%c', '?'))
-end
-
--- Returns an error reply if the text is no JSON object that a script can check.
-local function check_text(text)
-    local fault, is_too_big = nil, #text > BYTES_MAX
-    if not is_too_big then
-        fault, is_too_big = syntax.check(text, options.JSON_DEPTH_MAX + 1)
-    end
-    if is_too_big then
-        return redis.error_reply(format('TOOBIG stint_add takes up to %d bytes and %d values: %s',
-                                        BYTES_MAX, syntax.VALUES_MAX, values.CLIENT))
-    end
-    fault = fault or not string.find(text, '^%s*{') and 'must be a JSON object'
-    return fault and invalid('task: ' .. fault)
-end
 
 -- Returns the ids of the task's parents, or nil if one of them has another key than the task.
 local function parents_of(here, task)
@@ -77,14 +55,13 @@ end
 
 return function(KEYS, ARGV)
     local here = place.enter(KEYS)
-    local refusal = #ARGV ~= 1 and redis.error_reply('INVALID pass one task, as a JSON object')
-        or check_text(ARGV[1])
+    local refusal = request.check(ARGV, 'task', values.CLIENT)
     if refusal then
         return refusal
     end
     local task, given, faults = values.read(ARGV[1])
     if faults[1] then
-        return invalid(table.concat(faults, '. '))
+        return request.invalid(table.concat(faults, '. '))
     end
     if task.unique == true or not task.unique and (task.unique_for or 0) > 0 then
         task.unique = canonical.key(task['function'], task.args, task.vars)
@@ -95,8 +72,8 @@ return function(KEYS, ARGV)
     refusal = place.refusal(here, task.group_name or here.group, task.id)
     local parents = parents_of(here, task)
     if refusal or not parents then
-        return refusal or invalid('depends_on: a parent in another group or part needs a client: '
-                                  .. values.CLIENT)
+        return refusal or request.invalid('depends_on: a parent in another group or part needs a client: '
+                                          .. values.CLIENT)
     end
     return queue(here, task, encode.rules(task, parents), encode.payload(task, given))
 end

@@ -9,6 +9,7 @@
 -- Refuses: INVALID, KEY, NOTFOUND, TOOBIG
 -- end generated: call
 local place = require 'public.place'
+local request = require 'public.request'
 local status = require 'public.status'
 local task_status = require 'verbs.look.task_status'
 
@@ -16,12 +17,7 @@ local BYTES_MAX = 524288 -- A script needs too long to copy more.
 
 return function(KEYS, ARGV)
     local here = place.enter(KEYS)
-    local group, id = string.match(ARGV[1] or '', '^([%w_.-]+)/(.*)$')
-    group, id = group or here.group, id or ARGV[1]
-    if #ARGV ~= 1 or #group > 128 or #id > 128 or not string.find(id, '^[%w_.:@-]+$') then
-        return redis.error_reply('INVALID pass the id of one task')
-    end
-    local refusal = place.refusal(here, group, id)
+    local id, refusal = request.task_id(here, #ARGV == 1 and ARGV[1])
     if refusal then
         return refusal
     end

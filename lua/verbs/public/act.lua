@@ -1,0 +1,113 @@
+-- act: does an action that is given as public JSON, to one task or to all that fit a filter. The
+-- verbs of the actions have the rules for a task.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <action>
+--   ARGV[1] action  A JSON object with `action`, and with either `id` or `filter`.
+-- Reply: <answer>
+--   answer  The JSON that HTTP returns for that action. If it has a `cursor`, add that to the
+--           request and call again, with its `key` if it has one.
+-- Refuses: EXISTS, INVALID, KEY, NOTFOUND, STATE, TOOBIG
+-- end generated: call
+local actions = require 'public.actions'
+local change_matching = require 'public.change_matching'
+local change_one = require 'public.change_one'
+local filter = require 'public.filter'
+local place = require 'public.place'
+local request = require 'public.request'
+local syntax = require 'public.syntax'
+
+local match = string.match
+
+local CLIENT = 'use the command line, HTTP, or a package of Stint'
+
+local function read_flag(json)
+    if json == 'true' or json == 'false' then
+        return json == 'true'
+    end
+end
+
+local function read_name(json)
+    return match(syntax.text_of(json) or match(json, '^-?%d+$') or '', '^.+$')
+end
+
+local function read_priority(json)
+    return match(json, '^-?%d+$') and math.abs(json) <= 100 and json or nil
+end
+
+-- For each member: its reader, what its value must be, and the action and the member that it needs.
+local MEMBERS = {
+    action = {syntax.text_of, 'a string'},
+    id = {read_name, 'the id of a task'},
+    filter = {function(json) return match(json, '^{.*') end, 'an object'},
+    cursor = {syntax.text_of, 'a string'},
+    dry_run = {read_flag, 'true or false', with = 'filter'},
+    priority = {read_priority, 'a whole number from -100 to 100', action = 'priority'},
+    reset = {read_flag, 'true or false', action = 'requeue'},
+    from_step = {read_name, 'the name of a step', action = 'requeue', with = 'id'},
+    skip_lone_children = {read_flag, 'true or false', action = 'requeue', with = 'filter'},
+    name = {syntax.text_of, 'a string', action = 'signal'},
+    key = {read_name, 'a string or an integer', action = 'signal'},
+    data = {function(json) return json end, action = 'signal'},
+}
+
+-- Returns what is wrong with one member, or else stores its value in `order`.
+local function read_member(order, given, name)
+    local member, json = MEMBERS[name], given[name]
+    if not member then
+        return name == 'dependents' and 'needs a client: ' .. CLIENT or 'unknown member'
+    elseif not json then -- Only a null that narrows nothing may stand for no value.
+        return name ~= 'cursor' and name ~= 'data' and 'must be ' .. member[2]
+    elseif member.action and member.action ~= order.name_of_action then
+        return 'applies only to the action ' .. member.action
+    elseif member.with and not given[member.with] then
+        return 'applies only with ' .. member.with
+    end
+    order[name] = member[1](json)
+    return order[name] == nil and 'must be ' .. member[2]
+end
+
+-- Returns the `order` of public/change_one.lua, or nil and what is wrong.
+local function read_order(text)
+    local given, names = syntax.members(text, {})
+    local name = syntax.text_of(given.action or '')
+    local order = {name_of_action = name}
+    if not actions.BY_NAME[name or ''] and name ~= 'signal' then
+        return nil, 'action: must be ' .. actions.NAMES .. ' or signal'
+    end
+    for _, member in ipairs(names) do
+        local fault = read_member(order, given, member)
+        if fault then
+            return nil, string.sub(member, 1, 32) .. ': ' .. fault
+        end
+    end
+    order.action = actions.BY_NAME[name]
+    order.purpose = table.concat({name, order.filter or '', order.priority or '', order.dry_run and 'dry' or ''}, ' ')
+    local fault = not order.id == not order.filter and 'pass either id or filter'
+        or name == 'signal' and order.filter and 'filter: a signal goes to one task'
+        or name == 'priority' and not order.priority and 'priority: is required'
+        or order.reset and order.from_step and 'from_step: does not go with reset'
+    return not fault and order or nil, fault
+end
+
+return function(KEYS, ARGV)
+    local refusal = request.check(ARGV, 'action', CLIENT)
+    if refusal then
+        return refusal
+    end
+    local order, fault = read_order(ARGV[1])
+    if not order then
+        return request.invalid(fault)
+    elseif order.id then
+        return change_one.run(KEYS, order)
+    end
+    local here = place.enter(KEYS)
+    local given, names = syntax.members(order.filter, {})
+    local f, wrong = filter.read(given, names, here.now)
+    if not f or not names[1] then
+        return request.invalid(wrong or 'filter: is empty, and would match every task')
+    end
+    order.purpose = here.group .. ' ' .. order.purpose
+    return place.group_refusal(here, f.group_name) or change_matching.run(here, order, f)
+end
