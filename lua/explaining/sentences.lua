@@ -131,7 +131,6 @@ sentences.BY_NAME = {
     steps_failed = 'In all, {count} steps have failed.',
     step_error = 'The error of step {step}{outcome}',
     run_error = 'The error of its last run{outcome}',
-    unknown_reason = 'A newer version of Stint can explain the reason {name}.',
 }
 
 return sentences

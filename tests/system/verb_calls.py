@@ -180,7 +180,7 @@ def reason_faults():
             name for name in sentences if name.startswith("cause_")}:
         yield f"the cause {name} is never given, or has no phrase"
     for name, sentence in sentences.items():
-        if name.startswith(("lack_", "doing_", "parent_", "unknown_", "cause")):
+        if name.startswith(("lack_", "doing_", "parent_", "cause")):
             continue
         if name not in given:
             yield f"why never gives the reason {name}"

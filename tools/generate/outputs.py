@@ -110,10 +110,6 @@ OUTPUTS: list[Output] = [
     Output('docs/guides/changing.md', docs_actions.table, 'actions'),
     Output('core/redis/script.h', c_verbs.positions, 'positions'),
     Output('lua/explaining/sentences.lua', reasons.for_lua),
-    Output('client/lib/diagnose/sentences.c', reasons.for_c),
-    Output('client/python/stint/_control/why_sentences.py', reasons.for_python),
-    Output('client/node/lib/control/why_sentences.js',
-           commonjs(reasons.for_node)),
     Output(openapi.PATH, openapi.write),
 
     # From calls.toml:

@@ -2,7 +2,6 @@
 """Writes the sentences of `why` as a table of Lua."""
 import re
 
-from c_actions import string
 from lua_options import literal
 from source import SchemaError, Source
 
@@ -32,31 +31,3 @@ def for_lua(source: Source) -> str:
             + ''.join(f'    {name} = {escaped(sentence)},\n'
                       for name, sentence in load(source).items())
             + '}\n\nreturn sentences\n')
-
-
-def for_c(source: Source) -> str:
-    rows = ''.join(f'    {{"{name}", {string(sentence)}}},\n'
-                   for name, sentence in load(source).items())
-    return f'''\
-/* The sentences of why. schema/reasons.toml explains their placeholders. */
-#include "sentence.h"
-
-const struct sentence sentences[] = {{
-{rows}    {{NULL, NULL}}}};
-'''
-
-
-def rows(source: Source) -> str:
-    return ''.join(f'    "{name}": {string(sentence)},\n'
-                   for name, sentence in load(source).items())
-
-
-def for_python(source: Source) -> str:
-    return ('# ruff: noqa: E501\n"""The sentences of why. schema/reasons.toml '
-            'explains their placeholders."""\n'
-            f'SENTENCES = {{\n{rows(source)}}}\n')
-
-
-def for_node(source: Source) -> str:
-    return ('// The sentences of why. schema/reasons.toml explains their '
-            f'placeholders.\nconst SENTENCES = {{\n{rows(source)}}};\n')

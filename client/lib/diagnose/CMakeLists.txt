@@ -10,8 +10,6 @@ target_sources(stintcore PRIVATE
   fsck_batches.c
   fsck_keys.c
   repair.c
-  sentence.c
-  sentences.c
   trouble_flood.c
   trouble_parts.c
   trouble_retries.c

@@ -5,9 +5,8 @@
 #include <string.h>
 
 #include "handle/parts.h"
-#include "look/first_cause.h"
+#include "look/inquiry.h"
 #include "look/search.h"
-#include "sentence.h"
 #include "trouble.h"
 
 /* How many workflows of a group are followed. A search returns those first that
@@ -38,13 +37,14 @@ static int waiting_see(const struct stint_status *t, void *arg)
 
 static int is_lasting(const struct first_cause *c)
 {
-    static const char *const phrases[] = {"cause_no_worker", "cause_function",
-                                          "cause_key",       "cause_zone",
-                                          "cause_paused",    "cause_disabled"};
+    static const char *const phrases[] = {
+        "cause_no_worker",  "cause_function",        "cause_key",
+        "cause_zone",       "cause_paused",          "cause_disabled",
+        "caused_by_circle", "caused_by_batch_circle"};
     for (size_t i = 0; i < sizeof(phrases) / sizeof(*phrases); i++)
         if (strcmp(c->phrase, phrases[i]) == 0)
             return 1;
-    return *c->awaited != '\0';
+    return 0;
 }
 
 static void stranded_add(struct stranded *all, const char *group,
@@ -69,7 +69,8 @@ static void stranded_tell(struct trouble_look *l, const char *group,
                  all->may_be_more ? "at least " : "", all->n - 1,
                  *all->others != '\0' ? " (such as " : "", all->others,
                  *all->others != '\0' ? ")" : "");
-    sentence_write_cause(detail, sizeof(detail), &all->cause);
+    size_t len = strlen(detail);
+    snprintf(detail + len, sizeof(detail) - len, "%s", all->cause.sentence);
     trouble_tell(l, &(struct trouble_facts){TROUBLE_WORKFLOW_STRANDED,
                                             .group = group, .name = all->first,
                                             .detail = detail});

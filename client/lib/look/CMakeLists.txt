@@ -4,10 +4,10 @@ target_sources(stintcore PRIVATE
   cron_next.c
   failed_runs.c
   failures.c
-  first_cause.c
   follow_task.c
   graph.c
   ids_exist.c
+  inquiry.c
   listing.c
   locate.c
   namesakes.c

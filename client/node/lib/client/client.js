@@ -675,7 +675,7 @@ class Client {
     async why(id, options = {}) {
         const {group} = options;
         return this.#groups.lookTwice(group, async (groups) =>
-            whyRead(this, groups.caller, await this.#locate(groups, group, id), id));
+            whyRead(groups.caller, await this.#locate(groups, group, id), id));
     }
 
     // Returns what `stint graph ID --json` prints.

@@ -209,12 +209,10 @@ class Worker {
         return reply;
     }
 
-    /** Answers `why` for this worker, which has no record.
-     * @param {string} group */
-    described(group) {
+    /** Tells `why` what this worker knows, which has no record. */
+    functions() {
         this.#call('BEAT');
-        return {name: 'testing', status: 'ACTIVE', groups: group, concurrency: 1, busy: 0,
-                functions: [...registry.tasks.keys()].join(','), troubles: []};
+        return [...registry.tasks.keys()].join(',');
     }
 
     async queued() {

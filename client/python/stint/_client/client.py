@@ -459,14 +459,8 @@ class Client:
         """Returns why a task does not run, or how it has ended, as `stint why
         --json` prints it."""
         id = _id(id)
-
-        def look() -> dict[str, Any]:
-            return explain(
-                self._link, self._locate(group, id), id,
-                lambda found, one: self.task_status(one, group=found,
-                                                    output=True))
-
-        got: dict[str, Any] = self._looking(group, look)
+        got: dict[str, Any] = self._looking(
+            group, lambda: explain(self._link, self._locate(group, id), id))
         return got
 
     def graph(self, id: TaskId, *, group: str | None = None,

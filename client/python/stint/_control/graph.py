@@ -1,66 +1,15 @@
 # SPDX-License-Identifier: MIT
-"""Follows the links between tasks: to the first cause of a wait, and to all
-tasks that one is connected with. client/lib/look/first_cause.c and graph.c do
-the same."""
+"""Finds all tasks that one is connected with, as client/lib/look/graph.c
+does."""
 from __future__ import annotations
 
 import json
-from typing import Any, NamedTuple
+from typing import Any
 
 from .._base.errors import Error, NotFound
 from .._connection.routing import Link
 from .status import State
-
-_LOOKS_MAX = 100
-
-# PART/ID of each task on the way from the first one, and the batch of which it
-# is a member.
-_Way = list[tuple[str, str]]
-
-
-class Cause(NamedTuple):
-    #: GROUP/ID of the tasks from a parent to the cause. Empty if there is none.
-    path: list[str]
-    #: Its name in schema/reasons.toml. For a circle, that is a whole sentence.
-    phrase: str
-    #: The task or batch with which the last task closes a circle, if it does.
-    awaited: str = ""
-    #: The values of the phrase.
-    function: str = ""
-    detail: str = ""
-
-
-def _shown(ref: str) -> str:
-    part, _, id = ref.partition("/")
-    return "%s/%s" % (part.partition("~")[0], id)
-
-
-def first_cause(link: Link, part: str, id: str) -> Cause:
-    found, heaviest = Cause([], ""), 0
-    seen: set[str] = set()
-    stack: list[tuple[str, _Way]] = [("%s/%s" % (part, id), [])]
-    while stack and len(seen) <= _LOOKS_MAX:
-        ref, before = stack.pop()
-        if ref in seen:
-            continue
-        seen.add(ref)
-        try:
-            _, phrase, weight, parents, awaited, batch, *values = link.call(
-                "why", *ref.split("/", 1), "cause")
-        except Error:
-            break  # each further call might wait as long
-        way = [*before, (ref, batch)]
-        path = [_shown(one) for one, _ in way[1:]]
-        for earlier, its_batch in reversed(before):
-            if earlier in parents:
-                return Cause(path, "caused_by_circle", _shown(earlier))
-            if awaited and awaited == its_batch:
-                return Cause(path, "caused_by_batch_circle", awaited)
-        if path and (heaviest == 0 or int(weight) > heaviest):
-            found, heaviest = Cause(path, phrase, "", *values[:2]), int(weight)
-        stack += [(parent, way) for parent in reversed(parents)]
-    return found
-
+from .why import inquire
 
 Nodes = dict[str, dict[str, Any]]  # by GROUP/ID
 
@@ -117,8 +66,8 @@ def graph_read(link: Link, part: str, id: str, limit: int) -> dict[str, Any]:
     if root["status"] == "GONE":
         raise NotFound("there is no task %s" % id)
     waits = root["status"] == "QUEUED"
-    path = first_cause(link, part, id).path if waits else []
+    cause = waits and inquire(link, part, id, "first")[0]
     for ref, node in nodes.items():  # Both ends may have named an edge.
         node.update(parents=list(dict.fromkeys(node["parents"])),
-                    first_cause=[ref] == path[-1:])
+                    first_cause=ref == cause)
     return {"tasks": _parents_first(nodes)}

@@ -9,6 +9,7 @@ import json
 import math
 from typing import Any
 
+from .._base.errors import Error
 from .._base.generated import COUNTS, FIELDS, SHOWN
 from .._base.ids import FUNCTION, id_time, release_of, unique_shown
 from .._base.stored_error import TAG
@@ -80,6 +81,14 @@ def _outcome(payload: str) -> dict[str, Any]:
              for key in ("output", "error", "locked")}
     return {"result": o.get("result"), **texts, "evidence":
             {key: o[key] for key in _EVIDENCE if key in o} or None}
+
+
+def error_read(payload: str) -> str:
+    """Returns the error in an outcome, or "" if none can be read."""
+    try:
+        return _outcome(payload)["error"] or ""
+    except Error:  # The key file or a package is missing.
+        return ""
 
 
 def completed_read(function: str, record: str,

@@ -277,10 +277,10 @@ class Testing:
             one.check()
         return reply
 
-    def _knows(self, function: str) -> bool:
-        """Answers `why` for the test's worker, which has no record."""
+    def _functions(self) -> str:
+        """Tells `why` what the test's worker knows, which has no record."""
         self._server.call("BEAT")
-        return function in handlers
+        return ",".join(handlers)
 
     def _warn(self, function: str, text: str) -> None:
         """Shows a warning once. A filter must not turn it into an exception,
