@@ -354,27 +354,31 @@ static void field_refuse(const struct field *d, const json_t *v,
 static void fields_compare(const struct task_fields *f, const json_t *object,
                            struct stint_errors *errors)
 {
-    if (f->missed != NULL && strcmp(f->missed, "one") != 0 &&
+    /* begin generated: conflicts (schema/conflicts.toml) */
+    /* clang-format off */
+    if (!(strcmp(f->missed ? f->missed : "one", "one") == 0) &&
         (json_object_get(object, "cronline") == NULL || f->broadcast))
         errors_add(errors, "missed", "needs a cronline, and no broadcast");
-    if (f->batch != NULL && f->after_batch != NULL &&
-        strcmp(f->batch, f->after_batch) == 0)
+    if (f->batch && f->after_batch && strcmp(f->batch, f->after_batch) == 0)
         errors_add(errors, "after_batch", "must not be the batch of the task");
-    if (f->on_failure != NULL && strcmp(f->on_failure, "next") == 0 &&
-        json_object_get(object, "cronline") == NULL && f->repeats == 1)
-        errors_add(errors, "on_failure",
-                   "next has no meaning for a task that does not repeat: see "
-                   "retry_failed");
-    if (f->on_duplicate != NULL && f->unique == NULL && f->unique_for_ms == 0)
-        errors_add(errors, "on_duplicate",
-                   "has no meaning without unique or unique_for");
+    if (strcmp(f->on_failure ? f->on_failure : "end", "next") == 0 &&
+        json_object_get(object, "cronline") == NULL &&
+        f->repeats == 1)
+        errors_add(errors, "on_failure", "next has no meaning for a task that does not repeat: see retry_failed");
+    if (f->on_duplicate &&
+        !(f->unique) &&
+        !(f->unique_for_ms))
+        errors_add(errors, "on_duplicate", "has no meaning without unique or unique_for");
     if (f->max_crashes == 0)
-        errors_add(errors, "max_crashes", "%s",
-                   task_field_find("max_crashes")->text);
-    if (f->broadcast && json_array_size(f->limits) > 0)
+        errors_add(errors, "max_crashes", "must be a whole number >= 1 (-1: without end)");
+    if (f->broadcast &&
+        json_array_size(f->limits) > 0)
         errors_add(errors, "limits", "have no meaning for a broadcast");
-    if (f->broadcast && f->id != NULL && strlen(f->id) > 120)
+    if (f->broadcast &&
+        f->id && strlen(f->id) > 120)
         errors_add(errors, "id", "must be up to 120 characters with broadcast");
+    /* clang-format on */
+    /* end generated: conflicts */
 }
 
 static int field_take(struct task_fields *f, const json_t *object,

@@ -192,7 +192,7 @@ local function nearest(name)
     return best and format('; the nearest is %s', best) or ''
 end
 
--- Refuses values that are right alone, but not together. queue_task refuses the other such pairs.
+-- Refuses values that are right alone, but not together.
 local function compare(task, given, refuse)
     for _, name in ipairs(options.NAMES) do
         local needs = task[name] and options.BY_NAME[name].needs
@@ -204,19 +204,29 @@ local function compare(task, given, refuse)
             refuse(name, options.BY_NAME[name].needs_error)
         end
     end
-    if task.missed and task.missed ~= 'one' and not given.cronline then
-        refuse('missed', 'needs a cronline, and no broadcast')
+    -- begin generated: conflicts (schema/conflicts.toml)
+    if (task.missed or "one") ~= "one" and (not given.cronline or task.broadcast) then
+        refuse("missed", "needs a cronline, and no broadcast")
     end
-    if task.on_failure == 'next' and not given.cronline and (task.repeats or 1) == 1 then
-        refuse('on_failure', 'next has no meaning for a task that does not repeat: see '
-               .. 'retry_failed')
+    if task.batch and task.batch == task.after_batch then
+        refuse("after_batch", "must not be the batch of the task")
     end
-    if task.on_duplicate and not task.unique and (task.unique_for or 0) == 0 then
-        refuse('on_duplicate', 'has no meaning without unique or unique_for')
+    if (task.on_failure or "end") == "next" and not given.cronline and (task.repeats or 1) == 1 then
+        refuse("on_failure", "next has no meaning for a task that does not repeat: see retry_failed")
     end
-    if task.max_crashes == 0 then
-        refuse('max_crashes', options.BY_NAME.max_crashes.error)
+    if task.on_duplicate and not (task.unique) and not (task.unique_for and task.unique_for > 0) then
+        refuse("on_duplicate", "has no meaning without unique or unique_for")
     end
+    if (task.max_crashes or 3) == 0 then
+        refuse("max_crashes", "must be a whole number >= 1 (-1: without end)")
+    end
+    if task.broadcast and #(task.limits or {}) > 0 then
+        refuse("limits", "have no meaning for a broadcast")
+    end
+    if task.broadcast and #(task.id or "") > 120 then
+        refuse("id", "must be up to 120 characters with broadcast")
+    end
+    -- end generated: conflicts
 end
 
 -- Takes a checked JSON object. Returns its options by name, the JSON of each, and a list that says

@@ -9,6 +9,7 @@ import c_verbs
 import calls
 import cli_actions
 import cli_options
+import conflicts
 import docs_actions
 import docs_c
 import docs_man
@@ -64,6 +65,14 @@ OUTPUTS: list[Output] = [
     Output('docs/reference/status.md', docs_options.status_page),
     Output('docs/keys.md', docs_options.record_tables, 'record'),
     Output('core/text/word_distance.c', synonyms.for_c, 'synonyms'),
+
+    # From conflicts.toml:
+    Output('core/task/task_fields.c', conflicts.for_c, 'conflicts'),
+    Output('client/python/stint/_queueing/options.py',
+           conflicts.for_python, 'conflicts'),
+    Output('client/node/lib/queueing/options.js',
+           conflicts.for_node, 'conflicts'),
+    Output('lua/public/values.lua', conflicts.for_lua, 'conflicts'),
 
     # From queued.toml:
     Output('lua/task/kind.lua', queued.for_lua, 'kind'),

@@ -162,22 +162,22 @@ function compare(f, given, errors) {
     for (const {name, others, error} of NEEDS)
         if (f[name] !== undefined && others.every((other) => given[other] === undefined))
             errors[name] = error;
-    if ((f.missed ?? 'one') !== 'one' && (given.cronline === undefined || f.broadcast))
-        errors.missed = 'needs a cronline, and no broadcast';
+    // begin generated: conflicts (schema/conflicts.toml)
+    if (!((f.missed ?? "one") === "one") && (given.cronline === undefined || f.broadcast))
+        errors.missed = "needs a cronline, and no broadcast";
     if (f.batch !== undefined && f.batch === f.after_batch)
-        errors.after_batch = 'must not be the batch of the task';
-    if (f.on_failure === 'next' && given.cronline === undefined &&
-        (f.repeats ?? 1) === 1)
-        errors.on_failure = 'next has no meaning for a task that does not ' +
-            'repeat: see retry_failed';
-    if (f.on_duplicate !== undefined && !f.unique && !f.unique_for)
-        errors.on_duplicate = 'has no meaning without unique or unique_for';
-    if (f.max_crashes === 0)
-        errors.max_crashes = FIELDS.max_crashes.error;
+        errors.after_batch = "must not be the batch of the task";
+    if ((f.on_failure ?? "end") === "next" && given.cronline === undefined && (f.repeats ?? 1) === 1)
+        errors.on_failure = "next has no meaning for a task that does not repeat: see retry_failed";
+    if (f.on_duplicate && !(f.unique) && !(f.unique_for))
+        errors.on_duplicate = "has no meaning without unique or unique_for";
+    if ((f.max_crashes ?? 3) === 0)
+        errors.max_crashes = "must be a whole number >= 1 (-1: without end)";
     if (f.broadcast && f.limits?.length > 0)
-        errors.limits = 'have no meaning for a broadcast';
+        errors.limits = "have no meaning for a broadcast";
     if (f.broadcast && f.id?.length > 120)
-        errors.id = 'must be up to 120 characters with broadcast';
+        errors.id = "must be up to 120 characters with broadcast";
+    // end generated: conflicts
 }
 
 // Returns {f, errors}: the options in use, and a text for each that is wrong.

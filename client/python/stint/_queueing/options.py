@@ -270,23 +270,37 @@ def _compare(f: Options, given: Mapping[str, Any],
     for name in NEEDS:
         if name in f and given.keys().isdisjoint(NEEDS[name][0]):
             errors[name] = NEEDS[name][1]
+    # begin generated: conflicts (schema/conflicts.toml)
     if f.get("missed", "one") != "one" and \
             ("cronline" not in given or f.get("broadcast")):
-        errors["missed"] = "needs a cronline, and no broadcast"
+        errors["missed"] = (
+            "needs a cronline, and no broadcast")
     if "batch" in f and f["batch"] == f.get("after_batch"):
-        errors["after_batch"] = "must not be the batch of the task"
-    if f.get("on_failure") == "next" and "cronline" not in given and \
+        errors["after_batch"] = (
+            "must not be the batch of the task")
+    if f.get("on_failure", "end") == "next" and \
+            "cronline" not in given and \
             f.get("repeats", 1) == 1:
-        errors["on_failure"] = ("next has no meaning for a task that does not "
-                                "repeat: see retry_failed")
-    if "on_duplicate" in f and not f.get("unique") and not f.get("unique_for"):
-        errors["on_duplicate"] = "has no meaning without unique or unique_for"
-    if f.get("max_crashes") == 0:
-        errors["max_crashes"] = FIELDS["max_crashes"].error
-    if f.get("broadcast") and f.get("limits"):
-        errors["limits"] = "have no meaning for a broadcast"
-    if f.get("broadcast") and len(f.get("id", "")) > 120:
-        errors["id"] = "must be up to 120 characters with broadcast"
+        errors["on_failure"] = (
+            "next has no meaning for a task that does not repeat: see "
+            "retry_failed")
+    if f.get("on_duplicate") and \
+            not f.get("unique") and \
+            not f.get("unique_for"):
+        errors["on_duplicate"] = (
+            "has no meaning without unique or unique_for")
+    if f.get("max_crashes", 3) == 0:
+        errors["max_crashes"] = (
+            "must be a whole number >= 1 (-1: without end)")
+    if f.get("broadcast") and \
+            f.get("limits"):
+        errors["limits"] = (
+            "have no meaning for a broadcast")
+    if f.get("broadcast") and \
+            len(f.get("id", "")) > 120:
+        errors["id"] = (
+            "must be up to 120 characters with broadcast")
+    # end generated: conflicts
 
 
 def _field(name: str) -> str:
