@@ -18,7 +18,7 @@ const KINDS = {
     retry_failed: 'number', retry_delay: 'number', retry_backoff: 'number',
     retry_max_delay: 'number', priority: 'number', result_ttl: 'number',
     max_crashes: 'number', depends_on: 'words', sync_output: 'number', tags: 'words',
-    limits: 'words', unique_for: 'number',
+    limits: 'words', unique_for: 'number', context: 'json',
     // end generated: kinds
 };
 

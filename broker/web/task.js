@@ -80,6 +80,7 @@ function options(task) {
             : h('code', null, short(JSON.stringify(v), 300));
     };
     const rest = Object.entries(task).filter(([name, v]) => !APART.has(name)
+        && JSON.stringify(v) !== '{}'
         && v !== null && v !== '' && v !== false && !(Array.isArray(v) && !v.length));
     return facts(rest.map(([name, v]) => [name.replaceAll('_', ' ')
         .replace(/^./, (c) => c.toUpperCase()), value(name, v)]));

@@ -583,6 +583,9 @@ export interface TaskOptions extends OfGroup {
     caller?: string;
     /** The task goes on if the workflow that has called it is stopped. */
     detached?: boolean;
+    /** Values that travel with the task, such as a tenant, as a JSON object of up to 8
+     * KiB. The run gets them beside its arguments. */
+    context?: Record<string, unknown>;
     // end generated: options
 }
 
@@ -650,6 +653,9 @@ export interface TaskStatus {
     args: any[];
     /** The named arguments. They can be null or hidden, as `args` can. */
     vars: Record<string, any>;
+    /** The option `context`, with the values of the hooks. It can be null or hidden, as
+     * `args` can. */
+    context: Record<string, any>;
     /** Says why the arguments, or what the runs have left, cannot be decrypted. Those
      * fields are null then. It is there only if something cannot be decrypted. */
     locked?: string;

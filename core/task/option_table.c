@@ -443,6 +443,12 @@ const struct field option_table[FIELDS_N] = {
      .rule = "detached",
      .is_shown = true,
      .is_copied = true},
+    {.name = "context",
+     PLACES(context, context),
+     .flag = "context",
+     .kind = FIELD_OBJECT,
+     .form = FORM_JSON,
+     .text = "must be a JSON object"},
 };
 
 const struct field *const task_rule_order[] = {
@@ -560,6 +566,7 @@ _Static_assert(PUBLIC_IS(unique_for_s, double), "unique_for_s must be double");
 _Static_assert(PUBLIC_IS(on_duplicate, const char *), "on_duplicate must be const char *");
 _Static_assert(PUBLIC_IS(caller, const char *), "caller must be const char *");
 _Static_assert(PUBLIC_IS(detached, int), "detached must be int");
+_Static_assert(PUBLIC_IS(context, const char *), "context must be const char *");
 
 /* schema/limits.toml must agree with core/bounds.h. */
 _Static_assert((int64_t)WORD_BYTES_MAX == 128, "WORD_BYTES_MAX");

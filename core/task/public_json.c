@@ -22,9 +22,15 @@ static int text_depth(const char *json)
     return most;
 }
 
+/* Whoever may not see the arguments of a task may not see its context. */
 static bool is_hidden(const struct task_json *how, const char *name)
 {
-    return how->hides && how->hides(how->arg, name);
+    if (!how->hides)
+        return false;
+    if (strcmp(name, "context") == 0 &&
+        (how->hides(how->arg, "args") || how->hides(how->arg, "vars")))
+        return true;
+    return how->hides(how->arg, name);
 }
 
 static void members_hide(const struct task_json *how, json_t *v)
@@ -147,7 +153,7 @@ static void payload_put(const struct task_json *how, json_t *o,
 {
     const struct {
         const char *name, *json;
-    } of[] = {{"args", t->args}, {"vars", t->vars}};
+    } of[] = {{"args", t->args}, {"vars", t->vars}, {"context", t->context}};
     json_t *cut = json_new_array();
     for (size_t i = 0; i < sizeof of / sizeof *of; i++) {
         bool big = how->payload_max && of[i].json &&

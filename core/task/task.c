@@ -234,15 +234,13 @@ static void errors_sum_up(const struct stint_errors *errors,
                 errors->at[0].field, errors->at[0].text);
 }
 
-static struct stint_task *task_make(json_t *object, const char *flat_args,
-                                    json_t *context,
+struct stint_task *task_from_object(json_t *object, const char *flat_args,
                                     struct stint_errors *errors,
                                     struct stint_err *err)
 {
     struct task_fields f;
     int rc = task_fields_read(&f, object, errors);
     f.flat_args = flat_args;
-    f.context = context;
     if (rc == 0 && errors->n > 0) {
         errors_sum_up(errors, err);
         return NULL;
@@ -267,23 +265,6 @@ static struct stint_task *task_make(json_t *object, const char *flat_args,
         stint_task_free(t);
         return NULL;
     }
-    return t;
-}
-
-struct stint_task *task_from_object(json_t *object, const char *flat_args,
-                                    struct stint_errors *errors,
-                                    struct stint_err *err)
-{
-    return task_make(object, flat_args, NULL, errors, err);
-}
-
-struct stint_task *task_from_stored(json_t *object, struct stint_errors *errors,
-                                    struct stint_err *err)
-{
-    json_t *context = json_incref(json_object_get(object, "context"));
-    json_object_del(object, "context");
-    struct stint_task *t = task_make(object, NULL, context, errors, err);
-    json_decref(context);
     return t;
 }
 

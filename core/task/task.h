@@ -64,11 +64,6 @@ struct stint_task *task_from_object(json_t *object, const char *flat_args,
                                     struct stint_errors *errors,
                                     struct stint_err *err);
 
-/* Does the same for the options of a stored task. The member "context" moves
- * from the object into the task. */
-struct stint_task *task_from_stored(json_t *object, struct stint_errors *errors,
-                                    struct stint_err *err);
-
 /* How a declared task compares with the stored one. */
 struct task_comparison {
     /* A digest that is the same with every encryption key, or "". */

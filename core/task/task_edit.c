@@ -193,7 +193,7 @@ stint_task *task_edit(const char *id, const char *record, const char *text,
         no_memory(err);
     else if (arguments_open(o, errors, err) == 0 &&
              options_edit(o, record, changes, err) == 0)
-        t = task_from_stored(o, errors, err);
+        t = task_from_object(o, NULL, errors, err);
     if (t != NULL && keeps && arguments_restore(t, kept)) {
         no_memory(err);
         stint_task_free(t);

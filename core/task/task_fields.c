@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "bounds.h"
@@ -458,6 +459,21 @@ static int ids_spell(json_t *object)
     return 0;
 }
 
+/* Returns -1 without memory. */
+static int context_check(const json_t *context, struct stint_errors *errors)
+{
+    if (!json_is_object(context))
+        return 0;
+    char *text = json_write(context, JSON_COMPACT);
+    if (text == NULL)
+        return -1;
+    if (strlen(text) > CONTEXT_BYTES_MAX)
+        errors_add(errors, "context", "too big: more than %d bytes",
+                   CONTEXT_BYTES_MAX);
+    free(text);
+    return 0;
+}
+
 int task_fields_read(struct task_fields *f, json_t *object,
                      struct stint_errors *errors)
 {
@@ -475,7 +491,7 @@ int task_fields_read(struct task_fields *f, json_t *object,
     fields_compare(f, object, errors);
     if (f->cronline != NULL)
         task_cronline_defaults_set(f, object);
-    return 0;
+    return context_check(f->context, errors);
 }
 
 /* ---- From options ------------------------------------------------------- */

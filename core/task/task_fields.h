@@ -21,7 +21,6 @@ struct task_time {
  * 1/FACTOR_UNIT. Seconds that have no default are -1 if they are not given. */
 struct task_fields {
     const char *flat_args; /* instead of args, see text/json_flat.h; or NULL */
-    json_t *context;       /* no option: an edit keeps it, see docs/keys.md */
     int64_t seal;          /* the id of the key that encrypts it; 0: none */
     /* begin generated: options */
     const char *function;
@@ -65,6 +64,7 @@ struct task_fields {
     const char *on_duplicate;
     const char *caller;
     int64_t detached;
+    json_t *context;
     /* end generated: options */
 };
 

@@ -63,7 +63,7 @@ end
 -- `given` has the JSON of each option.
 function encode.payload(task, given)
     local members = {}
-    for _, name in ipairs({'args', 'vars'}) do
+    for _, name in ipairs({'args', 'vars', 'context'}) do
         if task[name] and not find(task[name], '^.%s*.$') then
             members[#members + 1] = '"' .. name .. '":' .. task[name]
         end

@@ -4,6 +4,7 @@
 -- `usual` is the JSON that a status shows without the option.
 local options = {}
 
+options.CONTEXT_BYTES_MAX = 8192
 options.DEPENDS_MAX = 1000
 options.JSON_DEPTH_MAX = 64
 options.TAGS_MAX = 16
@@ -99,6 +100,7 @@ options.BY_NAME = {
         error = 'must be PART/ID@LIFE, as the step of a workflow has returned it'},
     ['detached'] = {kind = 'flag', default = false, usual = 'false', field = 'detached',
         rule = 'detached', error = 'must be true or false'},
+    ['context'] = {kind = 'object', usual = 'null', error = 'must be a JSON object'},
 }
 
 -- All options.
@@ -109,7 +111,7 @@ options.NAMES = {
     'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency',
     'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch',
     'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller',
-    'detached'
+    'detached', 'context'
 }
 
 -- The options that become rules of queue_task.
@@ -128,8 +130,8 @@ options.JSON_ORDER = {
 
 -- The fields of a status.
 options.STATUS_ORDER = {
-    'id', 'function', 'task_name', 'group_name', 'status', 'kind', 'args', 'vars', 'cut',
-    'locked', 'queued_time', 'start_time', 'stop_time', 'next_run_time', 'last_run_time',
+    'id', 'function', 'task_name', 'group_name', 'status', 'kind', 'args', 'vars', 'context',
+    'cut', 'locked', 'queued_time', 'start_time', 'stop_time', 'next_run_time', 'last_run_time',
     'times_run', 'times_failed', 'worker', 'reason', 'timeout', 'repeats', 'period',
     'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay',
     'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone',

@@ -135,6 +135,7 @@ local function write(group, id, reply, budget, left_out)
         kind = r.status == 'QUEUED' and quote(kind.of(reply[2], r.next, now)) or 'null',
         args = queued.sealed and 'null' or queued.args or '[]',
         vars = queued.sealed and 'null' or queued.vars or '{}',
+        context = queued.sealed and 'null' or queued.context or '{}',
         locked = (queued.sealed or last.sealed or saved.sealed) and LOCKED,
         worker = quote(r.worker == '-' and '' or r.worker),
         reason = status.reason(r, fn, not reply.last and last.error, now),

@@ -257,6 +257,9 @@ function values.read(text)
             refuse(shown, 'unknown option' .. nearest(shown))
         end
     end
+    if #(task.context or '') > options.CONTEXT_BYTES_MAX then
+        refuse('context', format('too big: more than %d bytes', options.CONTEXT_BYTES_MAX))
+    end
     compare(task, given, refuse)
     return task, given, faults
 end

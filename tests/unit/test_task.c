@@ -422,7 +422,7 @@ TEST(test_an_edit_keeps_the_context_and_a_start_in_1970)
                   "f {\"args\":[2],\"context\":{\"tenant\":7}}");
     assert_edited("{\"timeout\":5}",
                   "f {\"args\":[1],\"context\":{\"tenant\":7},\"timeout\":5}");
-    assert_refused("\"context\":{}", "context");
+    assert_refused("\"context\":[]", "context");
 }
 
 TEST_MAIN(NO_FIXTURES)

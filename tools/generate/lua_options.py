@@ -12,7 +12,8 @@ import synonyms
 import verbs
 from source import Source
 
-LIMITS = ('DEPENDS_MAX', 'JSON_DEPTH_MAX', 'TAGS_MAX', 'TASK_LIMITS_MAX')
+LIMITS = ('CONTEXT_BYTES_MAX', 'DEPENDS_MAX', 'JSON_DEPTH_MAX', 'TAGS_MAX',
+          'TASK_LIMITS_MAX')
 
 
 def literal(value: Any) -> str:

@@ -39,11 +39,12 @@ TYPES = {
     'kind': Type('word', 'Kind | null',
                  {'oneOf': [ref('Kind'), {'type': 'null'}]}, C_TEXT),
     'run status': Type('word', 'string', {'enum': RUN_STATUSES}, C_TEXT),
-    # payload_put also puts vars, cut and locked.
+    # payload_put also puts vars, context, cut and locked.
     'args': Type('array', 'any[]', {}, 'payload_put(how, o, t);'),
     'vars': Type('object', 'Record<string, any>', {}, ''),
-    'cut': Type('array', "('args' | 'vars')[]",
-                {'type': 'array', 'items': {'enum': ['args', 'vars']}}, ''),
+    'cut': Type('array', "('args' | 'vars' | 'context')[]",
+                {'type': 'array',
+                 'items': {'enum': ['args', 'vars', 'context']}}, ''),
     'evidence': Type('object', 'Record<string, any> | null', {}, C_VALUE),
     'progress': Type('object', '{percent: number | null; text: string}', {
         'type': 'object', 'required': ['percent', 'text'],

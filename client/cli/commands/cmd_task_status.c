@@ -153,6 +153,8 @@ static void status_print(const struct common *common,
     field_print("locked", t->locked);
     field_print("args", t->args);
     field_print("vars", t->vars);
+    if (*t->context == '{' && strcmp(t->context, "{}"))
+        field_print("context", t->context);
     if (strcmp(t->tags, "[]"))
         field_print("tags", t->tags);
     if (t->priority)

@@ -11,6 +11,9 @@
     "  --group-name G        The group (queue) whose workers run the task. Default:\n" \
     "                        main.\n" \
     "  --broadcast           The task runs once on every live worker of its group.\n" \
+    "  --context JSON        Values that travel with the task, such as a tenant, as\n" \
+    "                        a JSON object of up to 8 KiB. The run gets them beside\n" \
+    "                        its arguments.\n" \
     "\n" \
     "Names:\n" \
     "  --id ID               The id of the task. A second task with the same id in\n" \

@@ -159,12 +159,15 @@ struct stint_task_options {
     const char *caller;
     /* If it is not 0, the task goes on when its caller is stopped. */
     int detached;
+    /* Values that the run gets beside its arguments, as a JSON object of up to
+     * 8 KiB. */
+    const char *context;
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
     {sizeof(struct stint_task_options), 0, 0, 0, 0, 0, 0, 0, 0, 60, -1, 60, 0, \
      0, -1, 1, 3600, 0, 0, 0, 86400, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     0, 0, 0, 0, 0, 0, 0, 0}
+     0, 0, 0, 0, 0, 0, 0, 0, 0}
 /* clang-format on */
 
 /* A task whose options are checked, and which is ready to be queued. */
@@ -465,6 +468,9 @@ struct stint_status {
      * the task has accepted and not read, or NULL if there are none. A signal
      * without a name is "". If the task has ended, `output` warns of them. */
     const char *unread_signals;
+    /* The option `context` with the values of the hooks, as a JSON object. It
+     * is "null" if the task is locked. */
+    const char *context;
 };
 
 /* The flags of stint_task_status. */

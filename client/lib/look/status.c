@@ -476,6 +476,8 @@ static void status_task(struct status_box *b, const struct task_state *st,
     p->args = s != NULL ? s : is_locked ? "null" : "[]";
     s = box_json(b, json_object_get(o, "vars"));
     p->vars = s != NULL ? s : is_locked ? "null" : "{}";
+    s = box_json(b, json_object_get(o, "context"));
+    p->context = s != NULL ? s : is_locked ? "null" : "{}";
     s = box_json(b, json_object_get(o, "tags"));
     p->tags = s != NULL ? s : "[]";
     p->traceparent = box_string(b, json_object_get(o, "traceparent"));

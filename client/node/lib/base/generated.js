@@ -92,6 +92,7 @@ const FIELDS = {
     on_duplicate: {kind: "CHOICE", error: "must be keep, refuse or replace", least: 0, most: 0, usual: "keep", choices: ["keep", "refuse", "replace"], rule: "dup"},
     caller: {kind: "CALLER", error: "must be PART/ID@LIFE, as the step of a workflow has returned it", least: 0, most: 0, usual: null, choices: [], rule: ""},
     detached: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "detached"},
+    context: {kind: "OBJECT", error: "must be a JSON object", least: 0, most: 0, usual: null, choices: [], rule: ""},
 };
 // The defaults that differ for a task with a cronline.
 const CRONLINE_DEFAULTS = {"repeats": 0, "on_failure": "next"};

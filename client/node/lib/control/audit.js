@@ -14,7 +14,7 @@ const {isThere, stateRead, statusMake} = require('./status.js');
 
 const ENTRY_MAX = 2048, VALUE_MAX = 200; // bytes of JSON
 const LEFT_OUT = ['id', 'queued_time', 'last_run_time', 'times_run', 'times_failed', 'worker',
-                  'reason', 'kind', 'locked', 'traceparent'];
+                  'reason', 'kind', 'locked', 'traceparent', 'context'];
 
 /** Returns the options of a task, or none if there is no such task.
  * @param {Groups} groups @param {string} group @param {string} id

@@ -195,7 +195,7 @@ function statusMake(id, part, st, text, error, nowMs) {
         id, function: fn, task_name: stringOr(task.task_name, fn),
         group_name: groupOfPart(part), status: st.status,
         kind: st.status === 'QUEUED' ? kindOf(st, nowMs) : null,
-        args: task.args ?? [], vars: task.vars ?? {},
+        args: task.args ?? [], vars: task.vars ?? {}, context: task.context ?? {},
         queued_time: time(st.rules.queued || Math.min(idTime(id) || begin, begin)),
         start_time: time(begin),
         stop_time: time(st.rules.expire), next_run_time: time(next),
@@ -204,7 +204,7 @@ function statusMake(id, part, st, text, error, nowMs) {
         worker: st.worker === '-' ? '' : st.worker,
         reason: reasonOf(st, fn, error, nowMs)};
     if (task.locked)
-        Object.assign(status, {args: null, vars: null, locked: task.locked});
+        Object.assign(status, {args: null, vars: null, context: null, locked: task.locked});
     for (const name of SHOWN)
         status[name] = optionOf(name, st.rules, task);
     return status;

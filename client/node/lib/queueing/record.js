@@ -12,10 +12,10 @@ const {jsonRead, jsonSorted, jsonWrite, realWrite} = require('../base/json.js');
 const {UNIQUE_ARGS} = require('../base/option_names.js');
 const {cronNextMs, cronParse} = require('./cron.js');
 const {seal, sealDigest} = require('./encryption.js');
-const {optionsRead, valueRead, valuesRead} = require('./options.js');
+const {optionsRead, valueRead} = require('./options.js');
 
 const FORMS_KEPT = 256;
-const OWN = ['args', 'vars']; // they differ from task to task
+const OWN = ['args', 'vars', 'context']; // they differ from task to task
 // A task with only these options is simple: queueing it takes one call, and the
 // outcome does not depend on other tasks.
 const SIMPLE = new Set([
@@ -24,7 +24,7 @@ const SIMPLE = new Set([
     'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results',
     'max_crashes', 'sync_output', 'tags', 'traceparent', 'on_failure']);
 
-/** What follows from the options apart from args and vars. Tasks share it, so nobody may
+/** What follows from the options apart from those of OWN. Tasks share it, so nobody may
  * change it.
  * @typedef {object} Form
  * @property {string[]} names of the options as they were given
@@ -83,8 +83,8 @@ function rulesWrite(given) {
     if (f.immediate) // half a step above its priority
         f = {...f, immediate: false, priority: (f.priority ?? 0) + 0.5};
     for (const name of Object.keys(f)) {
-        const field = FIELDS[name]; // `context` is no option
-        if (field?.rule && f[name] !== field.usual)
+        const field = FIELDS[name];
+        if (field.rule && f[name] !== field.usual)
             rules.push(`${field.rule}=${ruleValue(field, f[name])}`);
     }
     for (const [name, key] of ANNOUNCED)
@@ -183,16 +183,12 @@ function formRead(options) {
     return {f, errors, form};
 }
 
-/** Adds the values of the queueing hooks to f, or what is wrong with them to errors.
- * @param {object | undefined} context */
-function contextAdd(context, f, errors) {
-    if (context === undefined)
-        return;
-    const read = valuesRead({vars: context});
-    f.context = read.f.vars;
-    if (read.errors.vars !== undefined)
-        errors.context = read.errors.vars;
-    else if (Buffer.byteLength(f.context ?? '') > CONTEXT_BYTES_MAX)
+/** Adds the values of the queueing hooks to f.context, or what is wrong with it to errors.
+ * @param {object | undefined} ofHooks @param {object | undefined} given the option */
+function contextAdd(ofHooks, given, f, errors) {
+    if (ofHooks !== undefined)
+        valueRead('context', {...ofHooks, ...given}, f, errors);
+    if (f.context !== undefined && Buffer.byteLength(f.context) > CONTEXT_BYTES_MAX)
         errors.context = `too big: more than ${CONTEXT_BYTES_MAX} bytes`;
 }
 
@@ -200,8 +196,8 @@ function contextAdd(context, f, errors) {
 // With keys, taskSeal must follow. contextOf(options) returns its context.
 function taskMake(options, index = 0, keys = null, contextOf = null) {
     const {f, errors, form} = formRead(options);
-    if (contextOf !== null && Object.keys(errors).length === 0)
-        contextAdd(contextOf(options), f, errors);
+    if (Object.keys(errors).length === 0)
+        contextAdd(contextOf?.(options), options.context, f, errors);
     const id = typeof options?.id === 'string' ? options.id : null;
     if (Object.keys(errors).length > 0)
         throw new Refused('INVALID', errors, index, id);

@@ -97,6 +97,7 @@ FIELDS = {
     'on_duplicate': Field('CHOICE', 'must be keep, refuse or replace', default='keep', choices=('keep', 'refuse', 'replace'), rule='dup'),
     'caller': Field('CALLER', 'must be PART/ID@LIFE, as the step of a workflow has returned it'),
     'detached': Field('FLAG', 'must be true or false', default=False, rule='detached'),
+    'context': Field('OBJECT', 'must be a JSON object'),
 }
 # The defaults that differ for a task with a cronline.
 CRONLINE_DEFAULTS = {'repeats': 0, 'on_failure': 'next'}

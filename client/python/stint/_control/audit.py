@@ -18,7 +18,7 @@ Options = dict[str, Any]
 
 _ENTRY_MAX, _VALUE_MAX = 2048, 200  # bytes of JSON
 _LEFT_OUT = ("id", "queued_time", "last_run_time", "times_run", "times_failed",
-             "worker", "reason", "kind", "locked", "traceparent")
+             "worker", "reason", "kind", "locked", "traceparent", "context")
 
 
 def options_now(link: Link, group: str, id: str) -> Options:

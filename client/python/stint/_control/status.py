@@ -218,6 +218,7 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
         "kind": kind_of(st.rules, st.next_ms, now_ms)
         if st.status == "QUEUED" else None,
         "args": task.get("args", []), "vars": task.get("vars", {}),
+        "context": task.get("context", {}),
         "queued_time": _time(queued_ms), "start_time": _time(begin_ms),
         "stop_time": _time(st.rule("expire")),
         "next_run_time": _time(after_ms), "last_run_time": _time(st.start_ms),
@@ -226,7 +227,7 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
         "reason": _reason(st, function, error, now_ms),
     }
     if "locked" in task:
-        status.update(args=None, vars=None, locked=task["locked"])
+        status.update(args=None, vars=None, context=None, locked=task["locked"])
     for name in SHOWN:
         status[name] = _option(name, st, task)
     return status

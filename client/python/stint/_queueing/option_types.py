@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import datetime, timedelta
-from typing import Literal, TypedDict
+from typing import Any, Literal, TypedDict
 from uuid import UUID
 
 
@@ -129,3 +129,6 @@ class Options(TypedDict, total=False):
     workflow, and is kept for as long as the workflow needs its result."""
     detached: bool | None
     """The task goes on if the workflow that has called it is stopped."""
+    context: dict[str, Any] | None
+    """Values that travel with the task, such as a tenant, as a JSON object of
+    up to 8 KiB. The run gets them beside its arguments."""

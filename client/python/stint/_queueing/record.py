@@ -33,8 +33,8 @@ _SIMPLE = frozenset((
     "on_failure"))
 # With these, it still takes one call, which it may share with other tasks.
 _SHARED = _SIMPLE | {"id", "limits", "unique", "unique_for", "on_duplicate"}
-_OWN = ("args", "vars", "traceparent")  # differ from task to task
-_ARGS, _VARS, _TRACE = (CHECKS[name][1] for name in _OWN)
+_OWN = ("args", "vars", "traceparent", "context")  # differ from task to task
+_ARGS, _VARS, _TRACE, _CONTEXT = (CHECKS[name][1] for name in _OWN)
 
 
 def _whole(text: str) -> float:
@@ -105,7 +105,7 @@ def _members(f: Options) -> str:
 
 
 class Form:
-    """What follows from the options apart from args, vars and traceparent.
+    """What follows from the options apart from those of _OWN.
     Tasks share it, so nobody may change it. Raises Refused."""
 
     def __init__(self, options: Mapping[str, Any]) -> None:
@@ -148,7 +148,7 @@ def _form(given: Mapping[str, Any]) -> Form:
 
 class Task:
     """A checked task, as the script queue_task takes it. Raises Refused. Pass
-    the form of an earlier task if only args, vars and traceparent differ."""
+    the form of an earlier task if only the options of _OWN differ."""
 
     id: str
     made: bool  # no other task can have the id
@@ -186,6 +186,9 @@ class Task:
                 vars = _VARS(given, 0, 0)
             if "traceparent" in options:
                 trace = _TRACE(options["traceparent"], 0, 0)
+            if "context" in options:
+                _CONTEXT(options["context"], 0, 0)
+                context = {**(context or {}), **options["context"]}
         except (Wrong, Refused):
             options_read(options, index)  # it names all that is wrong
             raise
