@@ -3,6 +3,7 @@
 # is a test that needs only Debian's packages, unless a line below says otherwise.
 
 set(library STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua)
+set(databases ${tests_dir}/system/databases.sh)
 
 # ---- Python ---------------------------------------------------------------------
 
@@ -38,7 +39,7 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
 # system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
   ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry
-  test_step_closures test_celery_addons test_celery_airflow)
+  test_step_closures test_outbox test_celery_addons test_celery_airflow)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()
@@ -54,6 +55,8 @@ endforeach()
 python_test(extras WITH python-extras PYTHON ${python}
   MODULES test_aio test_calling test_trace)
 python_test(extras_gather WITH python-extras PYTHON ${python} MODULES test_gather)
+python_test(test_outbox WITH outbox-python python-testing django-5.2
+  PYTHON ${databases} ${python})
 python_test(test_gevent WITH gevent PYTHON ${python})
 foreach(version 5.3 5.7)
   foreach(module IN LISTS of_celery)
@@ -76,12 +79,12 @@ python_test(test_workflow_worker_many ENV MANY=1
 
 # ---- Node.js --------------------------------------------------------------------
 
-# node_test(NAME FILE [WITH sets] [ENV settings])
+# node_test(NAME FILE [WITH sets] [ENV settings] [UNDER program])
 function(node_test name file)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "WITH;ENV")
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "UNDER" "WITH;ENV")
   stint_add_test(node/${name} WITH ${arg_WITH}
     ENV ${library} NODE_PATH=/usr/share/nodejs ${arg_ENV} # Debian's modules
-    COMMAND node --test --test-reporter=tap
+    COMMAND ${arg_UNDER} node --test --test-reporter=tap
             ${PROJECT_SOURCE_DIR}/client/node/test/${file}.test.mjs)
 endfunction()
 
@@ -90,7 +93,7 @@ set(of_testing event_order generated_defaults last_attempt mocked_tasks races re
   step_errors step_names step_retries step_rounds step_rules step_values
   step_warnings
   testing testing_replay workflow_recipes workflows)
-stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} trace)
+stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace)
 foreach(name IN LISTS names)
   node_test(${name} ${name})
 endforeach()

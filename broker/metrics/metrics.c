@@ -139,6 +139,18 @@ static void rates_show(struct metric_writer *e, const struct snapshot *s)
     }
 }
 
+static void outboxes_show(struct metric_writer *e, const struct snapshot *s)
+{
+    metric_family(e, "stint_outbox_oldest_unsent_seconds", METRIC_GAUGE,
+                  "How long the oldest unsent row of the outbox has waited.");
+    for (size_t k = 0; k < s->n_groups; k++) {
+        const struct stint_stats *t = &s->groups[k].stats;
+        const struct metric_label group = {"group", s->groups[k].name};
+        if (t->has_outbox)
+            metric_number(e, &group, 1, (double)t->outbox_wait_ms / 1000);
+    }
+}
+
 /* ---- Runs by function ------------------------------------------------------- */
 
 static void runs_ended_show(struct metric_writer *e, const struct snapshot *s)
@@ -350,6 +362,7 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         groups_show(&e, &snap);
         ended_show(&e, &snap);
         rates_show(&e, &snap);
+        outboxes_show(&e, &snap);
         runs_ended_show(&e, &snap);
         schedule_runs_show(&e, &snap);
         breakers_show(&e, &snap);

@@ -50,6 +50,7 @@ static const struct command commands[] = {
     COMMAND("fsck", fsck, "check and repair the data in Redis"),
     COMMAND("doctor", doctor, "check how Redis and the workers are set up"),
     COMMAND("spool", spool, "show or send tasks stored while Redis was away"),
+    COMMAND("outbox", outbox, "print the SQL for the table of the outbox"),
     COMMAND("key", key, "manage the keys that encrypt payloads"),
     COMMAND("library", library, "show or load Stint's functions in Redis"),
     COMMAND("bench", bench, "measure the speed"),

@@ -21,7 +21,7 @@ fields.KEYS = {
     'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
     'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'continued', 'skip',
     'dropped', 'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials',
-    'woke', 'wasat'
+    'woke', 'wasat', 'unsent', 'refused'
 }
 
 -- The names, in the same order.
@@ -50,7 +50,7 @@ fields.NAMES = {
     'batch', 'counted', 'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at',
     'owed_since', 'continued_since', 'stops_run', 'dropped_due', 'owner',
     'arrives_from', 'move_generation', 'leaves_for', 'first_failure', 'was_failing',
-    'failed_trials', 'woke', 'former_slot'
+    'failed_trials', 'woke', 'former_slot', 'unsent_since', 'refused_rows'
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.

@@ -10,6 +10,7 @@
 -- grow a table even to store nil in a field that the table does not have.
 local keys = require 'base.keys'
 local payloads = require 'base.payloads'
+local RELAY = require('base.records').RELAY
 local turns = require 'base.turns'
 local writer = require 'base.writer'
 local recent = require 'task.recent'
@@ -94,7 +95,7 @@ end
 -- Called when a new or an existing task becomes QUEUED. `r` still has the status that it had
 -- before. Returns when the task is due, which a feature may have changed.
 function hooks.on_requeue(w, id, r, due, task, turn)
-    if w.events ~= false then
+    if w.events ~= false and id ~= RELAY then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
         local ids = events.id_list(w, 'QUEUED', has_worker and r.worker or '-', r.fence,
                                 task and payloads.function_of(task))

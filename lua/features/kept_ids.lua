@@ -203,6 +203,16 @@ local function write_hours(w)
     end
 end
 
+-- Keeps names that belong to no task, as if tasks with these ids had completed now.
+function kept_ids.keep_names(w, names, now)
+    for _, name in ipairs(names) do
+        keep_id(w, name, {status = 'COMPLETED', stop = now}, '', now)
+    end
+    if names[1] then
+        write_hours(w)
+    end
+end
+
 -- Keeps an ended schedule until somebody deletes it. Returns false if there is no room for it, or
 -- if the caller empties the group.
 local function keep_for_good(w, id)

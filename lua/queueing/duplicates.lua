@@ -9,6 +9,7 @@ local request = require 'task.request'
 local declarations = require 'features.declarations'
 local declared = require 'features.declared'
 local kept_ids = require 'features.kept_ids'
+local outbox = require 'features.outbox'
 local owners = require 'features.owners'
 local unique = require 'features.unique'
 
@@ -68,6 +69,9 @@ end
 -- Returns true if an earlier attempt of this same call has queued task i. A unique task
 -- may have been replaced since then, so that its payload differs.
 local function is_own_earlier_attempt(q, i)
+    if q.receipts then
+        return q.repeats[i]
+    end
     return q.is_repeated and (q.existing[i] == q.tasks[i]
         or q.unique_keys[i] and unique.was_queued_as(q.base, q.ids[i], q.tasks[i]))
 end
@@ -75,6 +79,9 @@ end
 -- Refuses each task whose id belongs to another task.
 function duplicates.check_ids(q)
     local existing = q.existing
+    if q.receipts then
+        outbox.find_repeats(q)
+    end
     for i = 1, q.n do
         if existing[i] and not is_own_earlier_attempt(q, i) then
             local key = q.unique_keys[i]

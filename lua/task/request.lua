@@ -70,6 +70,7 @@ function request.new(base, argv, now, now_us)
         start_counts = {}, -- a start time other than +0 -> how many tasks have that time
         declaration = nil, -- the record that declare= asks for
         duplicates = nil,  -- what the reply says about tasks whose unique key was taken
+        receipts = nil,    -- for tasks from an outbox, and `repeats` (features/outbox.lua)
         events_kept = nil, -- how many events the group keeps
         kept_hours = nil,  -- where the ids of deleted tasks are kept (features/kept_ids.lua)
     }

@@ -71,7 +71,8 @@ class Package(NamedTuple):
     imports: Callable[[str, Files], Iterator[str]]
 
 
-PYTHON = Package('client/python/stint', ('**/*.py',), '_', ('', 'celery'),
+PYTHON = Package('client/python/stint', ('**/*.py',), '_',
+                 ('', 'celery', 'django_outbox', 'django_outbox/migrations'),
                  python_imports)
 NODE = Package('client/node', ('*.*js', 'lib/**/*.*js'), 'lib/', ('',),
                node_imports)

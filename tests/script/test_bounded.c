@@ -723,6 +723,7 @@ static const struct one ones[] = {
     {"stop_run", "1 MiB",
      .has = {"r", 1, RUNNING "_repeats=0", ":running:w1", LARGEST, 0},
      .args = {"r1"}},
+    {"note_outbox", "no relay", .args = {"1500", "2"}},
     {"retire_schedule", "1 MiB",
      .has = {"q", 1, SCHEDULE "_owner=o", ":queued", LARGEST, 0},
      .args = {"q1", "o", "1.a", "other", "0"}},

@@ -24,7 +24,7 @@ CALLS = calls.load(SOURCE)
 FILTERS = {*SOURCE.toml("calls")["filters"]}
 # These commands run a program, or work on the files of their host.
 NO_CALLS = {"bench", "broker", "completion", "embedded", "healthy", "init",
-            "key", "library", "spool", "top", "worker"}
+            "key", "library", "outbox", "spool", "top", "worker"}
 COMMON = {"color", "help", "json", "namespace", "url"}
 
 

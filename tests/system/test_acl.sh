@@ -207,6 +207,10 @@ stint-admin stop_run resume_task schedules retire_schedule fleet_owner
 stint-client stop_run resume_task schedules retire_schedule fleet_owner
 stint-worker stop_run resume_task schedules retire_schedule fleet_owner
 stint-broker stop_run resume_task schedules retire_schedule fleet_owner
+stint-admin note_outbox
+stint-client note_outbox
+stint-worker note_outbox
+stint-broker note_outbox
 stint-admin events event_functions keep_events fleet_reader
 stint-admin set_priority run_now search pause_group resume_group postpone_task
 END

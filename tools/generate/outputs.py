@@ -27,6 +27,7 @@ import node_actions
 import node_options
 import node_verbs
 import openapi
+import outbox
 import python_actions
 import python_options
 import python_verbs
@@ -120,6 +121,11 @@ OUTPUTS: list[Output] = [
     Output('core/redis/script.h', c_verbs.positions, 'positions'),
     Output('lua/explaining/sentences.lua', reasons.for_lua),
     Output(openapi.PATH, openapi.write),
+
+    # From outbox.toml:
+    Output('client/cli/commands/cmd_outbox.c', outbox.for_c, 'tables'),
+    Output('client/python/stint/_outbox/statements.py', outbox.for_python),
+    Output('client/node/lib/outbox/statements.js', commonjs(outbox.for_node)),
 
     # From calls.toml:
     Output('client/python/stint/_client/methods.py', calls.for_python),

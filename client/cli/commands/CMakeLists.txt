@@ -22,6 +22,7 @@ target_sources(stint-cli PRIVATE
   cmd_limit.c
   cmd_list.c
   cmd_memory.c
+  cmd_outbox.c
   cmd_queue_task.c
   cmd_releases.c
   cmd_schedules.c

@@ -47,6 +47,10 @@ int trouble_look_schedules(struct trouble_look *l,
 {
     struct watched w = {l, g};
     int complete = 0;
+    if (g->stats.outbox_refused > 0)
+        trouble_tell(l, &(struct trouble_facts){TROUBLE_OUTBOX_REFUSED,
+                                                .group = g->name,
+                                                .n = g->stats.outbox_refused});
     if (stint_schedules(l->s, g->name, STINT_ONLY_TROUBLE | STINT_FEW_SCHEDULES,
                         schedule_tell, &w, &complete, l->err))
         return -1;

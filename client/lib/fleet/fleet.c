@@ -419,6 +419,11 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
     t->idle &= reply_i64(r, STATS_REPLY_IDLE);
     t->due_held += reply_i64(r, STATS_REPLY_DUE_HELD);
     t->broadcasts += reply_i64(r, STATS_REPLY_BROADCASTS);
+    t->has_outbox |= reply_n(r) > STATS_REPLY_OUTBOX_WAIT;
+    t->outbox_wait_ms += reply_i64(r, STATS_REPLY_OUTBOX_WAIT);
+    t->outbox_refused += reply_i64(r, STATS_REPLY_OUTBOX_REFUSED);
+    t->relay_due += reply_i64(r, STATS_REPLY_RELAY_DUE);
+    t->relay_taken += reply_i64(r, STATS_REPLY_RELAY_TAKEN);
     if (reply_i64(r, STATS_REPLY_PAUSED) > t->paused)
         t->paused = reply_i64(r, STATS_REPLY_PAUSED);
     size_t len;

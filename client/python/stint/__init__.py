@@ -11,6 +11,7 @@ from ._base.errors import (ChildFailed, Error, NotFound, Refused, StateError,
                            StepFailed, TaskFailed, Unreachable, WaitTimeout)
 from ._runs.hooks import around, on_queue, on_start, on_stop
 from ._client.job import Job
+from ._outbox.outbox import Outbox, outbox
 from ._queueing.option_types import Options
 from ._runs.outcome import check_result
 from ._functions.registry import configure
@@ -25,6 +26,6 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "current_run", "default_client", "run", "set_default_client", "task",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
            "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
-           "check_result"]
+           "check_result", "Outbox", "outbox"]
 
 _name_errors()

@@ -7,43 +7,51 @@
 -- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
 --        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers> <failed_runs> <due_held>
---        <idle:0|1> <behind> <behind_wait>]]]
---   queued       How many tasks are QUEUED.
---   parked       How many due tasks are set aside, because no worker could run them. Those whose
---                function a live worker has named in `offer` count as queued and due, unless the
---                call asks for `dormant`.
---   disabled     How many tasks are disabled.
---   assigned     How many tasks are ASSIGNED.
---   running      How many tasks are RUNNING.
---   due          How many QUEUED tasks are due.
---   completed    How many tasks have ever ended COMPLETED.
---   failed       How many tasks have ever ended FAILED.
---   timeout      How many tasks have ever ended TIMEOUT.
---   stopped      How many tasks have ever ended STOPPED.
---   expired      How many tasks have ever ended EXPIRED.
---   retained     How many finished tasks are still kept.
---   oldest_due   Since when the oldest due task has been due, in ms since the epoch, or 0. It may
---                wait for a worker, a limit or a breaker.
---   workers      How many workers have a lease on the group.
---   next_due     When the next task is due, in ms since the epoch, or 0.
---   waiting      How many tasks wait for other tasks.
---   broadcasts   How many broadcasts are queued or running.
---   paused       Since when the group has been paused, in ms since the epoch, or 0.
---   events       How many entries of events the group keeps. It is empty if that was never set.
---   parts        How many parts the group once had, if that was more than today. The parts that
---                it has given up still hold their counts of finished tasks.
---   dormant      How many tasks are due in over five years. The reply has this only if the call
---                asks for it.
---   breakers     How many breakers are open. The reply has this only if the call asks for it.
---   failed_runs  How many runs have ever failed or timed out, whether or not a retry followed. A
---                task that has failed without a run counts as one.
---   due_held     How many tasks are due, but wait for a limit or a breaker. `due` does not have
---                them.
---   idle         1 if no task is due, runs or waits for others, and the history shows no change
---                for two minutes.
---   behind       About how many tasks of `due_held` more workers would get done: the tasks that
---                have the slots of their limits only wait for a worker.
---   behind_wait  How long the oldest of those tasks has been due, in ms.
+--        <idle:0|1> <behind> <behind_wait> [<outbox_wait> <outbox_refused> <relay_due:0|1>
+--        <relay_taken:0|1>]]]]
+--   queued          How many tasks are QUEUED.
+--   parked          How many due tasks are set aside, because no worker could run them. Those
+--                   whose function a live worker has named in `offer` count as queued and due,
+--                   unless the call asks for `dormant`.
+--   disabled        How many tasks are disabled.
+--   assigned        How many tasks are ASSIGNED.
+--   running         How many tasks are RUNNING.
+--   due             How many QUEUED tasks are due.
+--   completed       How many tasks have ever ended COMPLETED.
+--   failed          How many tasks have ever ended FAILED.
+--   timeout         How many tasks have ever ended TIMEOUT.
+--   stopped         How many tasks have ever ended STOPPED.
+--   expired         How many tasks have ever ended EXPIRED.
+--   retained        How many finished tasks are still kept.
+--   oldest_due      Since when the oldest due task has been due, in ms since the epoch, or 0. It
+--                   may wait for a worker, a limit or a breaker.
+--   workers         How many workers have a lease on the group.
+--   next_due        When the next task is due, in ms since the epoch, or 0.
+--   waiting         How many tasks wait for other tasks.
+--   broadcasts      How many broadcasts are queued or running.
+--   paused          Since when the group has been paused, in ms since the epoch, or 0.
+--   events          How many entries of events the group keeps. It is empty if that was never
+--                   set.
+--   parts           How many parts the group once had, if that was more than today. The parts
+--                   that it has given up still hold their counts of finished tasks.
+--   dormant         How many tasks are due in over five years. The reply has this only if the
+--                   call asks for it.
+--   breakers        How many breakers are open. The reply has this only if the call asks for it.
+--   failed_runs     How many runs have ever failed or timed out, whether or not a retry followed.
+--                   A task that has failed without a run counts as one.
+--   due_held        How many tasks are due, but wait for a limit or a breaker. `due` does not
+--                   have them.
+--   idle            1 if no task is due, runs or waits for others, and the history shows no
+--                   change for two minutes.
+--   behind          About how many tasks of `due_held` more workers would get done: the tasks
+--                   that have the slots of their limits only wait for a worker.
+--   behind_wait     How long the oldest of those tasks has been due, in ms.
+--   outbox_wait     How long the oldest unsent row of the group's outbox has waited, in ms. While
+--                   the relay does not run, it is how long a row may have waited. The reply has
+--                   this only if the group has a relay.
+--   outbox_refused  How many rows of that outbox have an error.
+--   relay_due       1 if the relay is one of the tasks of `due`.
+--   relay_taken     1 if the relay is ASSIGNED or RUNNING.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -53,6 +61,7 @@ local breaker = require 'features.breaker'
 local census = require 'features.census'
 local demand = require 'features.demand'
 local measures = require 'features.measures'
+local outbox = require 'features.outbox'
 local samples = require 'features.samples'
 
 local function count_open_breakers(base, now)
@@ -105,6 +114,9 @@ return function(KEYS, ARGV)
         reply[#reply + 1] = busy == 0 and samples.is_quiet(base, now) and '1' or '0'
         local behind, wait = demand.behind_limits(base, counts.first, now)
         reply[#reply + 1], reply[#reply + 2] = num(math.min(behind, counts.due_held)), num(wait)
+        if has_living then
+            outbox.add_stats(reply, base, now)
+        end
     end
     return reply
 end

@@ -28,6 +28,10 @@
 --                     - `former=HEX` is the key that older clients make of the task. The task
 --                       takes it instead if a task owns it.
 --                     - `caller=PART/ID@LIFE` names the workflow that calls the task.
+--                     - `receipt=TOKEN` names the row of an outbox from which the task comes.
+--                       Redis keeps `ID@TOKEN` like the id of a deleted task, and skips a task
+--                       whose receipt it has. It must be the first rule, and either all tasks of
+--                       a call have it or none.
 --                     - `watch=NAME` says that the client NAME waits for the task, as with the
 --                       verb `watch`. It must be the last rule of the call's only task, and only
 --                       fields of a record may stand before it. If the script cannot register the
@@ -68,6 +72,7 @@ local callers = require 'features.callers'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
+local outbox = require 'features.outbox'
 local owners = require 'features.owners'
 local parents = require 'features.parents'
 local watch = require 'features.watch'
@@ -92,6 +97,7 @@ return function(KEYS, ARGV)
     if q.parts ~= q.expected_parts then
         return redis.error_reply('PARTS ' .. string.match(q.parts, '^%d+'))
     end
+    outbox.take_receipts(q)
     validate.all_tasks(q)
     q.events_kept, q.kept_hours = kept_ids.read_settings(base, now)
 
@@ -116,6 +122,9 @@ return function(KEYS, ARGV)
     -- Write.
     store.all_tasks(w, q)
     parents.link_children(w, q)
+    if q.receipts then
+        outbox.keep_receipts(w, q)
+    end
     writer.flush(w, now)
     if q.shared then -- This reads records that the call may have written.
         w = hooks.writer(base, 'queue_task')

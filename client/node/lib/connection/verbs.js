@@ -7,13 +7,13 @@
  *     'load_state' | 'report' | 'release' | 'heartbeat' | 'awaited' | 'complete_step' |
  *     'fail_step' | 'sleep_step' | 'await_signal' | 'open_call' | 'store_part' |
  *     'await_children' | 'load_steps' | 'stop_task' | 'requeue_task' | 'delete_task' |
- *     'enable_task' | 'disable_task' | 'set_priority' | 'run_now' | 'postpone_task' |
- *     'edit_task' | 'signal_task' | 'watch' | 'stop_run' | 'resume_task' |
- *     'retire_schedule' | 'task_status' | 'list' | 'search' | 'why' | 'family' |
- *     'waiters' | 'stats' | 'backlog' | 'kinds' | 'measures' | 'history' | 'events' |
- *     'event_functions' | 'schedules' | 'pause_group' | 'resume_group' | 'keep_events'
- *     | 'set_retention' | 'parts' | 'set_parts' | 'set_limit' | 'limits' |
- *     'set_breaker' | 'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' |
+ *     'enable_task' | 'disable_task' | 'set_priority' | 'run_now' | 'note_outbox' |
+ *     'postpone_task' | 'edit_task' | 'signal_task' | 'watch' | 'stop_run' |
+ *     'resume_task' | 'retire_schedule' | 'task_status' | 'list' | 'search' | 'why' |
+ *     'family' | 'waiters' | 'stats' | 'backlog' | 'kinds' | 'measures' | 'history' |
+ *     'events' | 'event_functions' | 'schedules' | 'pause_group' | 'resume_group' |
+ *     'keep_events' | 'set_retention' | 'parts' | 'set_parts' | 'set_limit' | 'limits'
+ *     | 'set_breaker' | 'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' |
  *     'batches' | 'wake' | 'expire' | 'fire' | 'settle' | 'recover' | 'rewind' |
  *     'prune' | 'trim' | 'sample' | 'messages' | 'deliver' | 'fleet_heartbeat' |
  *     'fleet_list' | 'fleet_command' | 'fleet_reader' | 'fleet_session' |
@@ -51,6 +51,10 @@ const STATS_REPLY = {
     IDLE: 25,
     BEHIND: 26,
     BEHIND_WAIT: 27,
+    OUTBOX_WAIT: 28,
+    OUTBOX_REFUSED: 29,
+    RELAY_DUE: 30,
+    RELAY_TAKEN: 31,
 };
 
 module.exports = {STATS_REPLY};

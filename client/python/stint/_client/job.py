@@ -7,11 +7,12 @@ import logging
 import time
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, cast
 
-from .._base.errors import Error, TaskFailed
+from .._base.errors import Error, NotFound, TaskFailed, WaitTimeout
 from .._base.ids import id_text
 from .._base.json import Unfit
+from .._connection import testing_switch
 from .._control.status import ENDED, completed_read
-from .._control.wait import Watch
+from .._control.wait import PAUSE_S, Watch
 from .._functions.registry import handlers
 from .._runs import run as _run
 from . import aio_calls
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
 
 R = TypeVar("R", covariant=True)
 YOUNG_S = 0.01  # a task that was queued so recently has hardly ended
+RECEIPT_S = 3600  # for which Redis keeps the receipt of a row at least
 
 
 @functools.cache  # once for each function
@@ -53,12 +55,26 @@ class Job(Generic[R]):
     """A queued task. Job(id) finds it again, in any process."""
 
     _origin: Origin | None = None  # until the first `get`
+    # Of `delay_in`: the receipt of its row, and when it was inserted.
+    _row: tuple[str, float] | None = None
 
     def __init__(self, id: str | int | UUID, *, group: str | None = None,
                  client: Client | None = None) -> None:
         self.id: str = id_text(id)
         self.group = group
         self._client = default_client() if client is None else client
+
+    @classmethod
+    def _of_row(cls, id: str, group: str, token: str) -> Job[Any]:
+        job: Job[Any] = cls.__new__(cls)
+        job.id, job.group = id, group
+        job._row = "%s@%s" % (id, token), time.monotonic()
+        return job
+
+    @functools.cached_property
+    def _client(self) -> Client:
+        """The job of a row makes no client until it needs one."""
+        return default_client()
 
     def __repr__(self) -> str:
         return "Job(%r, group=%r)" % (self.id, self.group)
@@ -81,10 +97,40 @@ class Job(Generic[R]):
         return (completed_read(origin.function, *told)
                 if told and origin.is_new else None)
 
+    def _await_row(self, client: Client, receipt: str, inserted: float,
+                   timeout: float | None) -> float | None:
+        """Waits until the relay has sent the row. Returns the rest of the
+        timeout."""
+        link, group, pause_s = client._link, str(self.group), 0.005
+        until = float("inf") if timeout is None else time.monotonic() + timeout
+        if testing_switch.active:
+            testing_switch.active._relay()
+        while True:
+            with link.deadline.call():
+                link.refresh(group)
+                found = link.look(group, [self.id, receipt])
+            now = time.monotonic()
+            if receipt in found and self.id not in found:
+                raise NotFound("there is no task %s, although its row was sent."
+                               " Another task had its unique key, or it was "
+                               "deleted" % self.id)
+            if receipt in found or now - inserted > RECEIPT_S and found:
+                self._row = None
+                return None if timeout is None else max(0, until - now)
+            if now >= until or testing_switch.active:
+                raise WaitTimeout(
+                    "task %s has not come from the outbox: its transaction has "
+                    "not committed, no worker relays it, or its row has an "
+                    "error" % self.id, [self.id])
+            link.deadline.sleep(min(pause_s, until - now))
+            pause_s = min(pause_s * 1.5, PAUSE_S)
+
     def _get(self, client: Client, timeout: float | None) -> R:
         run = _run._running()
         if run is not None and not run._is_over:
             _warn_of_waiting(run.function)
+        if row := self._row:
+            timeout = self._await_row(client, *row, timeout)
         task, now = None, time.monotonic()
         origin = vars(self).pop("_origin", None)  # only one thread gets it
         if origin and now - origin.at < YOUNG_S and \
@@ -116,7 +162,8 @@ class Job(Generic[R]):
     def get(self, timeout: float | None = None) -> R:
         """Waits until the task has ended, and returns its result. Raises
         TaskFailed unless it is COMPLETED, and NotFound if it is gone. After
-        `timeout` seconds it raises WaitTimeout, and the task goes on."""
+        `timeout` seconds it raises WaitTimeout, and the task goes on. After
+        `delay_in`, it first waits until the task is queued."""
         return self._get(self._client, timeout)
 
     def stop(self) -> str:

@@ -44,11 +44,12 @@ def _is_held(link: Link, group: str, key: str) -> bool:
     return not st.has_ended()
 
 
-def key_of(link: Link, group: str, function: str, spelled: Arguments,
+def key_of(link: Link | None, group: str, function: str, spelled: Arguments,
            shortest: Arguments) -> str | bool:
     """Returns the option `unique` for a call. Clients that do not know the
     function make the key of a call as it is spelled, and older ones tell 10.0
-    from 10. If a task holds such a key, this call is its duplicate."""
+    from 10. If a task holds such a key, this call is its duplicate.
+    Without a link, it does not look for one."""
     try:
         own, common = _key(function, spelled), _key(function, shortest)
         others = [own, _key(function, spelled, True),
@@ -56,7 +57,7 @@ def key_of(link: Link, group: str, function: str, spelled: Arguments,
     except _json.Unfit:
         return True  # queueing refuses it
     for key in dict.fromkeys(others):
-        if (key != common and not testing_switch.active
+        if (key != common and link and not testing_switch.active
                 and _is_held(link, group, key)):
             return key
     return own == common or common

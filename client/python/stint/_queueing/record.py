@@ -148,7 +148,8 @@ def _form(given: Mapping[str, Any]) -> Form:
 
 class Task:
     """A checked task, as the script queue_task takes it. Raises Refused. Pass
-    the form of an earlier task if only the options of _OWN differ."""
+    the form of an earlier task if only the options of _OWN differ. `new_id`
+    takes the place of the id that would be made."""
 
     id: str
     made: bool  # no other task can have the id
@@ -175,7 +176,7 @@ class Task:
     def __init__(self, options: Mapping[str, Any], index: int = 0,
                  keys: Keys | None = None,
                  context: Mapping[str, Any] | None = None,
-                 form: Form | None = None) -> None:
+                 form: Form | None = None, new_id: str = "") -> None:
         args, vars, trace = "[]", "{}", None
         try:
             form = form or _form(options)
@@ -196,7 +197,7 @@ class Task:
         self.form, self._trace = form, trace
         self.index = index  # in the list as it was given
         if self.made:
-            self.id = ids.id_make()
+            self.id = new_id or ids.id_make()
         if form.has_key:
             self._key_set(args, vars, keys)
         own = ',"args":' + args if args != "[]" else ""

@@ -50,6 +50,17 @@ class TaskFunction(Protocol[P, C, R]):
         """Queues a task when Django's transaction commits, or at once if there
         is none. It checks the arguments at once."""
 
+    def delay_in(self, db: Any, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
+        """Inserts a task into the outbox, in the transaction of `db`. It is
+        queued if that transaction commits: see `outbox`. `db` is a connection
+        of DB-API or of Django, a session or connection of SQLAlchemy, or an
+        adapter. This call needs no Redis."""
+
+    async def adelay_in(self, db: Any, /, *args: P.args,
+                        **vars: P.kwargs) -> Job[R]:
+        """The same as `delay_in`, for asyncpg, and for the async classes of
+        SQLAlchemy and psycopg."""
+
     def schedule(self, id: str, cronline: str, /, *args: P.args,
                  **vars: P.kwargs) -> Declared:
         """Declares a schedule as Client.schedule does, with these options."""
@@ -122,6 +133,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
         made.name, made.options = call.name, call.options
         made.delay, made.adelay = call.delay, call.adelay
         made.delay_on_commit = call.delay_on_commit
+        made.delay_in, made.adelay_in = call.delay_in, call.adelay_in
         made.schedule = call.schedule
         return made
 

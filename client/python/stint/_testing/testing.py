@@ -26,6 +26,7 @@ from .._client.client import Client
 from .._connection import testing_switch
 from .._connection.scripts import Library
 from .._functions.registry import Handler, handlers
+from .._outbox.outbox import outboxes
 from .._queueing.encryption import keys_load
 from .._queueing.options import Wrong, _time
 from .._runs import hooks, outcome, run as _run
@@ -134,6 +135,7 @@ class Testing:
         self._mocked_children: dict[str, Handler] = {}  # by their ids
         self._replayed: str | None = None  # the function whose run has left
         self._far_ms = 0  # the latest time that a workflow has named
+        self._has_rows = False  # The test has used an outbox.
         branch_order.install()
         self.skip(now)
 
@@ -234,6 +236,23 @@ class Testing:
             " ".join(keys.secrets if keys else ()))
         return self._take() if first and not found[0] else found
 
+    def _relay(self) -> None:
+        """Does what the relays would. Their schedules would run for each second
+        that the clock moves."""
+
+        def relay(loop: Loop) -> None:
+            for outbox in outboxes.values():
+                if (awaitable := outbox._relay()) is not None:
+                    loop.wait(awaitable, contextvars.copy_context())
+
+        if self._has_rows:
+            was_eager, self._is_eager = self._is_eager, False
+            try:
+                self._start()  # A hook may open the pool.
+                _with_loop(relay)
+            finally:
+                self._is_eager = was_eager
+
     @contextlib.contextmanager
     def _alone(self) -> Iterator[None]:
         """One thread runs tasks at a time. A task may wait for others."""
@@ -254,6 +273,7 @@ class Testing:
                 if n - n_before > RUNS_MAX:
                     raise Error("over %d runs at one instant: does a task "
                                 "repeat without a pause?" % RUNS_MAX, "TOOBIG")
+                self._relay()
                 taken, due_ms = self._take()
                 if taken:
                     self._do(taken)
@@ -293,6 +313,11 @@ class Testing:
     def _keep(self, mock: object) -> int:
         self._mocks[id(mock)] = mock
         return id(mock)
+
+    def _note_rows(self, is_committed: bool) -> None:
+        self._has_rows = True
+        if is_committed:
+            self._queued()
 
     def _queued(self) -> None:
         if self._is_eager and not self._held:

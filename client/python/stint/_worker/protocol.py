@@ -33,6 +33,7 @@ from .._base.generated import JSON_DEPTH_MAX
 from .._client.client import Client
 from .._connection.open import before_import
 from .._functions.registry import Handler, handlers, registry
+from .._outbox.outbox import declare_all
 from .._runs import leftovers, outcome, run as _run
 from .._runs.outcome import Frame
 from .._runs.run import Run
@@ -648,6 +649,7 @@ class Session:
         self._pid = os.getpid()
         self._outlet.adopt()
         invoke.start(self._loop, self._context)
+        declare_all()
         if self._told != (len(handlers), registry.names):
             self._prepare_hello()
 

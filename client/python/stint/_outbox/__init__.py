@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+"""The transactional outbox: docs/guides/outbox.md."""

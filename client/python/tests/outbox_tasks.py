@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: MIT
+"""The tasks of test_outbox, and what its worker relays."""
+import os
+
+import psycopg
+import stint
+
+if "STINT_WORKER" in os.environ:
+    stint.outbox(psycopg.connect, period=float(os.environ["PERIOD"]))
+
+    @stint.around
+    def needs_a_tenant(run):
+        run.context["tenant"]  # noqa: B018
+        yield
+
+
+@stint.task(retry_failed=3, priority=5)
+def ship(*args, **vars):
+    return [args, vars, stint.current_run().context]

@@ -1,0 +1,546 @@
+# SPDX-License-Identifier: MIT
+"""The outbox, with each driver on its databases. tests/system/databases.sh
+starts these. Most tests do the runs of the relay themselves."""
+import asyncio
+import contextlib
+import datetime
+import json
+import logging
+import os
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+from unittest import mock
+
+import asyncpg
+import django
+import psycopg
+import psycopg2
+import psycopg_pool
+import pymysql
+import sqlalchemy
+import stint
+from django.conf import settings
+from django.core.management import call_command
+from django.db import connections, transaction
+from outbox_tasks import ship
+from redis_server import PROGRAM, reserve_port, until
+from sqlalchemy import orm
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
+from stint._outbox import relay
+from stint._outbox.outbox import outboxes
+from stint._runs import hooks
+from test_client import WithServer
+from worker_case import HERE, WithWorker
+
+FOLDER = tempfile.TemporaryDirectory()
+SQLITE = os.path.join(FOLDER.name, "db")
+MYSQL = os.environ["MYSQL_UNIX_PORT"]
+CONNECT = {
+    "postgresql": psycopg.connect,
+    "mysql": lambda: pymysql.connect(unix_socket=MYSQL, database="test"),
+    "sqlite": lambda: sqlite3.connect(SQLITE)}
+
+pymysql.install_as_MySQLdb()
+settings.configure(INSTALLED_APPS=["stint.django_outbox"], DATABASES={
+    "default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres"},
+    "mysql": {"ENGINE": "django.db.backends.mysql", "HOST": MYSQL,
+              "NAME": "test"},
+    "sqlite": {"ENGINE": "django.db.backends.sqlite3", "NAME": SQLITE}})
+django.setup()
+logging.getLogger("stint").addHandler(logging.NullHandler())
+
+
+class Table:
+    database = "postgresql"
+
+    def setUp(self):
+        super().setUp()
+        stint.set_default_client(self.client)
+        self.addCleanup(stint.set_default_client, None)
+        self.addCleanup(outboxes.clear)
+        self.connect = CONNECT[self.database]
+        self.sql("drop table if exists stint_outbox")
+        self.sql(subprocess.check_output(
+            [PROGRAM, "outbox", "schema", self.database], text=True))
+        self.outbox = stint.outbox(self.connect)
+        self.db = self.connect()
+        self.addCleanup(self.db.close)
+
+    def sql(self, text):
+        with contextlib.closing(self.connect()) as db:
+            (cursor := db.cursor()).execute(text)
+            rows = list(cursor.fetchall()) if cursor.description else []
+            db.commit()
+        return rows
+
+    def insert(self, *tasks):
+        self.sql("insert into stint_outbox (task) values " + ", ".join(
+            "('%s')" % (one if isinstance(one, str) else
+                        json.dumps({"function": "ship", **one}))
+            for one in tasks))
+
+    def commit(self, call, *args, **vars):
+        job = call.delay_in(self.db, *args, **vars)
+        self.db.commit()
+        return job
+
+    def relay(self, seconds_later=0):
+        if ms := seconds_later * 1000:
+            self.sql(f"update stint_outbox set sent_ms = sent_ms - {ms}, "
+                     f"created_ms = created_ms - {ms}")
+        self.outbox._relay()
+
+    def queued(self):
+        """Returns the first argument of each task, in the queue's order."""
+        ids = self.server.redis.zrange("{stint:main}:queued:5", 0, -1)
+        return [self.client.task_status(id.decode(), group="main")["args"][0]
+                for id in ids]
+
+    def errors(self):
+        return [row[0] for row in self.sql(
+            "select error from stint_outbox order by id")]
+
+
+class OnEachDatabase(Table):
+    def test_only_a_commit_queues(self):
+        ship.delay_in(self.db, "rolled back")
+        self.db.rollback()
+        job = ship.delay_in(self.db, "ü🙂 %s ?", n=1.0)
+        self.relay()
+        self.assertEqual(self.queued(), [])
+        self.db.commit()
+        self.relay()
+        self.assertEqual(self.queued(), ["ü🙂 %s ?"])
+        self.assertEqual(repr(job.status()["vars"]), "{'n': 1.0}")
+
+    def test_a_row_is_sent_again_and_then_deleted(self):
+        self.insert({"args": [1]}, {"args": [1]})
+        self.relay()
+        self.server.redis.flushall()
+        with mock.patch.object(relay, "AGAIN_MS", 600000):
+            self.relay(5)
+        self.assertEqual(self.queued(), [])
+        self.relay(10)
+        self.assertEqual((self.queued(), self.errors()), ([1, 1], [None] * 2))
+        self.relay(10)
+        self.assertEqual((self.queued(), self.errors()), ([1, 1], []))
+
+    def test_a_relative_time_counts_from_the_insert(self):
+        job = self.commit(ship.options(start_time=datetime.timedelta(hours=3),
+                                       stop_time="+4h"))
+        self.relay(3600)
+        task = job.status()
+        queued, start, stop = (
+            datetime.datetime.fromisoformat(task[name][:-1]).timestamp()
+            for name in ("queued_time", "start_time", "stop_time"))
+        self.assertEqual((round((start - queued) / 3600), round(stop - start)),
+                         (2, 3600))
+
+    def test_a_refused_row_keeps_its_error_and_blocks_no_other(self):
+        self.client.queue_task("other", id="taken")
+        self.insert({"args": [1]}, "{", "[]", {"timeout": -1}, {"id": "taken"},
+                    {"function": []}, {"args": [2]})
+        self.relay()
+        self.relay(10)
+        self.assertEqual(self.queued(), [1, 2])
+        self.assertEqual([text.partition(":")[0] for text in self.errors()],
+                         ["task", "task", "timeout", "id", "function"])
+        self.sql("""update stint_outbox set error = null,
+            task = '{"function": "ship", "args": [3]}' where task = '[]'""")
+        self.relay()
+        self.assertEqual(self.queued(), [1, 2, 3])
+
+    def test_django(self):
+        db = connections[{"postgresql": "default"}.get(self.database,
+                                                       self.database)]
+        self.addCleanup(db.close)
+        self.sql("drop table stint_outbox")
+        call_command("migrate", database=db.alias, verbosity=0)
+        self.outbox = stint.outbox(db)
+        with mock.patch.object(self.outbox, "wake") as wake, \
+                transaction.atomic(db.alias):
+            ship.delay_in(db, "kept")
+            with contextlib.suppress(KeyError), transaction.atomic(db.alias):
+                ship.delay_in(db, "lost with its savepoint")
+                raise KeyError
+            wake.assert_not_called()
+        wake.assert_called_once()
+        self.relay()
+        self.assertEqual(self.queued(), ["kept"])
+        call_command("migrate", "django_outbox", "zero", database=db.alias,
+                     verbosity=0)
+        self.assertNotIn("stint_outbox", db.introspection.table_names())
+
+    def test_sqlalchemy(self):
+        driver = {"postgresql": "postgresql+psycopg", "mysql": "mysql+pymysql"}
+        engine = sqlalchemy.create_engine(
+            driver.get(self.database, "sqlite") + "://", creator=self.connect)
+        self.addCleanup(engine.dispose)
+        self.outbox = stint.outbox(engine)
+        session = orm.scoped_session(orm.sessionmaker(engine))
+        with mock.patch.object(self.outbox, "wake") as wake, session.begin():
+            ship.delay_in(session, "a:b")
+            with session.begin_nested():
+                ship.delay_in(session(), "nested")
+            wake.assert_not_called()
+        wake.assert_called_once()
+        with engine.connect() as db:
+            ship.delay_in(db, "rolled back")
+        with engine.begin() as db:
+            ship.delay_in(db, "core")
+        self.relay()
+        self.assertEqual(self.queued(), ["a:b", "nested", "core"])
+
+
+class WithOpenTransactions(OnEachDatabase):
+    def test_a_late_commit_is_sent_and_holds_up_nothing(self):
+        ship.delay_in(self.db, "late")
+        self.insert(*({"args": [i]} for i in range(20)))
+        with mock.patch.object(relay, "PAGE", 19):
+            self.relay()
+        with mock.patch.object(relay, "AGAIN_MS", 0):
+            self.relay()
+        self.db.commit()
+        self.relay()
+        self.assertEqual(self.queued(), [*range(20), "late"])
+        self.assertEqual(self.errors(), [None])
+
+
+class PostgreSQL(WithOpenTransactions, WithServer):
+    def test_psycopg2_and_a_pool(self):
+        with contextlib.closing(psycopg2.connect("")) as db, db:
+            ship.delay_in(db, 1)
+        with psycopg_pool.ConnectionPool(min_size=1, kwargs={
+                "row_factory": psycopg.rows.dict_row}) as pool:
+            stint.outbox(pool.connection)._relay()
+        self.assertEqual(self.queued(), [1])
+
+    def test_asyncio(self):
+        async def check(n, connect, begin):
+            async with begin() as db:
+                with self.assertRaisesRegex(TypeError, "await ship.adelay_in"):
+                    ship.delay_in(db, "never")
+                await ship.adelay_in(db, n)
+            with contextlib.suppress(KeyError):
+                async with begin() as db:
+                    await ship.adelay_in(db, "rolled back")
+                    raise KeyError
+            await stint.outbox(connect)._relay()
+            self.assertEqual(self.queued(), list(range(n + 1)))
+
+        async def main():
+            engine = create_async_engine("postgresql+asyncpg://")
+            pool = await asyncpg.create_pool(min_size=1)
+
+            @contextlib.asynccontextmanager
+            async def of_asyncpg():
+                async with pool.acquire() as db, db.transaction():
+                    yield db
+
+            @contextlib.asynccontextmanager
+            async def of_session():
+                async with AsyncSession(engine) as db, db.begin():
+                    yield db
+
+            @contextlib.asynccontextmanager
+            async def of_psycopg():
+                async with await psycopg.AsyncConnection.connect() as db:
+                    yield db
+
+            await check(0, pool.acquire, of_asyncpg)
+            await check(1, asyncpg.connect, of_asyncpg)
+            await check(2, engine, engine.begin)
+            await check(3, lambda: AsyncSession(engine), of_session)
+            await check(4, psycopg.AsyncConnection.connect, of_psycopg)
+            await pool.close()
+            await engine.dispose()
+
+        asyncio.run(main())
+
+
+class MariaDB(WithOpenTransactions, WithServer):
+    database = "mysql"
+
+
+class SQLite(OnEachDatabase, WithServer):
+    database = "sqlite"
+
+
+class Rules(Table, WithServer):
+    database = "sqlite"
+
+    def unmark(self):
+        """As if the relay had died between its call of Redis and its UPDATE."""
+        self.sql("update stint_outbox set sent_ms = null")
+
+    def test_delay_in_needs_no_redis(self):
+        with mock.patch("stint._client.job.default_client") as made, \
+                mock.patch.object(stint.Client, "_queue") as queue:
+            self.commit(ship.options(unique=True), 1)
+        self.assertEqual((made.called, queue.called), (False, False))
+        self.assertEqual(self.server.redis.dbsize(), 0)
+        self.assertRaises(stint.Refused, ship.delay_in, self.db, {1})
+        self.assertRaises(TypeError, ship.delay_in, 7)
+        self.assertRaises(TypeError, stint.outbox, self.db)
+
+    def test_the_package_imports_no_driver(self):
+        subprocess.run([
+            sys.executable, "-c", "import stint, sys; assert not {'django', "
+            "'sqlalchemy', 'psycopg', 'asyncpg', 'pymysql', 'sqlite3'} & "
+            "{*sys.modules}"], check=True)
+
+    def test_the_rows_of_both_packages(self):
+        path = HERE.parents[2] / "tests/vectors/outbox.json"
+        for vector in json.loads(path.read_text()):
+            with self.subTest(vector["options"]):
+                self.commit(ship.options(**vector["options"]), *vector["args"])
+                (text,), = self.sql("delete from stint_outbox returning task")
+                self.assertEqual(json.loads(text), vector["row"])
+
+    def test_the_options_of_the_row_win_over_those_of_the_function(self):
+        self.insert({"id": "a"}, {"id": "b", "retry_failed": 1, "group": "g"},
+                    {"id": "c", "function": "unknown"})
+        self.commit(ship.options(id="d", retry_failed=None))
+        self.relay()
+        self.assertEqual(
+            [(task["retry_failed"], task["priority"], task["group_name"])
+             for task in map(self.client.task_status, "abcd")],
+            [(3, 5, "main"), (1, 5, "g"), (0, 0, "main"), (0, 5, "main")])
+
+    def test_the_task_of_a_schedule_runs_once(self):
+        sweep = stint.task(name="sweep", period=5, repeats=0)(lambda: None)
+        self.commit(sweep)
+        self.insert({"function": "sweep"})
+        self.relay()
+        self.assertEqual([t["repeats"] for t in self.client.list()], [1, 1])
+
+    def test_hooks_run_in_delay_in(self):
+        with hooks.queueings.suspended():
+            tenant = "a"
+            stint.on_queue(lambda task: {"tenant": tenant, "n": 1})
+            job = self.commit(ship.options(context={"n": 2}))
+            tenant = "of the relay"
+            self.insert({"id": "plain"})
+            self.relay()
+        self.assertEqual(job.status()["context"], {"tenant": "a", "n": 2})
+        self.assertEqual(self.client.task_status("plain")["context"], {})
+
+    def test_redis_gets_the_row_encrypted(self):
+        path = os.path.join(self.server.dir.name, "keys")
+        with open(path, "w") as file:
+            file.write("unique %s\n1 %s\n" % ("a" * 64, "b" * 64))
+        with mock.patch.dict(os.environ, STINT_KEY_FILE=path):
+            job = self.commit(ship, "secret")
+            self.relay()
+            self.assertEqual(job.status()["args"], ["secret"])
+        self.assertNotIn(b"secret",
+                         self.server.redis.hget("{stint:main}:task", job.id))
+        self.assertIn("secret", self.sql("select task from stint_outbox")[0][0])
+
+    def test_a_repeat_is_told_from_another_task_with_its_id(self):
+        self.insert({"id": "a", "args": [1]})
+        self.relay()
+        self.unmark()
+        self.insert({"id": "a", "args": [1]}, {"id": "b", "args": [2]})
+        # Redis itself has to tell them apart, as after a reply that was lost.
+        with mock.patch.object(relay.Relay, "_unknown", lambda _, rows: rows):
+            self.relay()
+        self.assertEqual(self.queued(), [1, 2])
+        self.assertEqual(self.errors(),
+                         [None, "id: is there already in this group", None])
+
+    def test_an_absorbed_row_does_not_run_when_it_is_sent_again(self):
+        owner = ship.options(unique="key").delay(1)
+        job = self.commit(ship.options(unique="key"), 2)
+        self.relay()
+        owner.stop()
+        self.unmark()
+        with mock.patch.object(relay.Relay, "_unknown", lambda _, rows: rows):
+            self.relay()
+        self.relay(10)
+        self.assertEqual((self.queued(), self.errors()), ([], []))
+        self.assertRaisesRegex(stint.NotFound, "unique key", job.get)
+
+    def test_a_task_that_outlives_its_receipt_is_no_error(self):
+        self.insert({"id": "a", "args": [1]}, {"args": [2]})
+        self.relay()
+        self.sql("update stint_outbox set sent_ms = null where id = 2")
+        self.server.redis.hdel("{stint:main}:settings", "ids")
+        self.relay(10)
+        self.assertEqual((self.queued(), self.errors()), ([1, 2], []))
+
+    def test_a_lost_row_gets_its_ten_seconds_again(self):
+        self.insert({"args": [1]})
+        self.relay()
+        self.server.redis.flushall()
+        queue = relay.Relay._queue
+        with mock.patch.object(relay.Relay, "_queue",
+                               lambda *args: queue(*args) or sys.exit()):
+            self.assertRaises(SystemExit, self.relay, 10)
+        self.relay()
+        self.assertEqual((self.queued(), self.errors()), ([1], [None]))
+
+    def test_a_group_in_parts(self):
+        self.server.stint("group", "main", "--parts", "4")
+        jobs = [self.commit(ship.options(unique=True), i) for i in range(8)]
+        self.relay()
+        self.relay(10)
+        self.assertEqual([job.status()["args"][0] for job in jobs], [*range(8)])
+        self.assertEqual(self.errors(), [])
+
+    def test_a_full_limit_only_delays(self):
+        self.client.set_limit("one", running=1, waiting=1)
+        self.insert(*({"id": "t%d" % i, "limits": ["one"]} for i in range(6)),
+                    {"id": "child", "depends_on": ["t5"]}, {"id": "free"})
+        with mock.patch.object(relay, "PAGE", 3):
+            self.relay(60)
+        self.assertEqual({task["id"] for task in self.client.list()},
+                         {"t0", "t1", "free"})
+        self.client.set_limit("one", waiting=100)
+        self.relay()
+        self.assertEqual(len([*self.client.list()]), 8)
+        self.assertEqual(self.errors(), [None] * 8)
+
+    def test_a_full_redis_only_delays(self):
+        self.insert({"args": [1]})
+        self.client.queue_task("other")
+        self.server.redis.config_set("maxmemory", 1)
+        try:
+            self.assertRaisesRegex(stint.Error, "Redis is full", self.relay)
+        finally:
+            self.server.redis.config_set("maxmemory", 0)
+        self.relay()
+        self.assertEqual((self.queued(), self.errors()), ([1], [None]))
+
+    def test_a_missing_parent_may_still_come(self):
+        self.insert({"depends_on": ["lost"]})
+        with mock.patch.object(relay, "AGAIN_MS", 600000):
+            self.relay()
+        self.assertEqual(self.errors(), [None])
+        self.relay(20)
+        self.assertEqual(self.errors(), ["depends_on: there is no task lost"])
+
+    def test_get_times_out_while_the_row_is_not_sent(self):
+        self.assertRaisesRegex(stint.WaitTimeout, "not come from the outbox",
+                               self.commit(ship).get, 0.02)
+
+    def test_an_own_adapter(self):
+        def adapter(sql, params):
+            with self.db:
+                return self.db.execute(sql, params).fetchall()
+
+        ship.delay_in(adapter, 1)
+        stint.outbox(lambda: adapter)._relay()
+        self.assertEqual(self.queued(), [1])
+
+    def test_testing(self):
+        with stint.testing() as t:
+            job = ship.options(start_time="+1d").delay_in(self.db, 1)
+            self.assertRaises(stint.WaitTimeout, job.get)
+            self.db.commit()
+            self.assertEqual((t.advance(86399), t.advance(1)), (0, 1))
+            self.assertEqual(self.commit(ship, 2).get(), [[2], {}, {}])
+        with stint.testing(eager=True) as t:
+            self.insert({"id": "plain"})
+            self.outbox.wake()
+            self.assertEqual([task["status"] for task in t.client.list()],
+                             ["COMPLETED"])
+        self.assertEqual(self.errors(), [])
+
+
+class Workers(Table, WithWorker):
+    def start(self, period, *options):
+        with mock.patch.dict(os.environ, PERIOD=str(period)):
+            self.worker(*options, serves=("--python", "outbox_tasks"))
+        self.until_relayed(1)
+
+    def until_relayed(self, more):
+        def runs():
+            with contextlib.suppress(stint.NotFound):
+                return self.client.task_status("stint.outbox")["times_run"]
+            return 0
+
+        wanted = runs() + more
+        until(lambda: runs() >= wanted)
+
+    def get(self, path):
+        if not hasattr(self, "port"):
+            self.port = reserve_port()
+            broker = subprocess.Popen(
+                [PROGRAM, "broker", "--url", self.server.url, "--listen",
+                 "127.0.0.1:%d" % self.port, "--hide", "args"],
+                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            self.addCleanup(broker.wait)
+            self.addCleanup(broker.terminate)
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with contextlib.suppress(OSError):
+            return opener.open("http://127.0.0.1:%d%s" % (self.port, path)
+                               ).read().decode()
+        return ""
+
+    def test_a_commit_wakes_the_relay(self):
+        self.start(3600, "--preload")
+        job = self.commit(ship.options(context={"tenant": 1}), 7)
+        self.outbox.wake()
+        self.assertEqual(job.get(100), [[7], {}, {"tenant": 1}])
+        self.assertEqual(json.loads(until(lambda: self.get(
+            "/api/v1/tasks/" + job.id)))["context"], "(hidden)")
+
+    def test_idle_runs_leave_no_trace(self):
+        self.server.stint("group", "main", "--events", "1000")
+        self.start(0.2)
+        self.until_relayed(3)
+        self.assertEqual([task["id"] for task in self.client.list()],
+                         ["stint.outbox"])
+        self.assertEqual(self.server.redis.xlen("{stint:main}:events"), 0)
+        self.assertEqual(self.server.redis.hlen("{stint:main}:measures"), 0)
+        self.assertNotIn("stint.outbox", (self.folder / "log").read_text())
+        for _ in range(10):
+            self.assertIn('"recommended":0',
+                          until(lambda: self.get("/api/v1/autoscale?min=0")))
+
+    def test_it_does_not_wait_behind_a_backlog(self):
+        self.client.pause_group("main")
+        ids = self.client.queue_tasks([{"function": "ship", "priority": 100,
+                                        "context": {"tenant": 1}}] * 30)
+        with mock.patch.dict(os.environ, PERIOD="3600"):
+            self.worker(serves=("--python", "outbox_tasks"))
+        until(self.client.schedules)
+        self.client.resume_group("main")
+        self.client.wait(ids, 100)
+        self.assertLessEqual(
+            self.client.task_status("stint.outbox")["last_run_time"],
+            min(task["last_run_time"]
+                for task in self.client.list(status="COMPLETED")))
+
+    def test_doctor_and_the_metric(self):
+        def doctor():
+            return subprocess.run([PROGRAM, "doctor", "--url", self.server.url],
+                                  text=True, capture_output=True).stdout
+
+        def age():
+            for line in self.get("/metrics").splitlines():
+                if line.startswith("stint_outbox_oldest_unsent_seconds{"):
+                    return float(line.split()[1])
+            return float("nan")
+
+        self.client.set_limit("one", waiting=1, running=1)
+        self.insert("[]", "[]", *[{"function": "unknown", "limits": ["one"],
+                                   "start_time": "+1d"}] * 3)
+        self.sql("update stint_outbox set created_ms = created_ms - 3600000")
+        self.start(0.2)
+        self.assertIn("has rows that Stint has refused: 2", doctor())
+        until(lambda: 3600 <= age() < 4000)
+        self.sql("delete from stint_outbox")
+        self.until_relayed(2)
+        self.assertNotIn("outbox_refused", doctor())
+        until(lambda: age() < 3600)
+        self.server.stint("fsck")
+
+
+if __name__ == "__main__":
+    unittest.main()
