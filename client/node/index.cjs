@@ -13,6 +13,7 @@ const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
 const {around, onQueue, onStop} = require('./lib/runs/hooks.js');
 const {configure} = require('./lib/functions/registry.js');
 const {useSentry} = require('./lib/integrations/sentry.js');
+const {outbox} = require('./lib/outbox/outbox.js');
 const {serve} = require('./lib/worker/process.js');
 const {testing} = require('./lib/testing/testing.js');
 
@@ -23,5 +24,5 @@ function defaultClient() {
 // Node.js finds the names for `import` in this text, so it has to stay a plain list.
 module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
                   TaskFailed, around, configure, currentRun, defaultClient, logFields, onQueue,
-                  onStart, onStop, serve, setDefaultClient, startWorker, syncSchedules, task,
-                  testing, useSentry};
+                  onStart, onStop, outbox, serve, setDefaultClient, startWorker, syncSchedules,
+                  task, testing, useSentry};

@@ -191,6 +191,10 @@ export interface Job<Result = any> {
 export interface Queueable<Args extends unknown[], Result> {
     /** Queues a task with the default client. */
     delay(...args: Args): Promise<Job<Result>>;
+    /** Inserts a task into the outbox, in the transaction of `db`. It is queued if that
+     * transaction commits: see outbox(). This call needs no Redis. The job's result()
+     * first waits until the task is queued. */
+    delayIn(db: Database, ...args: Args): Promise<Job<Result>>;
     /** Declares a schedule as Client.schedule does, with these options. */
     schedule(id: string, cronline: string, ...args: Args): ReturnType<Client['schedule']>;
     /** Returns a copy whose tasks have these options instead of the defaults. */
@@ -291,6 +295,27 @@ export function task<H extends Handler>(name: string, defaults: FunctionOptions,
  * package billing is named billing.mail.send. A name with a dot stays as it is. Call it
  * before the first task(). */
 export function configure(options: {names?: 'bare' | 'module'}): void;
+
+// ---- The outbox ------------------------------------------------------------
+
+/** Runs one statement, which has a ? for each parameter, and returns its rows as objects. */
+export type Adapter = (sql: string, params: string[]) => unknown;
+
+/** A pool, client or transaction of pg, mysql2, Knex, Drizzle or Prisma, or an adapter. */
+export type Database = Adapter | {query: Function} | {raw: Function} | {select: Function}
+    | {$queryRaw: Function};
+
+/** A database that workers relay. */
+export interface Outbox {
+    /** Tries to run the relay at once, without waiting for Redis. Call it after a commit.
+     * With Knex, delayIn() does that for you. */
+    wake(): Promise<void>;
+}
+
+/** Lets workers queue the tasks that delayIn() inserts into a database. Call it in the
+ * module of the tasks. The workers of `group`, by default main, then relay the table every
+ * `period` seconds, by default 1. A group has one outbox. */
+export function outbox(db: Database, options?: {group?: string; period?: number}): Outbox;
 
 // ---- Hooks -----------------------------------------------------------------
 

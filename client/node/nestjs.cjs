@@ -36,10 +36,11 @@ function definitionsOf(provider) {
 /** @param {any} provider */
 function tasksOf(provider) {
     return Object.fromEntries(definitionsOf(provider).map(([method, definition]) => {
-        const {options, job, delay, schedule, [CALLEE]: callee} =
+        const {options, job, delay, delayIn, schedule, [CALLEE]: callee} =
             callableMake(definition, defaultClient);
         // A direct call would have no instance.
-        return [method, {options, job, delay, schedule, [CALLEE]: {...callee, direct: undefined}}];
+        return [method, {options, job, delay, delayIn, schedule,
+                         [CALLEE]: {...callee, direct: undefined}}];
     }));
 }
 

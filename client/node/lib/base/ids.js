@@ -50,6 +50,7 @@ function idTime(id) {
 // ---- Groups -----------------------------------------------------------------
 
 const GROUP = '[A-Za-z0-9_.-]{1,128}';
+const RELAY = 'stint.outbox'; // the id and the function of the relay of an outbox
 
 const WHOLE_GROUP = new RegExp(`^${GROUP}$`);
 
@@ -147,5 +148,5 @@ function uniqueShown(stored) {
     return stored.startsWith(MARK) ? unescape(stored.slice(1)) : stored;
 }
 
-module.exports = {GROUP, LIMIT_RULE, groupOfPart, idJoin, idMake, idTime, isGroup, isKey, isLimit,
-                  limitStored, partName, partOfId, partSlot, uniqueShown, uniqueStored};
+module.exports = {GROUP, LIMIT_RULE, RELAY, groupOfPart, idJoin, idMake, idTime, isGroup, isKey,
+                  isLimit, limitStored, partName, partOfId, partSlot, uniqueShown, uniqueStored};

@@ -9,6 +9,7 @@ const UNIQUE_ARGS = Symbol('unique arguments');
 // Methods of Client that only tasks/delay.js calls.
 const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
 const AWAIT_YOUNG = Symbol('await a young task');
+const QUEUE_MADE = Symbol('queue tasks that are made'); // a method of Client for the outbox
 // A method of Client for workflows, and what they need of a function that task() returned.
 const GROUPS = Symbol('the groups of a client');
 const CALLEE = Symbol.for('stint.callee.1'); // Another copy of the package may have defined it.
@@ -91,5 +92,5 @@ function idText(v) {
     return typeof v === 'bigint' || Number.isSafeInteger(v) ? String(v) : v;
 }
 
-module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS, groupOf, idText,
-                  inSnakeCase, namesCheck, snakeName, unknownName};
+module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, QUEUE_MADE, QUEUES, UNIQUE_ARGS,
+                  groupOf, idText, inSnakeCase, namesCheck, snakeName, unknownName};

@@ -8,7 +8,7 @@ const {StintError} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
-const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED} = require('../base/option_names.js');
+const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED, QUEUE_MADE} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
 const {Connection} = require('../connection/driver.js');
 const {fleetPages, Groups} = require('../connection/routing.js');
@@ -201,6 +201,10 @@ class Client {
         const given = Array.from(list, (options, i) =>
             taskMake(options, i, keys, contextMake));
         return this.#sendTraced(this.#groups.timed(), given, keys, hooks);
+    }
+
+    [QUEUE_MADE](given, keys) {
+        return this.#send(this.#groups.timed(), given, keys, {});
     }
 
     #sendTraced(groups, given, keys, hooks) {

@@ -25,6 +25,19 @@ function isSchedule({name, defaults}) {
     return true;
 }
 
+// The options that belong to a function's schedule, and not to its other tasks.
+const OF_THE_SCHEDULE = ['id', 'cronline', 'timezone', 'missed', 'repeats', 'prevent_drift',
+                         'on_failure', 'start_time', 'stop_time'];
+
+/** Returns whether a task with the function's defaults would be a copy of its schedule.
+ * @param {import('../tasks/settings.js').Definition} definition
+ * @param {object} given the options that the caller has set */
+function copiesSchedule({defaults: {cronline, period, repeats, id}}, given) {
+    if (['cronline', 'period', 'repeats'].some((name) => name in given))
+        return false;
+    return Boolean(cronline) || ((period ?? null) !== null && (repeats ?? (id ? 0 : 1)) === 0);
+}
+
 /** See index.d.cts.
  * @param {string} owner @param {Record<string, any>} options */
 async function syncSchedules(owner, {more = [], ...given} = {}) {
@@ -58,4 +71,4 @@ async function syncAgain() {
             `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
 }
 
-module.exports = {syncAgain, syncSchedules};
+module.exports = {OF_THE_SCHEDULE, copiesSchedule, syncAgain, syncSchedules};

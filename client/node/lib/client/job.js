@@ -2,11 +2,15 @@
 // The job that delay() returns: it gives the status and the result of a task.
 'use strict';
 const {StintError, TaskFailed} = require('../base/errors.js');
-const {AWAIT_YOUNG, idText, namesCheck} = require('../base/option_names.js');
+const {AWAIT_YOUNG, GROUPS, idText, namesCheck} = require('../base/option_names.js');
+const {setTimeout} = require('../base/real_timers.js');
+const {memory} = require('../connection/testing_switch.js');
 const {valueRead} = require('../functions/typed_values.js');
 const {currentRun} = require('../runs/current.js');
 
 const YOUNG_MS = 10; // a task that was queued so recently has hardly ended
+const RECEIPT_MS = 3600000; // for which Redis keeps the receipt of a row at least
+const PAUSE_MS = 250; // the longest pause between two looks for a receipt
 
 /** How delay() has queued a task under a new id.
  * @typedef {object} Origin
@@ -91,4 +95,65 @@ class Job {
     }
 }
 
-module.exports = {Job, YOUNG_MS};
+// The job that delayIn() returns. It makes no client until it needs one.
+class RowJob {
+    #clientGet;
+    #schema;
+    /** @type {string | undefined} until the row is known to be sent */
+    #receipt;
+    #insertedMs = performance.now();
+
+    /** @param {() => any} clientGet @param {string} id @param {string} group @param {string} token */
+    constructor(clientGet, id, group, schema, token) {
+        this.#clientGet = clientGet;
+        this.#schema = schema;
+        this.#receipt = `${id}@${token}`;
+        this.id = id;
+        this.group = group;
+    }
+
+    get #job() {
+        return new Job(this.#clientGet(), this.id, this.group, this.#schema);
+    }
+
+    async status(options = {}) {
+        return this.#job.status(options);
+    }
+
+    async stop() {
+        return this.#job.stop();
+    }
+
+    /** @param {string} receipt */
+    async #isSent(receipt) {
+        const groups = this.#clientGet()[GROUPS]().timed();
+        await groups.refresh(this.group);
+        const found = await groups.look(this.group, [this.id, receipt]);
+        if (found.has(receipt) && !found.has(this.id))
+            throw new StintError('NOTFOUND', `there is no task ${this.id}, although its row was ` +
+                                 'sent. Another task had its unique key, or it was deleted');
+        return found.has(receipt) ||
+            (found.size > 0 && performance.now() - this.#insertedMs > RECEIPT_MS);
+    }
+
+    async result(options = {}) {
+        namesCheck(options, ['timeout', 'signal']);
+        const {timeout = Infinity, signal} = options, receipt = this.#receipt;
+        const untilMs = performance.now() + timeout * 1000;
+        if (receipt === undefined)
+            return this.#job.result(options);
+        await memory.active?.relay();
+        for (let ms = 5; !await this.#isSent(receipt); ms = Math.min(ms * 1.5, PAUSE_MS)) {
+            signal?.throwIfAborted();
+            if (performance.now() >= untilMs || memory.active)
+                throw new StintError('TIMEOUT', `task ${this.id} has not come from the outbox: its ` +
+                    'transaction has not committed, no worker relays it, or its row has an error');
+            await new Promise((go) => setTimeout(go, Math.min(ms, untilMs - performance.now())));
+        }
+        this.#receipt = undefined;
+        const left = memory.active ? timeout : Math.max(0, untilMs - performance.now()) / 1000;
+        return this.#job.result({timeout: left, signal});
+    }
+}
+
+module.exports = {Job, RowJob, YOUNG_MS};

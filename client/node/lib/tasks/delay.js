@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What task() returns: the handler with delay(), options(), schedule() and direct().
+// What task() returns: the handler with delay(), delayIn(), options(), schedule() and direct().
 'use strict';
 const {setImmediate} = require('node:timers/promises');
 
@@ -8,11 +8,19 @@ const {FIELDS, SYNONYMS} = require('../base/generated.js');
 const {CALLEE, GROUPS, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
        snakeName} = require('../base/option_names.js');
 const {warnOnce} = require('../base/warn.js');
-const {Job, YOUNG_MS} = require('../client/job.js');
+const {OF_THE_SCHEDULE, copiesSchedule} = require('../client/declared_schedules.js');
+const {Job, RowJob, YOUNG_MS} = require('../client/job.js');
+const {memory} = require('../connection/testing_switch.js');
 const {argsRead, argsShorten, argsTrim, argsWrite,
        Mismatch} = require('../functions/typed_values.js');
+const {adapterOf, afterCommit} = require('../outbox/adapters.js');
+const {wakeAll} = require('../outbox/outbox.js');
+const {rowMake, rowWrite, withDefaults} = require('../outbox/rows.js');
+const {INSERT} = require('../outbox/statements.js');
+const {taskTrace} = require('../queueing/record.js');
 const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
+const {traceQueue} = require('../runs/tracing.js');
 const {plainCall} = require('../workflows/start_over.js');
 const {plainCallCheck} = require('../workflows/steps/retries.js');
 const {directRun} = require('./direct_call.js');
@@ -96,6 +104,23 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
             return new Job(client, id, options.group ?? 'main', result,
                            all.id ? undefined : {atMs: performance.now(), habit, ended});
         },
+        async delayIn(db, ...given) {
+            const execute = adapterOf(db);
+            if (!(options.id || options.unique || options.unique_for))
+                currentRun()?.[DELAY_NOTE]?.(name);
+            const [args, keyed] = schemas ? await prepared(given) : [argsTrim(given), options];
+            const all = {function: name, args, ...withDefaults(definition, chosen)};
+            const {task, token} = rowMake({...all, [UNIQUE_ARGS]: keyed[UNIQUE_ARGS]});
+            await traceQueue([task], async (traceparent) => {
+                if (traceparent !== undefined)
+                    taskTrace(task, traceparent);
+                await execute(INSERT, [token, rowWrite(task, all)]);
+                return [task.id];
+            });
+            await memory.active?.rowsNote(false);
+            afterCommit(db, wakeAll);
+            return new RowJob(clientGet, task.id, task.group, result, token);
+        },
         async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')
                 throw new TypeError('schedule: pass an id and a cronline');
@@ -143,20 +168,8 @@ function callableMake(definition, clientGet) {
 // ---- One run of a schedule --------------------------------------------------
 // Lets delay() queue one run of a function whose options declare a schedule.
 
-// The options that belong to a function's schedule, and not to its other tasks.
-const OF_THE_SCHEDULE = ['id', 'cronline', 'timezone', 'missed', 'repeats', 'prevent_drift',
-                         'on_failure', 'start_time', 'stop_time'];
-
-/** Returns whether a task with the function's defaults would be a copy of its schedule.
- * @param {Definition} definition @param {object} given the options that the caller has set */
-function copiesSchedule({defaults: {cronline, period, repeats, id}}, given) {
-    if (['cronline', 'period', 'repeats'].some((name) => name in given))
-        return false;
-    return Boolean(cronline) || ((period ?? null) !== null && (repeats ?? (id ? 0 : 1)) === 0);
-}
-
-/** Returns the options for such a call. If the schedule has been synchronized, they queue one run.
- * Otherwise they stay, because the call is then how the program creates its schedule.
+/** Returns the options for a call that copiesSchedule. If the schedule has been synchronized, they
+ * queue one run. Otherwise they stay, because the call is then how the program creates its schedule.
  * @param {any} client @param {Definition} definition @param {Record<string, any>} options
  * @param {object} given */
 async function singleRun(client, {name, defaults}, options, given) {

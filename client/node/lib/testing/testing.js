@@ -13,6 +13,7 @@ const {Client} = require('../client/client.js');
 const {setDefaultClient} = require('../client/default_client.js');
 const {memory} = require('../connection/testing_switch.js');
 const {registry} = require('../functions/registry.js');
+const {outboxes} = require('../outbox/outbox.js');
 const {keysLoad, sealReady} = require('../queueing/encryption.js');
 const {current} = require('../runs/current.js');
 const {hooksStart, hooksStop} = require('../runs/hooks.js');
@@ -88,6 +89,8 @@ class Worker {
     #held = new Set();
     /** @type {Promise<unknown>} */
     #turn = Promise.resolve();
+    #hasRows = false; // The test has used an outbox.
+    #nRelays = 0; // that are under way
     #farMs = 0; // the latest time that a workflow has named
     /** @type {'new' | 'starting' | 'started'} */
     #phase = 'new';
@@ -170,6 +173,8 @@ class Worker {
             if (n - nBefore > RUNS_MAX)
                 throw new StintError('TOOBIG', `over ${RUNS_MAX} runs at one ` +
                                      'instant: does a task repeat without a pause?');
+            if (this.#hasRows)
+                await this.relay();
             const [taken, dueMs] = this.#take();
             if (taken.length > 0) {
                 await this.#perform(taken);
@@ -215,8 +220,26 @@ class Worker {
         return [...registry.tasks.keys()].join(',');
     }
 
+    // Does what the relays would. Their schedules would run for each second that the clock moves.
+    async relay() {
+        this.#nRelays++;
+        try {
+            for (const outbox of outboxes.values())
+                await outbox.relay();
+        } finally {
+            this.#nRelays--;
+        }
+    }
+
+    /** @param {boolean} isCommitted */
+    async rowsNote(isCommitted) {
+        this.#hasRows = true;
+        if (isCommitted)
+            await this.queued();
+    }
+
     async queued() {
-        if (this.#isEager && !this.#hasTurn())
+        if (this.#isEager && this.#nRelays === 0 && !this.#hasTurn())
             await this.work(0);
     }
 

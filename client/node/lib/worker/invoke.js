@@ -6,6 +6,7 @@
 const {AsyncLocalStorage} = require('node:async_hooks');
 
 const {Cancelled} = require('../base/errors.js');
+const {RELAY} = require('../base/ids.js');
 const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled, valueWrite} = require('../functions/typed_values.js');
@@ -193,7 +194,9 @@ async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
     };
     try {
         const inner = registry.hooks.around.length > 0 ? forHooks(run, body) : body;
-        const value = await traceRun(runs, () => hooksAround(run, inner));
+        // The relay runs every second, and is none of the application's tasks.
+        const value = await (run.function === RELAY ? body()
+                                                    : traceRun(runs, () => hooksAround(run, inner)));
         return frame !== undefined && value === result ? frame : await frameOf(value);
     } catch (err) {
         return failedFrame(run, err);

@@ -9,6 +9,7 @@ const {ChurnMap} = require('../base/churn_map.js');
 const {loading} = require('../connection/open.js');
 const {moduleName, sourceChecksum} = require('../functions/origin.js');
 const {registry} = require('../functions/registry.js');
+const {declareAll} = require('../outbox/outbox.js');
 const {current} = require('../runs/current.js');
 const {programsEnd, programsGone, programsMark} = require('../runs/leftovers.js');
 const {failureFrame, traceback} = require('../runs/outcome.js');
@@ -121,7 +122,8 @@ class Child {
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));
         socket.on('error', (err) => this.end(err.message));
-        registry.nAnnounced++;
+        if (registry.nAnnounced++ === 0)
+            declareAll();
         this.send(hello);
     }
 

@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: MIT
+// The outbox, with each driver on its databases. tests/system/databases.sh starts these. Most tests
+// do the runs of the relay themselves.
+import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
+import {readFileSync, symlinkSync, writeFileSync} from 'node:fs';
+import {createRequire} from 'node:module';
+import path from 'node:path';
+import {after, before, describe, it} from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {fileURLToPath} from 'node:url';
+
+import * as stint from '../index.js';
+import {ship} from './outbox_tasks.mjs';
+import {Server} from './server.mjs';
+
+const require = createRequire(import.meta.url);
+const {jsonRead} = require('../lib/base/json.js');
+const {adapterOf} = require('../lib/outbox/adapters.js');
+
+const server = new Server();
+const MYSQL = {socketPath: process.env.MYSQL_UNIX_PORT, database: 'test'};
+const pool = new (require('pg').Pool)(), mysql = require('mysql2/promise').createPool(MYSQL);
+const sqlite = require('@libsql/client').createClient({url: `file:${server.folder}/db`});
+const SQL = {postgresql: adapterOf(pool), mysql: adapterOf(mysql),
+             sqlite: async (text) => (await sqlite.execute(text)).rows};
+const closers = [() => pool.end(), () => mysql.end(), () => sqlite.close()];
+let client, outbox, sql;
+
+before(async () => {
+    await server.start();
+    stint.setDefaultClient(client = new stint.Client(server.url));
+});
+after(async () => {
+    await client.close();
+    await server.stop();
+    await Promise.all(closers.map((close) => close()));
+});
+
+async function begin(database = 'postgresql', db = pool) {
+    sql = (text) => SQL[database](text, []);
+    await sql('drop table if exists stint_outbox');
+    await sql(await server.stint('outbox', 'schema', database));
+    await server.cli('FLUSHALL');
+    await client.close();
+    stint.setDefaultClient(client = new stint.Client(server.url));
+    outbox = stint.outbox(db);
+}
+
+function insert(...tasks) {
+    return sql(`insert into stint_outbox (task) values ${tasks.map((one) =>
+        `('${typeof one === 'string' ? one : JSON.stringify({function: 'ship', ...one})}')`)}`);
+}
+
+async function relay(secondsLater = 0) {
+    const ms = secondsLater * 1000;
+    if (ms > 0)
+        await sql(`update stint_outbox set sent_ms = sent_ms - ${ms}, created_ms = created_ms - ${ms}`);
+    await outbox.relay();
+}
+
+// Returns the first argument of each task, in the order of the queue.
+async function queued() {
+    const ids = (await server.cli('ZRANGE', '{stint:main}:queued:5', '0', '-1')).match(/\S+/g) ?? [];
+    return Promise.all(ids.map(async (id) => (await client.taskStatus(`main/${id}`)).args[0]));
+}
+
+async function errors() {
+    return (await sql('select error from stint_outbox order by id')).map(({error}) => error);
+}
+
+async function until(holds) {
+    for (const end = Date.now() + 120000; !await holds(); await sleep(20))
+        assert.ok(Date.now() < end, 'it takes too long');
+}
+
+// ---- Drivers ----------------------------------------------------------------
+
+// Returns a function that calls its argument in a transaction, on a connection of the pool.
+function byHand(connect) {
+    return async (body) => {
+        const tx = await connect();
+        await tx.query('begin');
+        await body(tx).then(() => tx.query('commit'), () => tx.query('rollback'));
+        tx.release();
+    };
+}
+
+function knex(name, connection) {
+    const db = require('knex')({client: name, connection});
+    closers.push(() => db.destroy());
+    return [db, (body) => db.transaction(body)];
+}
+
+function drizzle(name, driver) {
+    const db = require(`drizzle-orm/${name}`).drizzle(driver);
+    return [db, (body) => db.transaction(body)];
+}
+
+function prisma() {
+    const schema = path.join(server.folder, 'schema.prisma');
+    const program = require.resolve('prisma/build/index.js');
+    symlinkSync(path.join(program, '../../..'), path.join(server.folder, 'node_modules'));
+    writeFileSync(schema, `generator client {
+        provider = "prisma-client-js"
+        engineType = "client"
+        output = "prisma"
+    }
+    datasource db {
+        provider = "postgresql"
+        url = "postgresql://"
+    }`);
+    // With these, it neither downloads engines that it does not need, nor asks for updates.
+    execFileSync('node', [program, 'generate', '--schema', schema], {cwd: server.folder, env: {
+        ...process.env, CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: '/bin/true',
+        PRISMA_QUERY_ENGINE_LIBRARY: '/bin/true', HOME: server.folder}});
+    const {PrismaClient} = require(path.join(server.folder, 'prisma'));
+    const db = new PrismaClient({adapter: new (require('@prisma/adapter-pg').PrismaPg)({})});
+    closers.push(() => db.$disconnect());
+    return [db, (body) => db.$transaction(body, {maxWait: 120000, timeout: 120000})];
+}
+
+describe('only a commit queues, and a row is sent again before it is deleted', () => {
+    for (const [name, database, open] of [
+        ['pg', 'postgresql', () => [pool, byHand(() => pool.connect())]],
+        ['mysql2', 'mysql', () => [mysql, byHand(() => mysql.getConnection())]],
+        ['mysql2 with callbacks', 'mysql', () => [mysql.pool, byHand(() => mysql.getConnection())]],
+        ['Knex', 'postgresql', () => knex('pg', {})],
+        ['Knex', 'mysql', () => knex('mysql2', MYSQL)],
+        ['Drizzle', 'postgresql', () => drizzle('node-postgres', pool)],
+        ['Drizzle', 'mysql', () => drizzle('mysql2', mysql)],
+        ['Drizzle', 'sqlite', () => drizzle('libsql', sqlite)],
+        ['Prisma', 'postgresql', prisma],
+        ['an own adapter', 'sqlite', () => [
+            (text, args) => sqlite.execute({sql: text, args}), async (body) => {
+                const tx = await sqlite.transaction('write');
+                await body((text, args) => tx.execute({sql: text, args}))
+                    .then(() => tx.commit(), () => tx.rollback());
+            }]]])
+        it(`with ${name} on ${database}`, async () => {
+            const [db, transaction] = open(), text = 'ü🙂 $1 ? \\ \'';
+            await begin(database, db);
+            await transaction(async (tx) => {
+                await ship.delayIn(tx, 'rolled back');
+                throw new Error('on purpose');
+            }).catch((err) => assert.equal(err.message, 'on purpose'));
+            await transaction(async (tx) => {
+                await ship.delayIn(tx, text);
+                await relay();
+                assert.deepEqual(await queued(), []);
+            });
+            await insert('[]', {args: [2]});
+            await relay();
+            assert.deepEqual(await queued(), [text, 2]);
+            await server.cli('DEL', ...(await server.cli('KEYS', '{stint:main}*')).match(/\S+/g));
+            await relay(10);
+            assert.deepEqual(await errors(), [null, 'task: must be a JSON object', null]);
+            await relay(10);
+            assert.deepEqual(await queued(), [text, 2]);
+            assert.deepEqual(await errors(), ['task: must be a JSON object']);
+        });
+});
+
+// ---- Rules ------------------------------------------------------------------
+
+describe('the outbox', () => {
+    it('writes the rows of both packages', async () => {
+        await begin();
+        const file = new URL('../../../tests/vectors/outbox.json', import.meta.url);
+        for (const {options, args, row} of jsonRead(readFileSync(file, 'utf8'))) {
+            await ship.options(options).delayIn(pool, ...args);
+            const [{task}] = await sql('delete from stint_outbox returning task');
+            assert.deepEqual(jsonRead(task), row);
+        }
+        await assert.rejects(ship.delayIn(7), /takes a pool/);
+        await assert.rejects(ship.delayIn(pool, NaN), {name: 'Refused'});
+        assert.throws(() => stint.outbox(pool, {period: -1}), {name: 'Refused'});
+    });
+
+    it('needs no Redis and no driver', () => {
+        const index = fileURLToPath(new URL('../index.cjs', import.meta.url));
+        assert.equal(execFileSync('node', ['-e', `require(${JSON.stringify(index)})
+            .task('f', () => {}).delayIn((sql, [, task]) => console.log(task))`],
+        {env: {PATH: process.env.PATH}, encoding: 'utf8'}), '{"function":"f","args":[],"vars":{}}\n');
+    });
+
+    it('lets the options of a row win over those of the function', async () => {
+        await begin();
+        const sweep = stint.task('sweep', {period: 5, repeats: 0, group: 'g'}, () => {});
+        await insert({id: 'a'}, {id: 'b', retry_failed: 1, group: 'g'}, {id: 'c', function: 'unknown'},
+                     {id: 'd', retry_failed: null}, {id: 'e', function: 'sweep', group_name: 'h'});
+        await sweep.options({id: 'f'}).delayIn(pool);
+        await relay();
+        const tasks = await Promise.all([...'abcdef'].map((id) => client.taskStatus(id)));
+        assert.deepEqual(tasks.map((t) => [t.retry_failed, t.group_name, t.repeats].join()),
+                         ['3,main,1', '1,g,1', '0,main,1', '0,main,1', '0,h,1', '0,g,1']);
+    });
+
+    it('counts a relative time from the insert, and calls the hooks there', async () => {
+        await begin();
+        let tenant = 'a';
+        const unhook = stint.onQueue(() => ({tenant, n: 1}));
+        const job = await ship.options({start_time: '+3h', stop_time: '+4h', context: {n: 2}})
+            .delayIn(pool);
+        tenant = 'of the relay';
+        await relay(3600).finally(unhook);
+        const task = await job.status();
+        const hours = (name) => Math.round((new Date(task[name]) - new Date(task.queued_time)) / 36e5);
+        assert.deepEqual([hours('start_time'), hours('stop_time'), task.context],
+                         [2, 3, {tenant: 'a', n: 2}]);
+    });
+
+    it('tells a repeat from another task with its id', async () => {
+        await begin();
+        await insert({id: 'a', args: [1]});
+        await relay();
+        await sql('update stint_outbox set sent_ms = null');
+        await insert({id: 'a', args: [1]}, {id: 'b', args: [2]}, {timeout: -1}, '{');
+        await relay();
+        assert.deepEqual(await queued(), [1, 2]);
+        assert.deepEqual((await errors()).map((text) => text?.split(':')[0]),
+                         [undefined, 'id', undefined, 'timeout', 'task']);
+    });
+
+    it('does not run an absorbed row when it is sent again', async () => {
+        await begin();
+        await server.stint('group', 'main', '--parts', '4');
+        const owner = await ship.options({unique: true}).delay(1);
+        const job = await ship.options({unique: true}).delayIn(pool, 1);
+        await relay();
+        await owner.stop();
+        await relay(10);
+        assert.deepEqual(await errors(), []);
+        await assert.rejects(job.result(), {code: 'NOTFOUND', message: /unique key/});
+    });
+
+    it('takes a task that has outlived its receipt for sent', async () => {
+        await begin();
+        await insert({id: 'a', args: [1]}, {args: [2]});
+        await relay();
+        await sql('update stint_outbox set sent_ms = null where id = 2');
+        await server.cli('HDEL', '{stint:main}:settings', 'ids');
+        await relay(10);
+        assert.deepEqual([await queued(), await errors()], [[1, 2], []]);
+    });
+
+    it('only delays rows for a full limit, over many pages', async () => {
+        await begin();
+        await client.setLimit('one', {running: 1, waiting: 1});
+        await insert(...Array.from({length: 510}, (_, i) => ({args: [i], id: `t${i}`, limits: ['one']})),
+                     {id: 'child', depends_on: ['t509']}, {args: ['free']}, {depends_on: ['lost']});
+        await relay(60);
+        assert.deepEqual(await queued(), [0, 'free']);
+        assert.deepEqual((await errors()).filter(Boolean), ['depends_on: there is no task lost']);
+        await client.setLimit('one', {waiting: 1000});
+        await relay();
+        assert.equal((await client.taskStatus('child')).kind, 'waiting');
+    });
+
+    it('only delays rows for a full Redis', async () => {
+        await begin();
+        await insert({args: [1]});
+        await server.cli('CONFIG', 'SET', 'maxmemory', '1');
+        await assert.rejects(relay().finally(() => server.cli('CONFIG', 'SET', 'maxmemory', '0')),
+                             {code: 'OOM'});
+        await relay();
+        assert.deepEqual([await queued(), await errors()], [[1], [null]]);
+    });
+
+    it('is relayed within testing()', async () => {
+        await begin();
+        const t = await stint.testing();
+        await ship.options({start_time: '+1d'}).delayIn(pool, 1);
+        assert.deepEqual([await t.advance(86399), await t.advance(1)], [0, 1]);
+        await byHand(() => pool.connect())(async (tx) => {
+            const job = await ship.delayIn(tx, 2);
+            t.early = await job.result().catch((err) => err.code);
+            t.job = job;
+        });
+        assert.deepEqual([t.early, await t.job.result()], ['TIMEOUT', [[2], {}]]);
+        await t.close();
+        const eager = await stint.testing({eager: true});
+        await insert({id: 'plain'});
+        await outbox.wake();
+        assert.equal((await eager.client.taskStatus('plain')).status, 'COMPLETED');
+        await eager.close();
+        assert.deepEqual(await errors(), []);
+    });
+
+    it('is relayed by a worker, which a commit of Knex wakes', async () => {
+        await begin();
+        await insert('[]');
+        process.env.PERIOD = '3600';
+        const worker = server.worker('--node', fileURLToPath(new URL('outbox_tasks.mjs', import.meta.url)));
+        await until(async () => (await client.taskStatus('stint.outbox').catch(() => {}))?.times_run);
+        assert.match(await server.stint('doctor').catch((err) => err.stdout), /has refused: 1/);
+        const [, transaction] = knex('pg', {}), call = ship.options({context: {tenant: 1}});
+        const job = await transaction(async (tx) => {
+            const made = await tx.transaction((savepoint) => call.delayIn(savepoint, 7));
+            await assert.rejects(made.result({timeout: 0.05}), /has not come from the outbox/);
+            return made;
+        });
+        assert.deepEqual(await job.result({timeout: 100}), [[7], {tenant: 1}], worker.log);
+    });
+});
