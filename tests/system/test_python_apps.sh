@@ -161,7 +161,6 @@ export SENTRY_DSN=http://key@127.0.0.1:$port/1
 in_django() {
     exits "$1" 0 python manage.py shell -v 0 -c "
 import stint
-from django.core.management import call_command
 from shop.orders import place
 $2"
 }
@@ -174,21 +173,26 @@ except stint.Unreachable: print('told')"
 equal "its caller is told" told "$out"
 redis_up
 redis_wait
-in_django "an order, and the relay twice" "
-place('tea'); call_command('relay'); call_command('relay')"
-equal "each task is queued once" 4 "$(count_status QUEUED)"
-options=(--django --concurrency 1 --max-tasks 25)
-worker_up "${options[@]}"
+in_django "another order" "place('tea')"
+equal "two tasks wait in Redis, and two in the outbox" "2 2" \
+    "$(count_status QUEUED) $(sql "select count(*) from stint_outbox")"
+worker_up --django --concurrency 1
 until_true 30 "all complete" completed 4
 in_django "typed values, and one name in two apps" "
 import billing.tasks, decimal, shop.tasks
-call_command('relay')
 print(repr(billing.tasks.charge.delay(2, decimal.Decimal('0.10')).get().amount),
       *(m.cleanup.delay().status()['function'] for m in (shop.tasks, billing.tasks)))"
 equal "they arrive" "Decimal('0.10') shop.tasks.cleanup billing.tasks.cleanup" "$out"
-equal "the orders, and the empty outbox" "rice|f|t| tea|t|t|0.10 0" "$(sql "
+equal "the orders, and no row that is not sent" "rice|f|t| tea|t|t|0.10 0" "$(sql "
     select item, is_confirmed, is_shipped, paid from shop_order order by id;
-    select count(*) from shop_outbox" | xargs)"
+    select count(*) from stint_outbox where sent_ms is null" | xargs)"
+
+# What follows counts the runs of a process, so it goes without the relay.
+terminate "$worker_pid"
+sed -i '/^outbox(/d' shop/tasks.py
+exits "the relay is deleted" 0 "$STINT" delete-task stint.outbox
+options=(--django --concurrency 1 --max-tasks 25)
+worker_up "${options[@]}"
 
 function=shop.tasks.confirm args='[2]' table=shop_order ends="confirmed order 2"
 survives shop/tasks.py "${options[@]}"

@@ -6,7 +6,6 @@ and, if you have one, SENTRY_DSN.
     python manage.py migrate --run-syncdb
     stint worker --django &
     python manage.py shell -c 'from shop import orders; orders.place("tea")'
-    python manage.py relay
     pytest
 """
 import os
@@ -16,7 +15,7 @@ import sentry_sdk
 from stint.sentry import StintIntegration
 
 SECRET_KEY = "only for this example"
-INSTALLED_APPS = ["stint.django", "shop", "billing"]
+INSTALLED_APPS = ["stint.django", "stint.django_outbox", "shop", "billing"]
 DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql",
                          "NAME": os.environ.get("PGDATABASE", "shop"),
                          "CONN_MAX_AGE": 600}}

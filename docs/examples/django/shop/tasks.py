@@ -2,13 +2,14 @@
 """Each task may run twice, and does no harm then."""
 import logging
 
-from django.db import OperationalError
+from django.db import OperationalError, connection
 
-from stint import task
+from stint import outbox, task
 
 from .models import Order
 
 log = logging.getLogger(__name__)
+outbox(connection)  # Workers queue the tasks that delay_in has inserted.
 
 
 # It waits for a database that is away. An order that is missing is final.

@@ -4,7 +4,6 @@ worker."""
 from decimal import Decimal
 
 import pytest
-from django.core.management import call_command
 from django.db import transaction
 
 import stint
@@ -18,8 +17,8 @@ def test_tasks_follow_the_commit(stint_testing,
                                  django_capture_on_commit_callbacks):
     with django_capture_on_commit_callbacks(execute=True):
         order = place("tea")
-        assert stint_testing.run() == 0
-    assert stint_testing.run() == 2
+        assert list(stint_testing.client.list()) == []
+    assert stint_testing.run() == 3
     order.refresh_from_db()
     assert (order.is_confirmed, order.paid) == (True, Decimal("4.50"))
 
@@ -35,7 +34,6 @@ def test_a_rollback_queues_nothing(stint_testing):
 @pytest.mark.django_db
 def test_an_async_task_sees_the_transaction_of_the_test(stint_testing):
     order = place("rice")
-    call_command("relay")
     assert stint_testing.run() == 1
     order.refresh_from_db()
     assert order.is_shipped
