@@ -85,3 +85,13 @@ stint_add_test(torture/workflows ENV ${python_env}
   COMMAND ${workflows} --workflows 200 --kills 6 --terms 4 --restarts 2)
 stint_add_test(torture/workflows_long ENV ${python_env}
   COMMAND ${workflows} --workflows 1000)
+
+# The outbox on PostgreSQL, while senders, workers and Redis are killed.
+function(outbox_test name)
+  stint_add_test(torture/${name} WITH outbox-python outbox-node
+    ENV ${python_env} PYTHONDONTWRITEBYTECODE= NODE_PATH=/usr/share/nodejs
+    COMMAND ${databases} ${python} ${CMAKE_CURRENT_SOURCE_DIR}/outbox.py
+            $<TARGET_FILE:stint-cli> ${ARGN})
+endfunction()
+outbox_test(outbox --transactions 600 --faults 6)
+outbox_test(outbox_long)
