@@ -175,7 +175,7 @@ row_a_worker_is_DEAD() {
     until_true 20 "it is DEAD" eval 'stint workers | grep "other.*DEAD"'
     let_through
 }
-row_a_worker_has_trouble() {
+row_a_worker_has_a_problem() {
     mkdir no_zones
     TZDIR=$PWD/no_zones as worker worker zoneless --group zoned
     queue echo --group-name zoned --cronline '0 3 * * *' --timezone Europe/Rome
