@@ -9,7 +9,7 @@ local kind = require 'task.kind'
 local error_digest = require 'public.error_digest'
 local names = require 'public.names'
 local syntax = require 'public.syntax'
-local times = require 'public.times'
+local values = require 'public.values'
 
 local find, lower, match = string.find, string.lower, string.match
 
@@ -40,8 +40,7 @@ local function upper(text)
 end
 
 local function read_time(json, now)
-    local given = syntax.text_of(json) or tonumber(json)
-    local time = given and times.read(given)
+    local time = values.read_time(json)
     return time and math.max(time + (find(time, '^[-+]') and now or 0), 0)
 end
 
@@ -67,8 +66,8 @@ local READERS = {
     task_name = {read_lower, 'a string'},
     error = {read_lower, 'a string'},
     text = {read_lower, 'a string'},
-    from = {read_time, 'a time'},
-    ['until'] = {read_time, 'a time'},
+    from = {read_time, 'a time after 1990, or one such as "-5m"'},
+    ['until'] = {read_time, 'a time after 1990, or one such as "-5m"'},
     scheduled = {function(json) return json == 'true' or nil end, 'true'},
     limit_key = {function(json) return texts.limit_stored(syntax.text_of(json)) end, 'NAME or NAME/KEY'},
     waits_for = {function(json) return names.WAITS[read_lower(json) or ''] and read_lower(json) end,

@@ -120,6 +120,7 @@ function READERS.time(json)
     end
     return time
 end
+values.read_time = READERS.time
 
 function READERS.timeout(json, option)
     local x = number(json, option)

@@ -400,7 +400,8 @@ class Find(unittest.TestCase):
     def test_refusals(self):
         for filter in ({"staus": "FAILED"}, {"status": "LOST"}, {"tag": ""},
                        {"function": None}, {"limit": 0}, {"cursor": "0 ="},
-                       {"from": "soon"}, {"kind": "due", "status": "FAILED"}):
+                       {"from": "soon"}, {"from": 300}, {"until": "300"},
+                       {"kind": "due", "status": "FAILED"}):
             self.assertRegex(refusal(find, "l", **filter), "^INVALID", filter)
         self.assertRegex(refusal(find, "l", group_name="m"), "^KEY {stint:m} ")
 
