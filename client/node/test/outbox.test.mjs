@@ -86,10 +86,17 @@ function byHand(connect) {
     };
 }
 
-function knex(name, connection) {
-    const db = require('knex')({client: name, connection});
+function knex(name, connection, postProcessResponse) {
+    const db = require('knex')({client: name, connection, postProcessResponse});
     closers.push(() => db.destroy());
     return [db, (body) => db.transaction(body)];
+}
+
+// As postgres.js does with its option `camel`.
+function camelCased(result) {
+    const camel = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+    return result.rows.map((row) =>
+        Object.fromEntries(Object.entries(row).map(([name, value]) => [camel(name), value])));
 }
 
 function drizzle(name, driver) {
@@ -126,6 +133,7 @@ describe('only a commit queues, and a row is sent again before it is deleted', (
         ['mysql2', 'mysql', () => [mysql, byHand(() => mysql.getConnection())]],
         ['mysql2 with callbacks', 'mysql', () => [mysql.pool, byHand(() => mysql.getConnection())]],
         ['Knex', 'postgresql', () => knex('pg', {})],
+        ['Knex and renamed columns', 'postgresql', () => knex('pg', {}, camelCased)],
         ['Knex', 'mysql', () => knex('mysql2', MYSQL)],
         ['Drizzle', 'postgresql', () => drizzle('node-postgres', pool)],
         ['Drizzle', 'mysql', () => drizzle('mysql2', mysql)],
@@ -272,6 +280,9 @@ describe('the outbox', () => {
         const t = await stint.testing();
         await ship.options({start_time: '+1d'}).delayIn(pool, 1);
         assert.deepEqual([await t.advance(86399), await t.advance(1)], [0, 1]);
+        await ship.options({start_time: '+1d'}).delayIn(pool, 1);
+        t.skip(86399);
+        assert.deepEqual([await t.run(), await t.advance(1)], [0, 1]);
         await byHand(() => pool.connect())(async (tx) => {
             const job = await ship.delayIn(tx, 2);
             t.early = await job.result().catch((err) => err.code);

@@ -443,6 +443,9 @@ class Rules(Table, WithServer):
             self.assertRaises(stint.WaitTimeout, job.get)
             self.db.commit()
             self.assertEqual((t.advance(86399), t.advance(1)), (0, 1))
+            self.commit(ship.options(start_time="+1d"), 1)
+            t.skip(86399)
+            self.assertEqual((t.run(), t.advance(1)), (0, 1))
             self.assertEqual(self.commit(ship, 2).get(), [[2], {}, {}])
         with stint.testing(eager=True) as t:
             self.insert({"id": "plain"})

@@ -47,7 +47,7 @@ class Outbox {
     // See index.d.cts.
     async wake() {
         if (memory.active) {
-            await memory.active.rowsNote(true);
+            await memory.active.rowsCommitted();
             return;
         }
         this.#triesLeft = WAKE_TRIES;

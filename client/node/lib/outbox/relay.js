@@ -29,11 +29,17 @@ const REFUSALS = ['INVALID', 'EXISTS', 'NOTFOUND', 'STATE', 'TOOBIG'];
  * @property {boolean} wasSent
  * @property {number} ageMs */
 
+/** Columns count by their order, because a driver may rename them, as to camel case.
+ * @param {object} row @returns {any[]} */
+function valuesOf(row) {
+    return Object.values(row);
+}
+
 /** Asks the database what it is, so that no adapter has to know.
  * @param {Execute} execute @returns {Promise<string>} */
 async function databaseOf(execute) {
     try {
-        const [{version}] = await execute('select version() as version', []);
+        const [version] = valuesOf((await execute('select version() as version', []))[0]);
         return /^\d/.test(version) ? 'mysql' : 'postgresql';
     } catch (err) {
         return execute('select sqlite_version()', []).then(() => 'sqlite', () => Promise.reject(err));
@@ -86,8 +92,9 @@ class Relay {
     /** @param {any[]} page @returns {Promise<Row[]>} */
     async #rows(page) {
         const rows = [];
-        for (const {id: number, token, task: text, sent_ms: sentMs, age_ms: age} of page) {
-            const id = String(BigInt(number)), ageMs = memory.active ? 0 : Math.max(Number(age), 0);
+        for (const [number, token, text, sentMs, age] of page.map(valuesOf)) {
+            const id = String(BigInt(number));
+            const ageMs = memory.active?.rowAgeMs(token) ?? Math.max(Number(age), 0);
             const read = () => taskRead(token, text, ageMs, this.#keys);
             try {
                 const task = read();
@@ -179,7 +186,7 @@ class Relay {
 
     /** @param {string} group */
     async #report(group) {
-        const [{age_ms: ageMs, refused}] = await this.#sql('count');
+        const [ageMs, refused] = valuesOf((await this.#sql('count'))[0]);
         const groups = this.#client[GROUPS]().timed();
         await groups.caller.call('note_outbox', groups.route(group, RELAY), [
             ageMs === null ? '' : String(Math.max(Number(ageMs), 0)), String(refused)]);

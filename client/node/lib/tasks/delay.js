@@ -117,7 +117,7 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
                 await execute(INSERT, [token, rowWrite(task, all)]);
                 return [task.id];
             });
-            await memory.active?.rowsNote(false);
+            memory.active?.rowNote(token);
             afterCommit(db, wakeAll);
             return new RowJob(clientGet, task.id, task.group, result, token);
         },

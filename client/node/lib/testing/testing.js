@@ -90,6 +90,8 @@ class Worker {
     /** @type {Promise<unknown>} */
     #turn = Promise.resolve();
     #hasRows = false; // The test has used an outbox.
+    /** @type {Map<string, number>} when each row was inserted, by its token */
+    #insertedMs = new Map();
     #nRelays = 0; // that are under way
     #farMs = 0; // the latest time that a workflow has named
     /** @type {'new' | 'starting' | 'started'} */
@@ -231,11 +233,22 @@ class Worker {
         }
     }
 
-    /** @param {boolean} isCommitted */
-    async rowsNote(isCommitted) {
+    /** @param {string} token */
+    rowNote(token) {
         this.#hasRows = true;
-        if (isCommitted)
-            await this.queued();
+        this.#insertedMs.set(token, this.#call('CLOCK'));
+    }
+
+    /** Counts on the test's clock, which the database does not have.
+     * @param {string} token */
+    rowAgeMs(token) {
+        const nowMs = this.#call('CLOCK');
+        return nowMs - (this.#insertedMs.get(token) ?? nowMs);
+    }
+
+    async rowsCommitted() {
+        this.#hasRows = true;
+        await this.queued();
     }
 
     async queued() {

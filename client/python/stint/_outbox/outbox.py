@@ -64,7 +64,7 @@ class Outbox:
         after a commit. With Django and with a session of SQLAlchemy, `delay_in`
         does that for you."""
         if testing_switch.active:
-            testing_switch.active._note_rows(is_committed=True)
+            testing_switch.active._rows_committed()
             return
         new = threading.Event()
         bell = self._bells.setdefault(os.getpid(), new)

@@ -80,9 +80,9 @@ class Relay:
             "row %d of the outbox is refused: %s", id, text)
 
     def _rows(self, page: list[Any]) -> list[Row]:
-        rows, keys = [], keys_load()
+        rows, keys, test = [], keys_load(), testing_switch.active
         for id, token, text, sent_ms, age_ms in map(_values, page):
-            age_ms = 0 if testing_switch.active else max(int(age_ms), 0)
+            age_ms = test._row_age_ms(token) if test else max(int(age_ms), 0)
             try:
                 t = task_read(token, text, age_ms, keys)
             except Exception as why:  # Whatever a row has, it blocks no other.

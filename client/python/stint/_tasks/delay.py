@@ -149,7 +149,7 @@ class Call(Generic[P, R]):
             yield Job._of_row(t.id, t.group, token), [token, text]
         self._note_effect("delay_in")
         if testing_switch.active:
-            testing_switch.active._note_rows(is_committed=False)
+            testing_switch.active._note_row(token)
         adapters.after_commit(db, wake_all)
 
     def delay_in(self, db: Any, /, *args: P.args, **vars: P.kwargs) -> Job[R]:

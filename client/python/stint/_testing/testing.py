@@ -136,6 +136,7 @@ class Testing:
         self._replayed: str | None = None  # the function whose run has left
         self._far_ms = 0  # the latest time that a workflow has named
         self._has_rows = False  # The test has used an outbox.
+        self._inserted_ms: dict[str, int] = {}  # by the token of each row
         branch_order.install()
         self.skip(now)
 
@@ -314,10 +315,18 @@ class Testing:
         self._mocks[id(mock)] = mock
         return id(mock)
 
-    def _note_rows(self, is_committed: bool) -> None:
+    def _note_row(self, token: str) -> None:
         self._has_rows = True
-        if is_committed:
-            self._queued()
+        self._inserted_ms[token] = self._now_ms()
+
+    def _row_age_ms(self, token: str) -> int:
+        """Counts on the test's clock, which the database does not have."""
+        now_ms = self._now_ms()
+        return now_ms - self._inserted_ms.get(token, now_ms)
+
+    def _rows_committed(self) -> None:
+        self._has_rows = True
+        self._queued()
 
     def _queued(self) -> None:
         if self._is_eager and not self._held:
