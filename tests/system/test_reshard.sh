@@ -117,7 +117,7 @@ node "$from" CLUSTER SETSLOT "$slot" MIGRATING "$(node "$to" CLUSTER MYID)" \
     >/dev/null
 there=$(node "$from" HLEN "$base:task")
 asked() { # FUNCTION ARGUMENTS
-    printf 'ASKING\nFCALL stint_%s 1 %s 1 0 %s\n' "$1" "$base" "$2" |
+    printf 'ASKING\nFCALL stint_%s 1 %s %s\n' "$1" "$base" "$2" |
         redis-cli -p "$(port_of "$to")" | tail -n +2
 }
 contains "the old node sends them away" "ASK $slot" \
@@ -127,8 +127,10 @@ functions=$(grep -LF 'protocol.enter(ARGV)' "$here"/../../lua/verbs/*/*.lua |
     sed -E 's,.*/,,; s/\.lua//')
 functions+=" queue_task"
 [ "$(wc -w <<<"$functions")" -gt 30 ] || fail "only $functions"
+# These read their request first, so they need a right one.
+declare -A requests=([act]="'{\"action\":\"stop\",\"id\":\"t1\"}'" [explain]=t1 [find]='{}')
 for f in $functions; do
-    answer=$(asked "$f" "0 asked note +0 '' '' {}")
+    answer=$(asked "$f" "${requests[$f]:-"1 0 0 asked note +0 '' '' {}"}")
     contains "$f is refused" "TRYAGAIN the slot of these keys" "$answer" \
         >/dev/null
 done

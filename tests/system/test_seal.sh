@@ -145,7 +145,7 @@ exits "a broker queues" 0 curl -fsS "$url/api/v1/tasks" \
 contains "and decrypts" '"result":"s3cr-t-a"' "$(curl -s "$url/api/v1/tasks/a?output=1")"
 keyless broker without
 contains "one without the key says so" \
-    "\"args\":null,\"vars\":null,\"locked\":\"encrypted with key $first" \
+    "\"args\":null,\"vars\":null,\"context\":null,\"locked\":\"encrypted with key $first" \
     "$(curl -s "$url/api/v1/tasks/a?output=1")"
 
 # ---- The spool, and what is on disk ------------------------------------------
