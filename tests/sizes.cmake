@@ -94,8 +94,9 @@ set(alone_tests script/test_store "system/test_(clock|idle_calls|together)" fuzz
 set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
-set(first_tests torture/busy_day install/build "lint/(python|shell|tidy)" model/spin hosted/urls
-  "torture/.*campaign" "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
+set(first_tests "torture/busy_day.*" install/build "lint/(python|shell|tidy)" model/spin
+  hosted/urls "torture/.*campaign"
+  "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|doctor|drain|evalsha|golden|guides)"
   system/test_packages
