@@ -17,13 +17,16 @@ mkdirSync(at('node_modules'));
 symlinkSync(api.match(/^.*\/@opentelemetry(?=\/api\/)/)[0], at('node_modules/@opentelemetry'));
 
 const PROGRAM = `
+import {execFileSync} from 'node:child_process';
 import {appendFileSync} from 'node:fs';
+import {createRequire} from 'node:module';
 import {trace} from '@opentelemetry/api';
 import {NodeTracerProvider} from '@opentelemetry/sdk-trace-node';
-import {currentRun, serve, task} from '${new URL('../index.js', import.meta.url)}';
+import {currentRun, outbox, serve, task} from '${new URL('../index.js', import.meta.url)}';
 
 const add = task('add', () => trace.getTracer('app').startSpan('inner').end());
 const bug = task('bug', () => null.x);
+const ship = task('ship', () => null);
 const flow = task('flow', async () => {
     await currentRun().step('first', async () => trace.getTracer('app').startSpan('in step').end());
     await currentRun().step('second', async () => JSON.parse('{')).catch(() => {});
@@ -40,12 +43,20 @@ if (process.env.STINT_WORKER) {
     await jobs[0].result({timeout: 60});
     await (await flow.delay()).result({timeout: 60});
     await jobs[1].result({timeout: 60}).catch(() => {});
+
+    const db = createRequire(import.meta.url)('@libsql/client').createClient({url: ':memory:'});
+    const adapter = (sql, args) => db.execute({sql, args});
+    await db.execute(execFileSync(process.env.STINT, ['outbox', 'schema', 'sqlite'], {encoding: 'utf8'}));
+    const shipping = await ship.delayIn(adapter);
+    await outbox(adapter).relay();
+    await shipping.result({timeout: 60});
 }`;
 
 test('a run is linked to its queueing', () => {
     const entry = {child: [process.execPath, at('app.mjs')]};
     writeFileSync(at('app.mjs'), PROGRAM);
-    writeFileSync(at('worker.json'), JSON.stringify({tasks: {add: entry, bug: entry, flow: entry}}));
+    writeFileSync(at('worker.json'), JSON.stringify(
+        {tasks: {add: entry, bug: entry, flow: entry, ship: entry}}));
     server.worker('--config', at('worker.json'));
     execFileSync(process.execPath, [at('app.mjs')],
                  {env: {...process.env, STINT_URL: server.url}});
@@ -57,6 +68,7 @@ test('a run is linked to its queueing', () => {
     assert.equal(run['stint.attempt'], 1);
     assert.equal(spans.inner.parent, run.id);
     assert.equal(spans['run bug'].parent, spans['queue bug'].id);
+    assert.equal(spans['run ship'].parent, spans['queue ship'].id); // through the outbox
     assert.match(spans['run bug'].message, /properties of null/);
     assert.deepEqual([queue, run].map((span) => span['messaging.operation.name']), ['queue', 'run']);
     assert.deepEqual([run, spans['run bug'], spans['step first'], spans['step second']].map(

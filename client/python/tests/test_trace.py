@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: MIT
 """Spans, with OpenTelemetry's SDK in this process and in a worker's child."""
 import asyncio
+import os
+import sqlite3
+import subprocess
+from functools import partial
 
 import stint
 from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider, export
 from opentelemetry.sdk.trace.export import in_memory_span_exporter
+from redis_server import PROGRAM
 from test_calling import worker_start
 from test_client import WithServer
 
@@ -52,6 +57,25 @@ class Trace(WithServer):
                              ("queue seen", request.context))
             self.assertEqual(got, ["run seen", "%x" % request.context.trace_id,
                                    *["%x" % sent.context.span_id] * 2])
+
+    def test_a_row_of_the_outbox_keeps_its_trace(self):
+        worker_start(self.addCleanup, self.server, "test_trace", ["seen"])
+        self.addCleanup(stint.set_default_client,
+                        stint.set_default_client(self.client))
+        connect = partial(sqlite3.connect,
+                          os.path.join(self.server.dir.name, "db"))
+        with trace.get_tracer("app").start_as_current_span("request"), \
+                connect() as db:
+            db.execute(subprocess.check_output(
+                [PROGRAM, "outbox", "schema", "sqlite"], text=True))
+            job = seen.delay_in(db)
+        db.close()
+        sent, request = spans.get_finished_spans()[-2:]
+        with trace.get_tracer("app").start_as_current_span("relay"):
+            stint.outbox(connect)._relay()
+        self.assertEqual(job.get(120), [
+            "run seen", "%x" % request.context.trace_id,
+            *["%x" % sent.context.span_id] * 2])
 
     def test_each_step_has_a_span(self):
         worker_start(self.addCleanup, self.server, "test_trace", ["two_steps"])
