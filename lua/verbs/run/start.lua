@@ -55,11 +55,14 @@ local function start(w, id, r, tally, now, paused_turn)
         moves.finish(w, id, r, 'EXPIRED', now)
         return 'EXPIRED'
     end
-    -- If the clock has gone back since the assignment, a task that has never run waits for its time
-    -- again, as it would in the queue (verbs/duties/rewind.lua). Any other task stays due.
-    local is_early = r.next > now and r.start == 0
-    local loses_slots = r.limits and (is_early or limits.is_tightened(w, r))
-    if is_early or loses_slots or paused_turn then
+    -- The clock may have gone back since the assignment. A task that is taken from its worker stays
+    -- due, as in moves.give_back. One that would begin its first run waits for its time again, as
+    -- it would in the queue (verbs/duties/rewind.lua).
+    local is_tightened = r.limits and limits.is_tightened(w, r)
+    local is_taken = is_tightened or paused_turn
+    local is_early = not is_taken and r.next > now and r.start == 0
+    if is_taken or is_early then
+        local loses_slots = is_tightened or is_early and r.limits
         r.token = '-'
         local verb = events.tell_as(w, 'release')
         moves.requeue(w, id, r, is_early and r.next or math.min(r.next, now), nil,
