@@ -269,7 +269,8 @@ struct sim_task {
     int pruned;
     int64_t changed_ms; /* when its record did, by Redis's clock */
     int64_t starves_ms; /* it could have begun then (mono); 0: not */
-    int64_t slot_ms;    /* when it got the slots of its limits; 0: none */
+    int64_t slot_ms;    /* its field "slot" at the last look; 0: none */
+    int64_t passed_ms;  /* when that changed, as its limits let it pass */
     unsigned kept;      /* its field "keeps" at the last look */
     int is_to_stop;     /* stop_task said that it will be */
     int disabled;       /* the last word of disable or enable */

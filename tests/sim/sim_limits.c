@@ -259,6 +259,8 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         }
         waiting |= (uint64_t)is_at_gate(s, t) << line;
         doomed |= (uint64_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
+        if (slot_ms != t->slot_ms)
+            t->passed_ms = sim_redis_ms(s);
         t->slot_ms = slot_ms;
         t->kept = line >> SIM_LIMITS;
     }

@@ -112,6 +112,12 @@ static int is_ticket_of(const struct sim_task *t, const char *said,
              strcmp(said + len + 2, t->function) == 0));
 }
 
+/* The clock has gone back since the task was assigned for its first run. */
+static int is_before_its_time(const struct sim *s, const struct sim_task *t)
+{
+    return t->rec.start_ms == 0 && t->rec.next_ms > sim_redis_ms(s);
+}
+
 /* A start that happened, but was not heard of, is asked again. */
 static void check_held(struct sim *s, const struct sim_call_view *c,
                        const struct sim_task *t, const char *const *a,
@@ -122,7 +128,8 @@ static void check_held(struct sim *s, const struct sim_call_view *c,
     if (strcmp(c->verb, "start") == 0 && strcmp(word, "EXPIRED") != 0 &&
         strcmp(t->rec.status, "ASSIGNED") == 0)
         is_live = is_live && s->paused_ms[t->group] == 0 &&
-                  !sim_limits_are_tightened(s, c->key, t);
+                  !sim_limits_are_tightened(s, c->key, t) &&
+                  !is_before_its_time(s, t);
     if (is_live == (strcmp(word, "STALE") == 0))
         sim_fail(s, "%s of %s, which is %s, is answered %s", c->verb, t->id,
                  t->rec.status, word);
