@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 root=$(cd "$here/../.." && pwd)
 launcher=$(grep '^CMAKE_C_COMPILER_LAUNCHER:' \
-    "$(dirname "$STINT")/CMakeCache.txt" | cut -d= -f2)
+    "$(dirname "$STINT")/CMakeCache.txt" | cut -d= -f2-)
 
 mkdir "$tmp/parent"
 cd "$tmp/parent" || fail "no directory"
