@@ -59,6 +59,8 @@ sim_test(deployments_long --deployments --from 41 --seeds 400)
 sim_test(busy --busy --seeds 20)
 sim_test(busy_more --busy --from 21 --seeds 80)
 sim_test(busy_long --busy --from 101 --seeds 900)
+# The prefetched tasks of one part go back again and again.
+sim_test(busy_part --busy --seed 193)
 
 # Rare courses: a task is declared anew during the run that opens its breaker,
 # and a rollback brings back a task while it is refused for a cycle.

@@ -73,6 +73,7 @@ void assigned_refund(struct worker_group *g)
     struct served_groups *groups = &g->worker->groups;
     g->head->share.used -= group_share_cost(g, 1);
     groups->used = MIN(groups->used, g->head->share.used);
+    g->share.part_turn = g->share.start_turn;
 }
 
 /* A change of a prefetched task puts it back into its queue. If changes come

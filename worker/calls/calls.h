@@ -41,7 +41,8 @@ struct held_given assigned_read(const struct redisReply *reply, size_t i);
  * broadcast. */
 int assigned_take(struct worker_group *g, struct config *config,
                   struct held_given given);
-/* Takes an ASSIGNED task that will not start out of its group's share. */
+/* Takes an ASSIGNED task that will not start out of its group's share, and gives
+ * its part the turn back. */
 void assigned_refund(struct worker_group *g);
 /* Call it when Redis has taken back a prefetched task of the group. */
 void assigned_lose(struct worker_group *g);

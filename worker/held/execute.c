@@ -62,6 +62,8 @@ static void held_end(struct worker *w, struct held *h, enum run_outcome outcome,
 
 void held_begin(struct worker *w, struct held *h)
 {
+    if (!h->is_cast)
+        h->group->share.start_turn = ++w->groups.n_turns;
     if (held_lacks_step(h) ||
         (h->record.parents > 0 && h->run.parents == NULL)) {
         h->parents.stage = PARENTS_WANTED;

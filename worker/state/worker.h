@@ -233,6 +233,7 @@ struct worker_group {
         int64_t used, planned;
         int64_t turn; /* groups.n_turns when the group last brought tasks */
         int64_t part_turn;   /* the same for this part */
+        int64_t start_turn;  /* and for when one of its tasks last started */
         int slots, prefetch; /* how many tasks this part is to ask for now */
     } share;
 
