@@ -61,6 +61,8 @@ sim_test(busy_more --busy --from 21 --seeds 80)
 sim_test(busy_long --busy --from 101 --seeds 900)
 # The prefetched tasks of one part go back again and again.
 sim_test(busy_part --busy --seed 193)
+# A function has little room, and an empty group stands beside a backlog.
+sim_test(busy_narrow --busy --seed 530)
 
 # Rare courses: a task is declared anew during the run that opens its breaker,
 # and a rollback brings back a task while it is refused for a cycle.

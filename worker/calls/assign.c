@@ -117,6 +117,7 @@ static void on_assign(const struct redisReply *reply,
     for (size_t i = 3; i + 2 < reply_n(reply); i += 3)
         n_casts += assigned_take(g, config, assigned_read(reply, i));
     g->has_casts |= casts > 0 && n_casts == casts; /* there may be more */
+    w->rooms.took_wide &= reply_n(reply) > 3;
     if (gathering != NULL)
         gathering_on_reply(w, gathering, reply_n(reply) > 3);
     else

@@ -437,7 +437,8 @@ struct worker_rooms {
     int least;
     /* How many assigns in a row have left out functions with room. */
     int n_wide;
-    int took_wide; /* The last task was of a function with the most room. */
+    /* The last assign has brought a task of a function with the most room. */
+    int took_wide;
     int64_t look;
     int64_t rest_mono_ms; /* the latest rest_mono_ms of a function */
 };
