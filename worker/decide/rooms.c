@@ -7,8 +7,8 @@
  * - A narrow assign asks for as many as the function with the least room can
  *   start. This is the usual one.
  * - A wide assign asks for all free slots. It follows one that brought tasks of
- *   a function with much room, if more are due. It leaves functions out, and so
- *   cannot show that a group is empty. Only a narrow one ends the asking. */
+ *   a function with much room, if more are due. It leaves functions out, so
+ *   all groups are asked again after it, until a narrow one finds nothing. */
 #include <limits.h>
 #include <sys/param.h>
 
