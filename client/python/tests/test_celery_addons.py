@@ -44,6 +44,10 @@ class Addons(Case):
 
         worker = self.python("-m", "celery", "-A", "celery_app", "worker", "-E",
                              "-c", "1")
+        # `revoke` looks in the fleet's groups. After the flush, this process may
+        # take ten seconds to register them again, so wait for the worker to.
+        self.until(lambda: "worker-online" in types(None) and any(
+            row["group"] == "celery" for row in client.stats()))
         begins = ["task-received", "task-started"]
         later = shop.add.apply_async([1], countdown=3600)
         later.revoke()
