@@ -45,7 +45,8 @@ class Addons(Case):
         worker = self.python("-m", "celery", "-A", "celery_app", "worker", "-E",
                              "-c", "1")
         # `revoke` looks in the fleet's groups. After the flush, this process
-        # may take ten seconds to register them again. The worker is sooner.
+        # may take ten seconds to register them again, so we wait until the
+        # worker has registered them.
         self.until(lambda: "worker-online" in types(None) and any(
             row["group"] == "celery" for row in client.stats()))
         begins = ["task-received", "task-started"]
