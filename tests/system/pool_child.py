@@ -14,10 +14,17 @@ import subprocess
 import sys
 import threading
 import time
+from pathlib import Path
 
 NOTES = os.environ["NOTES"]
 ATTACHED = sys.argv[1:2] == ["attach"]
 OPTIONS = json.loads(os.environ.get("STINT_CHILD_OPTIONS", "{}"))
+# A program that needs some time to exit, because it has many small pages.
+LARGE = """import mmap, time
+pages = mmap.mmap(-1, 2 ** 29)
+pages[::mmap.PAGESIZE] = bytes(2 ** 29 // mmap.PAGESIZE)
+print(flush=True)
+time.sleep(600)"""
 lock = threading.Lock()
 
 
@@ -93,6 +100,20 @@ class Run:
         if then == "fail":
             return {"type": "failed", "error": "it gives up"}
         return self.do_wait(then)
+
+    def do_beside_exit(self, then):
+        """Answers while the program of another run frees its memory."""
+        program = subprocess.Popen(
+            [sys.executable, "-c", LARGE], stdout=subprocess.PIPE,
+            env=dict(os.environ, STINT_RUN="another"))
+        program.stdout.readline()
+        note("program", self.id, program.pid)
+        if then != "fail":
+            self.do_wait(then)
+        program.kill()
+        while Path(f"/proc/{program.pid}/statm").read_text()[0] != "0":
+            time.sleep(0.001)
+        return self.do_fail(self.id)
 
     def do_orphans(self, gate):
         """Leaves programs in the background, which end at once."""

@@ -111,6 +111,21 @@ equal "a child's result that is too large fails once" 1 \
     "$(field times_failed large)"
 leave
 
+# A neighbour's program that is exiting holds up no report, and retires no process.
+serve exits --python x --concurrency 2 --processes 1
+queue stays shared '["wait", "go5"]' --timeout 900
+until_true 10 "a neighbour runs" noted "run stays"
+queue errs shared '["beside_exit", "fail"]' --timeout 900
+until_true 60 "a failure is reported" has_status FAILED errs
+queue cancelled shared '["beside_exit", "never"]' --timeout 900
+until_true 60 "the next run shares the process" noted "program cancelled"
+"$STINT" stop-task cancelled >/dev/null
+until_true 60 "a stop is reported" has_status STOPPED cancelled
+logged exits event=retire && fail "the process was retired"
+touch go5
+ends COMPLETED stays
+leave
+
 # A shutdown gives back only the runs that it ends, after one signal or two.
 for n in 1 2; do
     serve "stops$n" --python x --concurrency 9 --processes 1 --grace 1 \

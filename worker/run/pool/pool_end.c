@@ -142,11 +142,11 @@ static void run_linger(struct pool_run *e, const char *why)
 
 enum leftover { LEFT_NOTHING, LEFT_DYING, LEFT_ALIVE };
 
-/* Kills the programs of a cancelled run. */
+/* Kills the programs of a cancelled run, and waits for those that exit. */
 static enum leftover cancelled_look(struct pool_run *e)
 {
     struct offspring found = programs_signal(e, SIGKILL);
-    if (found.n_own > 0 && e->n_looks++ < LOOKS_MAX)
+    if (found.n_own + found.n_ending > 0 && e->n_looks++ < LOOKS_MAX)
         return LEFT_DYING;
     return found.n_own + found.n_unclear > 0 && !is_attached(e) ? LEFT_ALIVE
                                                                 : LEFT_NOTHING;

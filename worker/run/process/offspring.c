@@ -95,7 +95,10 @@ static void process_visit(const struct search *s, pid_t pid, enum owner owner,
         children_visit(s, pid, owner, depth + 1, 0);
     if (began < s->began || owner == OWNER_OTHER)
         return;
-    if (owner == OWNER_UNKNOWN && !s->o->is_alone && !is_ending(pid))
+    int is_unclear = owner == OWNER_UNKNOWN && !s->o->is_alone;
+    if (is_unclear && is_ending(pid))
+        s->o->n_ending++;
+    else if (is_unclear)
         s->o->n_unclear++;
     else if (kill(pid, s->signal_number) == 0)
         s->o->n_own++;
@@ -159,7 +162,7 @@ void offspring_signal(struct offspring *o, int signal_number)
         now.tv_sec * 1000 + now.tv_nsec / 1000000 - o->age_ms - 1;
     const struct search s = {o, signal_number,
                              began_ms * sysconf(_SC_CLK_TCK) / 1000};
-    o->n_own = o->n_unclear = 0;
+    o->n_own = o->n_unclear = o->n_ending = 0;
     if (o->root == 0 || (o->mark != 0 && !o->is_adopted) ||
         access("/proc/thread-self/children", R_OK) < 0) {
         all_visit(&s);
