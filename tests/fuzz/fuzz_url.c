@@ -4,29 +4,37 @@
 
 #include "redis/url/conf.h"
 
-/* Does the password's text stand elsewhere in the URL, too, where it may be
- * shown? One that was decoded need not stand there at all. */
-static int is_elsewhere(const char *url, const char *password)
+/* Returns 1 if both have a password, and differ in nothing else but in what they
+ * show. */
+static int only_password_differs(const struct conf *c, const struct conf *other)
 {
-    const char *first = strstr(url, password);
-    return first != NULL &&
-           (strchr(url, '%') != NULL || strstr(first + 1, password) != NULL);
+    struct conf same;
+    memcpy(&same, other, sizeof(same));
+    memcpy(same.password, c->password, sizeof(same.password));
+    memcpy(same.shown, c->shown, sizeof(same.shown));
+    return other->password[0] != '\0' &&
+           strcmp(other->password, c->password) != 0 &&
+           memcmp(&same, c, sizeof(same)) == 0;
 }
 
-/* Where it is, as it is shown: names are decoded, ports are numbers. */
-static int is_address(const char *host, int port, const char *password)
+/* What is shown does not depend on the password. This changes each byte of the
+ * URL that may begin or end the password, and each first digit of an escape. */
+static void password_check(const struct conf *c, char *url)
 {
-    char shown[300];
-    snprintf(shown, sizeof(shown), "%s:%d", host, port);
-    return strstr(shown, password) != NULL;
-}
-
-static int is_of_node(const struct conf *c, const char *password)
-{
-    for (int i = 0; i < c->n_nodes + c->n_sentinels; i++)
-        if (is_address(c->nodes[i].host, c->nodes[i].port, password))
-            return 1;
-    return is_address(c->host, c->port, password);
+    const char first = c->password[0];
+    const char last = c->password[strlen(c->password) - 1];
+    for (char *at = url; *at != '\0'; at++) {
+        const char was = *at;
+        struct stint_err err = {0};
+        struct conf other;
+        if (was != first && was != last && (at == url || at[-1] != '%'))
+            continue;
+        *at = was == '6' ? '7' : '6';
+        if (conf_parse_url(&other, url, &err) == 0 &&
+            only_password_differs(c, &other))
+            must(strcmp(other.shown, c->shown) == 0);
+        *at = was;
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -47,13 +55,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             conf_of_node(&one, &c, &c.nodes[i]);
             must(one.n_nodes == 0 && one.host[0] != '\0');
         }
-        /* A long one cannot stand there by chance. */
-        if (strlen(c.password) > 12 && strlen(url) < 300 &&
-            !is_elsewhere(url, c.password) &&
-            strstr(c.path, c.password) == NULL &&
-            strstr(c.master, c.password) == NULL &&
-            !is_of_node(&c, c.password) && strstr(c.user, c.password) == NULL)
-            must(strstr(c.shown, c.password) == NULL);
+        if (c.password[0] != '\0')
+            password_check(&c, url);
     }
     free(url);
     return 0;
