@@ -6,6 +6,7 @@ overlap, those of `alone` and `other` cannot. Files in the working directory
 steer its start: `broken`, `loading`, and `hello.json` with more keys for hello.
 It notes what happens in $NOTES. With `attach ARG...` it starts a worker."""
 import contextlib
+import fcntl
 import json
 import os
 import socket
@@ -114,6 +115,28 @@ class Run:
         while Path(f"/proc/{program.pid}/statm").read_text()[0] != "0":
             time.sleep(0.001)
         return self.do_fail(self.id)
+
+    def do_locks(self, n_others):
+        """Hands a lock to a large grandchild that ignores SIGTERM, and kills
+        its parent at the cancel. The others slow down the worker's search."""
+        others = [subprocess.Popen(["sleep", "600"]) for _ in range(n_others)]
+        with open("lock", "w") as file:
+            try:
+                fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                note("overlap", self.id)
+            program = subprocess.Popen(
+                ["sh", "-c", 'trap "" TERM; "$@" & wait', "sh",
+                 sys.executable, "-c", LARGE],
+                stdout=subprocess.PIPE, pass_fds=[file.fileno()],
+                env=dict(os.environ, STINT_RUN=self.name))
+        program.stdout.readline()
+        note("locked", self.id)
+        self.cancelled.wait()
+        for one in (program, *others):
+            one.kill()
+            one.wait()
+        return {}
 
     def do_orphans(self, gate):
         """Leaves programs in the background, which end at once."""

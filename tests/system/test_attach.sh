@@ -51,6 +51,24 @@ equal "the application outlives the worker" "0 0" \
 equal "all ran in it" "$app" "$(awk '/^run/ {print $3}' "$NOTES" | sort -u)"
 equal "the task went back" QUEUED "$(field status held)"
 
+# The next run begins only when the programs of a cancelled one have exited, even
+# if the application orphans them as soon as it reads the cancel.
+for n_others in 0 200; do
+    start "locks$n_others" --concurrency 1 --group locks
+    first=first$n_others next=next$n_others
+    queue "$first" shared "[\"locks\", $n_others]" --timeout 900 --group locks
+    until_true 60 "a run has the lock" noted "locked $first"
+    queue "$next" shared '["locks", 0]' --timeout 900 --group locks
+    "$STINT" stop-task "$first" >/dev/null
+    until_true 60 "the next run has begun" noted "locked $next"
+    "$STINT" stop-task "$next" >/dev/null
+    ends STOPPED "$first" "$next"
+    equal "the lock was free" 0 "$(count_notes overlap)"
+    kill -TERM "$(last_note worker)"
+    ended "$app" 20
+    forget "$(last_note worker)"
+done
+
 start two --heartbeat 1
 until_true 10 "it runs again" noted "run held" 2
 kill_hard "$app"

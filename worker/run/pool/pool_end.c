@@ -209,9 +209,13 @@ void place_settle(struct pool_run *e)
 
 void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
 {
+    /* An application may end a program as soon as it reads the cancel. The
+     * orphans of that program are then no longer among its descendants. */
+    int has_programs = is_attached(e) && programs_signal(e, 0).n_own > 0;
     pool_run_set_due(e, now_ms + run_grace_ms(e->run, &e->pool->pools->o));
     pool_run_cancel(e, why);
     (void)programs_signal(e, SIGTERM);
+    e->has_programs |= has_programs;
     if (is_attached(e) && e->has_steps)
         place_ping(e->place, now_ms); /* for overstay_begin */
 }

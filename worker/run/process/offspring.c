@@ -13,7 +13,9 @@
 #include "orphan.h"
 
 #define DEPTH_MAX   32 /* generations; each keeps two files open */
-#define START_FIELD 22 /* in /proc/PID/stat */
+#define FLAGS_FIELD 9  /* in /proc/PID/stat */
+#define START_FIELD 22
+#define PF_EXITING  4 /* one of these flags */
 
 enum owner { OWNER_UNKNOWN, OWNER_RUN, OWNER_OTHER };
 
@@ -32,8 +34,8 @@ static FILE *proc_open(pid_t pid, const char *file)
     return fopen(path, "re");
 }
 
-/* When it began, in clock ticks since the boot. -1: it has ended. */
-static int64_t began_read(pid_t pid)
+/* A number from its file `stat`. -1: it has ended. */
+static int64_t stat_read(pid_t pid, int wanted)
 {
     char text[1024];
     FILE *file = proc_open(pid, "stat");
@@ -44,9 +46,15 @@ static int64_t began_read(pid_t pid)
     const char *at = strrchr(text, ')'); /* the end of field 2 */
     if (at == NULL || at[1] == '\0' || at[2] == 'Z' || at[2] == 'X')
         return -1;
-    for (int field = 2; at != NULL && field < START_FIELD; field++)
+    for (int field = 2; at != NULL && field < wanted; field++)
         at = strchr(at + 1, ' ');
     return at != NULL ? strtoll(at, NULL, 10) : -1;
+}
+
+/* When it began, in clock ticks since the boot. -1: it has ended. */
+static int64_t began_read(pid_t pid)
+{
+    return stat_read(pid, START_FIELD);
 }
 
 static enum owner owner_read(pid_t pid, const char *run)
@@ -67,16 +75,12 @@ static enum owner owner_read(pid_t pid, const char *run)
     return owner;
 }
 
-/* A process that is ending has given up its memory, and with it the environment
- * that named its run, a moment before it is a zombie. */
+/* A process that is ending gives up its memory first, and with it the
+ * environment that named its run. It keeps its files and locks until later. */
 static int is_ending(pid_t pid)
 {
-    FILE *file = proc_open(pid, "statm");
-    if (file == NULL)
-        return began_read(pid) < 0;
-    int first = fgetc(file);
-    fclose(file);
-    return first == '0' || first == EOF;
+    int64_t flags = stat_read(pid, FLAGS_FIELD);
+    return flags < 0 || (flags & PF_EXITING) != 0;
 }
 
 static void children_visit(const struct search *s, pid_t pid, enum owner owner,
@@ -146,9 +150,13 @@ static void all_visit(const struct search *s)
             continue;
         if (s->o->mark != 0 && orphan_mark(pid) == s->o->mark)
             process_visit(s, pid, OWNER_UNKNOWN, DEPTH_MAX);
-        else if (s->o->mark == 0 && began_read(pid) >= s->began &&
-                 owner_read(pid, s->o->run) == OWNER_RUN)
+        if (s->o->mark != 0 || began_read(pid) < s->began)
+            continue;
+        enum owner owner = owner_read(pid, s->o->run);
+        if (owner == OWNER_RUN)
             process_visit(s, pid, OWNER_RUN, 0);
+        else if (owner == OWNER_UNKNOWN && is_ending(pid))
+            s->o->n_ending++;
     }
     closedir(all);
 }
@@ -171,4 +179,6 @@ void offspring_signal(struct offspring *o, int signal_number)
     if (o->mark != 0) /* the worker has adopted these */
         children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->mark);
     children_visit(&s, o->root, OWNER_UNKNOWN, 0, 0);
+    if (o->mark != 0 && o->n_own == 0) /* it may have adopted more meanwhile */
+        children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->mark);
 }
