@@ -147,6 +147,13 @@ class Running(unittest.TestCase):
         self.assertEqual([e.traceback.split()[-1] for e in result.errors],
                          ["1", "2"])
 
+    def test_a_run_that_could_not_start_is_no_attempt(self):
+        result = ended(jobs.goes_back.enqueue())
+        runs = client.task_status(result.id, runs=True)["runs"]
+        self.assertGreater(len(runs), 1)
+        self.assertEqual((result.return_value, result.attempts, result.errors),
+                         (1, 1, []))
+
     def test_a_higher_priority_goes_first(self):
         client.pause_group("default")
         results = {n: jobs.lines_up.using(priority=n).enqueue()

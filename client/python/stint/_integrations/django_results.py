@@ -17,6 +17,8 @@ _STATUSES = {"QUEUED": Status.READY, "ASSIGNED": Status.READY,
 # The class of an error that no exception has caused, by the run's status.
 _CLASSES = {"FAILED": "stint.Error", "LOST": "stint.Error",
             "TIMEOUT": "builtins.TimeoutError", "STOPPED": "stint.Cancelled"}
+# The error of a run that has gone back unrun: see lua/verbs/run/release.lua.
+_UNRUN = "released: its worker could not start it, and logs why"
 # The head of a traceback that is neither in a group nor later in a chain.
 _TRACEBACK = re.compile(
     r"(?<!occurred:\n\n)(?<!exception:\n\n)(?<!\| )(?<!Group )"
@@ -55,7 +57,7 @@ def result_of(declared: Any, alias: str, status: Mapping[str, Any]) -> Any:
     """`declared` is the Task as its module has it. The status must have the
     output and the runs."""
     state = _STATUSES.get(status["status"], Status.FAILED)
-    runs = status["runs"][::-1]
+    runs = [run for run in status["runs"][::-1] if run["error"] != _UNRUN]
     begun = [run for run in runs if run["start_time"]]
     errors = [_error_of(run) for run in runs if run["status"] in _CLASSES]
     has_last_run = bool(runs) and runs[-1]["status"] == status["status"]

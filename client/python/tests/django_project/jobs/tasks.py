@@ -13,6 +13,7 @@ from django.db import connection, models
 from django.test.utils import CaptureQueriesContext
 
 import stint
+from stint._runs.outcome import unrun
 
 task = importlib.import_module(settings.PACKAGE).task
 signals = importlib.import_module(settings.PACKAGE + ".signals")
@@ -67,6 +68,14 @@ def third_time(context):
         raise KeyError(context.attempt)
     return [r.id, r.status, r.task.priority, r.enqueued_at.isoformat(),
             r.worker_ids, len(r.errors)]
+
+
+@task(takes_context=True)
+def goes_back(context):
+    """Its first run is reported like one that got no process in time."""
+    if notes.incr("goes_back") == 1:
+        raise unrun(RuntimeError("no process"))
+    return context.attempt
 
 
 @task
