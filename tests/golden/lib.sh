@@ -92,3 +92,14 @@ sync_in_node() {
     node --input-type=module -e 'import "./flows.mjs"; import {syncSchedules} from "stint";
         console.log(JSON.stringify(await syncSchedules("js")));'
 }
+
+sql() { # STATEMENTS: for the database of orders.py
+    "$STINT_PYTHON" -c 'import sqlite3, sys
+sqlite3.connect("orders.db", timeout=60).executescript(sys.argv[1])' "$1" || fail "$1"
+}
+
+rows_are() { # COUNT CONDITION: of the rows of its outbox
+    [ "$1" = "$("$STINT_PYTHON" -c 'import sqlite3, sys
+print(*sqlite3.connect("orders.db", timeout=60).execute(sys.argv[1]).fetchone())' \
+        "select count(*) from stint_outbox where $2")" ]
+}

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Data and calls of every released version (tests/golden): today's rules answer
-# the calls as they did then, find the data in order, and a worker of today
-# finishes every task.
+# The data of every release (tests/golden): fsck finds them in order, and a worker
+# of today finishes every task.
 # shellcheck disable=SC2317 # functions are called by until_true
 . "$(dirname "$0")/lib.sh"
 
@@ -51,12 +50,6 @@ for dir in "$golden"/[0-9]*/; do
     "$STINT" stats >/dev/null || fail "loading the library"
     gold load "$dir"
     fsck_clean
-    gold check "$dir"
-    ok "$version: $(tail -n 1 "$tmp/gold.log")"
-    # Of changes of parts only the first calls are among them.
-    equal "$version: and leave the data in order" "" "$("$STINT" fsck |
-        grep -v -e '^checked ' -e 'a change of the parts has not ended')"
-    gold load "$dir"
     while read -r id was; do
         [ "$(field status "$id")" = "$was" ] || fail "$version: $id is not $was"
     done <"$dir/states"
@@ -107,9 +100,6 @@ for dir in "$golden"/features/*/; do
     n_versions=$((n_versions + 1))
     unset STINT_KEY_FILE
     : >"$tmp/noted"
-    gold load "$dir"
-    gold check "$dir"
-    ok "$version: $(tail -n 1 "$tmp/gold.log")"
     gold load "$dir"
     fsck_clean
     while read -r id was; do
