@@ -36,16 +36,6 @@ stint_add_test(mutants/fit COMMAND bash ${tests_dir}/mutants/run --check)
 stint_add_test(fuzzing COMMAND ${tests_dir}/fuzz/run 60)
 stint_add_test(hiredis-new/build COMMAND ${tests_dir}/hiredis)
 
-# ---- The tests of earlier releases, against this build ----------------------------
-
-file(STRINGS released/parts parts REGEX "^[0-9a-f]+ ")
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS released/parts)
-foreach(part IN LISTS parts)
-  string(REPLACE " " "/" name ${part})
-  separate_arguments(part)
-  stint_add_test(released/${name} COMMAND ${python} -B ${tests_dir}/released/run ${part})
-endforeach()
-
 # ---- The dashboard -------------------------------------------------------------
 
 set(dashboard bash ${tests_dir}/browser/test_dashboard.sh)

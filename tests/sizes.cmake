@@ -43,7 +43,7 @@ set(long_tests
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_(.*_5.3|airflow)" python/django_6.0
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
-  fuzzing "released/(c328de18|49efee17)/.*"
+  fuzzing
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
   "[^/]+-[^/]+/script/test_(recover|refused|report|settings|stop_task)")
 
@@ -100,7 +100,7 @@ set(first_tests "torture/busy_day.*" install/build "lint/(python|shell|tidy)" mo
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|doctor|drain|evalsha|golden|guides)"
   system/test_packages
-  "node/(application|child|overlap|workflow_worker)" "released/.*")
+  "node/(application|child|overlap|workflow_worker)")
 set(first_properties COST 100)
 
 # Chromium, a broker and two workers compute where other tests wait, so they count as five
@@ -114,10 +114,10 @@ set(network_properties RESOURCE_LOCK network)
 
 # These install the packages that install/build makes.
 set(packaged_tests "install/(test|tutorial)_.*"
-  "system/test_(nestjs|node_libraries|python_apps)" "released/.*-frameworks")
+  "system/test_(nestjs|node_libraries|python_apps)")
 set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
 # These compile all of Stint, or compute for minutes, while other tests run.
 set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing "browser/.*"
-  system/test_python_apps "released/.*-frameworks")
+  system/test_python_apps)
 set(slow_properties TIMEOUT 2400)

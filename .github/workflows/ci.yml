@@ -30,7 +30,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # tests/released takes the tests of earlier releases from git
+          fetch-depth: 0 # tests/upgrade takes the previous release from git
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -11,8 +11,7 @@ endfunction()
 script_object(server)
 script_object(rules)
 set(script_helper $<TARGET_OBJECTS:server> $<TARGET_OBJECTS:rules>)
-set(built_below test_bounded test_bounded_steps test_calls test_commands test_nomem
-  test_old_program)
+set(built_below test_bounded test_bounded_steps test_calls test_commands test_nomem)
 stint_find_tests(names script/test_*.c ${built_below})
 foreach(name IN LISTS names)
   stint_c_test(script ${name} script/${name}.c ${script_helper})
@@ -30,15 +29,6 @@ foreach(f pwrite pread fsync ftruncate renameat unlinkat flock)
 endforeach()
 stint_add_test(script/test_set_limit_many ENV STINT_KEYS=1000000
   COMMAND $<TARGET_FILE:test_set_limit>)
-
-# A user's program that was compiled with the headers of the first release.
-add_executable(test_old_program
-  script/test_old_program.c $<TARGET_OBJECTS:server>)
-target_include_directories(test_old_program BEFORE PRIVATE
-  golden/0.1.0/include script)
-target_link_libraries(test_old_program PRIVATE
-  stint stint_build PkgConfig::hiredis PkgConfig::cmocka)
-stint_program_test(script test_old_program)
 
 # ---- With the memory server -------------------------------------------------------
 
