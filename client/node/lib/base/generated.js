@@ -37,7 +37,7 @@ const STEP_VALUE_BYTES_MAX = 524288;
 const STEP_CHILDREN_MAX = 250;
 const JOURNAL_BYTES_MAX = 16777216;
 const MAP_CHILDREN_MAX = 50000;
-const SCRIPT_LIBRARY = 5;
+const SCRIPT_LIBRARY = 6;
 
 /** An option of a task.
  * @typedef {object} Field
