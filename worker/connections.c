@@ -48,7 +48,7 @@ static int redis_probe(stint_worker *sw, struct stint_err *err)
 int connections_check(stint_worker *sw, struct stint_err *err)
 {
     struct conf *conf = &sw->conf;
-    if (conf_resolve(conf, sw->url, err) < 0)
+    if (conf_provide(sw->url, err) < 0 || conf_resolve(conf, sw->url, err) < 0)
         return -1;
     const char *space = conf_name_space(conf, sw->name_space);
     if (!task_group_is_valid(space, strlen(space)))

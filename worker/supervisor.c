@@ -543,7 +543,8 @@ int stint_supervisor_run(stint_supervisor *s, struct stint_err *err)
         return err_null(err, "s");
     int64_t back_off_ms = BACK_OFF_MIN_MS;
     struct conf conf;
-    if (conf_resolve(&conf, s->o.url, err) < 0)
+    if (conf_provide(s->o.url, err) < 0 ||
+        conf_resolve(&conf, s->o.url, err) < 0)
         return -1;
     for (int lives = 0;; lives++) {
         struct life l;

@@ -317,6 +317,9 @@ static int server_open(struct server *s, struct stint_err *err)
         server_signals(s, err) < 0 || server_http(s, err) < 0)
         return -1;
     server_files(s);
+    const char *url = to.url && *to.url ? to.url : getenv("STINT_URL");
+    if ((url == NULL || *url == '\0') && stint_embedded_start(err) < 0)
+        return -1;
     s->async = stint_async_open(&to, s->base, err);
     struct stint_duties_options duties = STINT_DUTIES_OPTIONS_INIT;
     duties.url = s->o->url;

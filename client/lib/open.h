@@ -13,7 +13,7 @@ struct client_settings {
     int64_t timeout_ms;     /* of a call with its retries */
     int64_t deadline_ms;    /* of one reply */
 };
-/* `o` may be NULL. May start the embedded Redis. Does not look at the spool. */
+/* `o` may be NULL. May wait for the embedded Redis. Ignores the spool. */
 int client_settings(struct client_settings *to, const struct stint_options *o,
                     struct stint_err *err);
 

@@ -12,6 +12,7 @@
 
 /* The least mark of a run. The lower bits tell which run it is. */
 #define MARK_LEAST (1 << 23)
+#define URL_CAP    600
 
 /* Set on threads that run C functions of a worker. */
 static _Thread_local const struct conf *inherited;
@@ -62,9 +63,37 @@ static int is_service(void)
     return embedded && strcmp(embedded, "no") == 0;
 }
 
+static int embedded_permit(struct stint_err *err)
+{
+    if (is_inside_run())
+        return access_refuse(err);
+    if (is_service())
+        return err_set(err, STINT_INVALID,
+                       "STINT_URL is not set, and a service starts no "
+                       "Redis of its own: set it in the environment, as by "
+                       "`dotenv run`, or for systemd in the .env file of "
+                       "the unit in /etc/stint");
+    return 0;
+}
+
+int stint_embedded_start(struct stint_err *err)
+{
+    ERR_OWN(err);
+    char url[URL_CAP];
+
+    return embedded_permit(err) ? -1 : embedded_start(url, sizeof(url), err);
+}
+
+int conf_provide(const char *url, struct stint_err *err)
+{
+    const char *named = url && *url ? url : getenv("STINT_URL");
+
+    return inherited || (named && *named) ? 0 : stint_embedded_start(err);
+}
+
 int conf_resolve(struct conf *c, const char *url, struct stint_err *err)
 {
-    char embedded[600];
+    char embedded[URL_CAP];
 
     if ((!url || !*url) && inherited) {
         *c = *inherited;
@@ -73,15 +102,8 @@ int conf_resolve(struct conf *c, const char *url, struct stint_err *err)
     if (!url || !*url)
         url = getenv("STINT_URL");
     if (!url || !*url) {
-        if (is_inside_run())
-            return access_refuse(err);
-        if (is_service())
-            return err_set(err, STINT_INVALID,
-                           "STINT_URL is not set, and a service starts no "
-                           "Redis of its own: set it in the environment, as by "
-                           "`dotenv run`, or for systemd in the .env file of "
-                           "the unit in /etc/stint");
-        if (embedded_start(embedded, sizeof(embedded), err))
+        if (embedded_permit(err) ||
+            embedded_find(embedded, sizeof(embedded), err))
             return -1;
         url = embedded;
     }

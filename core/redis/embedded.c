@@ -31,6 +31,7 @@
 
 #define START_MS 60000
 #define STOP_MS  30000
+#define FIND_MS  5000
 #define INFO_CAP 4096
 
 struct embedded {
@@ -595,6 +596,25 @@ int embedded_start(char *url, size_t url_cap, struct stint_err *err)
     int rc = embedded_start_locked(&e, dir, err);
     close(dir);
     return rc;
+}
+
+int embedded_find(char *url, size_t url_cap, struct stint_err *err)
+{
+    struct embedded e;
+    struct stint_err why = {0};
+    int64_t until = clock_mono_ms() + FIND_MS;
+    int has_place = embedded_paths(&e, &why) == 0;
+    char conf[sizeof(e.dir) + sizeof("/redis.conf")];
+
+    snprintf(conf, sizeof(conf), "%s/redis.conf", e.dir);
+    for (; has_place && clock_mono_ms() < until; pause_ms(20))
+        if (access(conf, F_OK) == 0)
+            return embedded_start(url, url_cap, err);
+    return err_set(
+        err, STINT_INVALID,
+        "STINT_URL is not set, and there is no embedded Redis. Set it to "
+        "the URL of your Redis. For development, start a worker or "
+        "run `stint embedded start`");
 }
 
 /* ---- Status and stop ---------------------------------------------------- */

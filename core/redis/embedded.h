@@ -13,4 +13,10 @@
  * redis-server in PATH, path too long for a socket: says which), TIMEOUT. */
 int embedded_start(char *url, size_t url_cap, struct stint_err *err);
 
+/* The same for a client, which must not create it. It exists if its redis.conf
+ * does, also while it does not run. Waits a few seconds for that, as a worker
+ * may have been started at the same moment.
+ * Errors besides: INVALID, if it does not exist. */
+int embedded_find(char *url, size_t url_cap, struct stint_err *err);
+
 #endif

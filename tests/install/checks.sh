@@ -24,9 +24,12 @@ no_redis=(env "PATH=$tmp/path")
 plainly=(env "PATH=$tmp/path:$tmp/path-redis")
 with_system_stint=(env "PATH=$tmp/path:$tmp/path-redis:$tmp/path-stint")
 
+# Leaves an empty embedded Redis that does not run.
 redis_reset() {
+    no_embedded
+    quietly "$STINT" embedded start
+    quietly redis-cli -s "$STINT_HOME/redis/redis.sock" FUNCTION FLUSH
     quietly "$STINT" embedded stop
-    rm -rf "$STINT_HOME/redis"
 }
 
 # application_run WHAT own|system: runs "${main[@]}" and "${serve[@]}" on an empty

@@ -639,6 +639,7 @@ static int act_cron(struct trial *t, struct stint_err *err)
 static void prepare_embedded(struct trial *t)
 {
     struct stint_err err = {0};
+    assert_int_equal(stint_embedded_start(&err), 0);
     stint *s = stint_open(NULL, &err);
     (void)t;
     assert_non_null(s);

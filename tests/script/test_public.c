@@ -299,6 +299,7 @@ static int is_missing(int kind)
     X(stint_duties_start,                                                      \
       duties_stopped(stint_duties_start(O(&duties), N(base), E)))              \
     X(stint_duties_stop, (stint_duties_stop(O(NULL)), 0))                      \
+    X(stint_embedded_start, stint_embedded_start(E))                           \
     X(stint_embedded_status, stint_embedded_status(N(&embedded), E))           \
     X(stint_embedded_stop, stint_embedded_stop(E))                             \
     X(stint_edit_task,                                                         \

@@ -273,6 +273,7 @@ static void embedded(const struct house *h)
 {
     struct stint_embedded_status st;
     CALL(h, STINT_OK, stint_embedded_stop(&err));
+    CALL(h, STINT_OK, stint_embedded_start(&err));
     CALL(h, STINT_OK, (stint_close(open_at(NULL, &err)), 0));
     CALL(h, STINT_OK, stint_embedded_status(&st, &err));
     CALL(h, STINT_OK, stint_embedded_stop(&err));

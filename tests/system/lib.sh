@@ -11,7 +11,9 @@ NOOP_MODULE=${NOOP_MODULE:-$(dirname "$STINT")/tests/noop.so}
 tmp=$(mktemp -d "${TMPDIR:-/tmp}/stint-test.XXXXXX")
 export STINT_HOME=$tmp/home
 unset STINT_URL STINT_KEY_FILE
-mkdir "$STINT_HOME"
+# The embedded Redis exists, so the first command that needs it starts it.
+mkdir -m 700 "$STINT_HOME" "$STINT_HOME/redis"
+: >"$STINT_HOME/redis/redis.conf"
 pids=()     # processes of ours still to be ended
 checks=0
 # A lease lasts 1.9 heartbeats, so none ends on a machine that stalls. A test that
@@ -102,6 +104,12 @@ until_true() {
         if ((++tries_made < 5)); then sleep 0.05; else sleep 0.15; fi
     done
     ok "$what"
+}
+
+# Makes the test begin as a new user does, without an embedded Redis.
+no_embedded() {
+    timeout 60 "$STINT" embedded stop >/dev/null 2>&1
+    rm -rf "$STINT_HOME/redis"
 }
 
 # The pid of the embedded Redis, empty if there is none.

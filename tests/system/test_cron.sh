@@ -96,7 +96,7 @@ exits "no time before the year 10000" 1 "$STINT" cron next '@yearly' \
     --from 9998-06-01T00:00:00Z
 exits "no Redis there, and none needed" 0 "$STINT" cron next '@daily' \
     --url "unix://$tmp/no.sock"
-equal "no Redis was started" "" "$(ls -A "$STINT_HOME")"
+equal "no Redis was started" "" "$(redis_pid)"
 exits "--help" 0 "$STINT" cron --help
 contains "tells of the fields" "day of week" "$out"
 passed

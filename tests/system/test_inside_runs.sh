@@ -79,7 +79,7 @@ contains "who may not is told what gives access" \
     '"may_queue": true for no in the worker' "$out"
 run d no "env -i $STINT queue-task sh"
 contains "also without an environment" "inside a task" "$out"
-[ ! -e "$STINT_HOME/redis" ] || fail "an embedded Redis was started"
+[ ! -e "$STINT_HOME/redis/redis.log" ] || fail "an embedded Redis was started"
 ok "no Redis is started inside of a run"
 
 # ---- env, setenv, exec ------------------------------------------------------

@@ -158,7 +158,8 @@ export LD_PRELOAD=$EIO_SHIM STINT_EIO=$STINT_EIO
 exec $(command -v redis-server) "\$@"
 END
 chmod +x "$tmp/bin/redis-server"
-PATH=$tmp/bin:$PATH "$STINT" queue-task noop --id z1 >/dev/null || fail "z1"
+PATH=$tmp/bin:$PATH "$STINT" embedded start >/dev/null || fail "embedded"
+"$STINT" queue-task noop --id z1 >/dev/null || fail "z1"
 touch "$STINT_EIO"
 until_true 30 "28: the embedded one refuses" until_refused
 # Stint's own probe of the disk succeeds here, but Redis's rewrite does not.

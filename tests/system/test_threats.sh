@@ -107,7 +107,8 @@ exits "a directory" 2 "$STINT" worker --config "$tmp" --drain
 # S27: the embedded Redis is its user's alone.
 unset STINT_URL
 export STINT_HOME=$tmp/home
-"$STINT" stats >/dev/null || fail "embedded"
+no_embedded
+"$STINT" embedded start >/dev/null || fail "embedded"
 [ "$(stat -c %a "$tmp/home/redis")" = 700 ] || fail "its directory"
 [ "$(stat -c %a "$tmp/home/redis/redis.sock")" = 600 ] || fail "the socket"
 port=$(redis-cli -s "$tmp/home/redis/redis.sock" CONFIG GET port | tail -n 1)

@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$here/doc_lib.sh"
 language=$1
+no_embedded
 doc_start "tutorial/$language.md"
 
 if [ "${2:-}" = packages ]; then

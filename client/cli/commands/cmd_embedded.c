@@ -9,8 +9,8 @@
 const char cmd_embedded_usage[] =
     "usage: stint embedded status|url|start|stop [options]\n"
     "\n"
-    "The embedded Redis is the private one that Stint starts if you name no\n"
-    "URL.\n"
+    "The embedded Redis is the private one that a worker or a broker starts\n"
+    "if you name no URL. Other commands use it, but never create it.\n"
     "\n"
     "  status            Show whether it runs, and where. The exit status\n"
     "                    is 1 if it does not.\n"
@@ -29,7 +29,7 @@ static int embedded_status(bool json, bool only_url)
         if (st.running)
             puts(st.url);
         else
-            message("the embedded Redis does not run; a command without --url "
+            message("the embedded Redis does not run; `stint embedded start` "
                     "starts it");
     } else if (json) {
         json_t *o = json_new_object();
@@ -54,7 +54,8 @@ static int embedded_start(bool json)
 {
     struct stint_err err = {0};
     unsetenv("STINT_URL");
-    stint *s = stint_open(NULL, &err);
+    /* Opening it loads the Lua library, which redis-cli needs. */
+    stint *s = stint_embedded_start(&err) ? NULL : stint_open(NULL, &err);
     if (!s)
         return error_print(&err);
     stint_close(s);

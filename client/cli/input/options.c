@@ -377,7 +377,6 @@ void common_spool(struct common *common)
 int common_options(const struct common *common, struct stint_options *o)
 {
     const char *url = common->url ? common->url : getenv("STINT_URL");
-    empty_url_warn(common->url);
     o->url = common->url;
     o->name_space = common->name_space;
     o->audit_as = "CLI";
@@ -403,6 +402,8 @@ stint *common_open(const struct common *common, int *status)
     stint *s = stint_open(&o, &err);
     if (!s)
         *status = error_print(&err);
+    else
+        empty_url_warn(common->url);
     return s;
 }
 

@@ -43,12 +43,12 @@ typedef struct stint_call stint_call;
 /* Returns a handle on `base`, which must outlive it. `o` may be NULL. The
  * handle keeps event_base_dispatch running until you close it.
  *
- * It does not wait for Redis, except to start the embedded one. The loop
+ * It does not wait for Redis, except for the embedded one. The loop
  * connects, and connects again whenever the connection is lost. Calls wait for
  * the connection until their timeout is over.
  *
- * Errors: INVALID (the URL is wrong), NOMEM, SYSTEM (the embedded Redis did not
- * start). */
+ * Errors: INVALID (the URL is wrong or missing), NOMEM, SYSTEM (the embedded
+ * Redis did not start). */
 STINT_API STINT_CHECKED stint_async *
 stint_async_open(const struct stint_options *o, struct event_base *base,
                  struct stint_err *err);

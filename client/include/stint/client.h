@@ -19,7 +19,7 @@ typedef struct stint stint;
 struct stint_options {
     size_t size;
     /* The URL of Redis. With NULL, Stint uses the worker's Redis inside a run,
-     * or else STINT_URL, or else the embedded Redis. */
+     * or else STINT_URL, or else the embedded Redis, if that exists. */
     const char *url;
     /* The prefix of all keys in Redis. NULL means "stint". */
     const char *name_space;
@@ -39,10 +39,10 @@ struct stint_options {
 /* Connects to Redis, and returns a handle that you close with stint_close. `o`
  * may be NULL. With a spool, the call succeeds even if Redis is away.
  *
- * Errors: INVALID (the URL is wrong), UNREACHABLE, AUTH, LOADING, PROTOCOL,
- * NOMEM, SYSTEM (the embedded Redis or STINT_KEY_FILE failed). With a spool,
- * INVALID also means that other users may read or change its directory, or that
- * the URL is "memory:". */
+ * Errors: INVALID (the URL is wrong or missing), UNREACHABLE, AUTH, LOADING,
+ * PROTOCOL, NOMEM, SYSTEM (the embedded Redis or STINT_KEY_FILE failed). With a
+ * spool, INVALID also means that other users may read or change its directory,
+ * or that the URL is "memory:". */
 STINT_API STINT_CHECKED stint *stint_open(const struct stint_options *o,
                                           struct stint_err *err);
 
@@ -1594,7 +1594,8 @@ STINT_API STINT_CHECKED int stint_cron_next(const struct stint_cron_options *o,
 
 /* ---- Embedded Redis ------------------------------------------------------ */
 
-/* The private Redis that Stint starts if no URL is given. */
+/* The private Redis that a worker or a broker starts if no URL is given. A
+ * client without a URL uses it, but never creates it. */
 struct stint_embedded_status {
     /* 1 if it answers. */
     int running;
@@ -1605,6 +1606,12 @@ struct stint_embedded_status {
     /* Its URL, which begins with "unix://". */
     char url[600];
 };
+
+/* Starts the embedded Redis unless it runs, and waits until it answers.
+ *
+ * Errors: AUTH (inside a run), INVALID (STINT_EMBEDDED is "no"), SYSTEM,
+ * TIMEOUT, UNREACHABLE. */
+STINT_API STINT_CHECKED int stint_embedded_start(struct stint_err *err);
 
 /* Fills *st with the status of the embedded Redis. */
 STINT_API STINT_CHECKED int

@@ -84,7 +84,8 @@ class Plain(unittest.TestCase):
         self.assertIn("STINT_URL is empty", said.output[0])
         client.assert_called_once_with("unix:///embedded")
 
-    def test_the_embedded_redis_is_found_outside_of_runs(self):
+    @mock.patch("stint._client.default_client._wait_end", return_value=0)
+    def test_the_embedded_redis_is_found_outside_of_runs(self, _):
         url = stint._client.default_client._embedded_url
         with mock.patch.dict(os.environ, STINT_HOME="/no such"):
             self.assertIsNone(url())

@@ -106,10 +106,14 @@ int conf_number(const char *at, size_t len, int min, int max, int *value,
                 const char *what, struct stint_err *err);
 
 /* conf_resolve.c. Parses the URL. url NULL or "": takes what conf_inherit was
- * given, else STINT_URL, else the embedded Redis, which it starts if need be.
- * Errors besides: AUTH, inside a run, which must be given access; INVALID, in a
- * service, whose tasks no other service would see there. */
+ * given, else STINT_URL, else the embedded Redis, which must exist.
+ * Errors besides: AUTH, inside a run, which must be given access; INVALID,
+ * without an embedded Redis, and in a service, whose tasks no other service
+ * would see there. */
 int conf_resolve(struct conf *c, const char *url, struct stint_err *err);
+/* Creates the embedded Redis if conf_resolve would look for it. Only a worker
+ * and a broker may call this. */
+int conf_provide(const char *url, struct stint_err *err);
 
 /* Makes conf_resolve find c on the calling thread, for C functions that a
  * worker runs. NULL: nothing. Borrowed until the thread ends. */

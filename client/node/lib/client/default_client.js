@@ -4,6 +4,7 @@
 const {spawnSync} = require('node:child_process');
 const {existsSync} = require('node:fs');
 const path = require('node:path');
+const {performance} = require('node:perf_hooks');
 
 const {StintError} = require('../base/errors.js');
 const {ownProgram} = require('../base/files.js');
@@ -11,31 +12,41 @@ const {Client} = require('./client.js');
 
 let current = null;
 
-// Returns the URL of the user's embedded Redis (core/redis/embedded.c), or
-// undefined. If the package has the program, that starts it. A run gets only the
-// Redis that its worker names.
+// A worker may have been started at the same moment as this process, which
+// therefore waits for the embedded Redis, but only once.
+const WAIT_MS = 5000;
+/** @type {number | undefined} */
+let waitEnd;
+
+// Returns the URL of the user's embedded Redis (core/redis/embedded.h), if that
+// exists. If it does not run, the package's program starts it again. A run gets only
+// the Redis that its worker names.
 function embeddedUrl() {
-    if (process.env.STINT_WORKER)
+    const folder = embeddedFolder();
+    if (process.env.STINT_WORKER || process.env.STINT_EMBEDDED === 'no' ||
+        !path.isAbsolute(folder))
         return undefined;
-    const program = ownProgram();
-    if (program === undefined)
-        return runningUrl();
-    const started = spawnSync(program, ['embedded', 'start'], {encoding: 'utf8'});
-    const url = started.stdout?.trim() || runningUrl();
-    if (url === undefined)
-        throw new StintError('INVALID', started.error?.message ??
-                             started.stderr.trim().replace(/^stint: /, ''));
-    return url;
+    const program = ownProgram(), socket = path.join(folder, 'redis.sock');
+    const sign = program === undefined ? socket : path.join(folder, 'redis.conf');
+    while (!existsSync(sign)) {
+        if (performance.now() >= (waitEnd ??= performance.now() + WAIT_MS))
+            return undefined;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    }
+    if (program !== undefined) {
+        const started = spawnSync(program, ['embedded', 'start'], {encoding: 'utf8'});
+        if (started.status !== 0)
+            throw new StintError('INVALID', started.error?.message ??
+                                 started.stderr.trim().replace(/^stint: /, ''));
+    }
+    return `unix://${socket.replace(/[%?#]/g, encodeURIComponent)}`;
 }
 
-function runningUrl() {
+function embeddedFolder() {
     const {STINT_HOME, XDG_STATE_HOME = '', HOME = '.'} = process.env;
     const state = path.isAbsolute(XDG_STATE_HOME) ? XDG_STATE_HOME
                                                   : path.join(HOME, '.local/state');
-    const socket = path.join(STINT_HOME || path.join(state, 'stint'),
-                             'redis/redis.sock');
-    return path.isAbsolute(socket) && existsSync(socket)
-        ? `unix://${socket.replace(/[%?#]/g, encodeURIComponent)}` : undefined;
+    return path.join(STINT_HOME || path.join(state, 'stint'), 'redis');
 }
 
 /** Returns the default client, and makes one if there is none.

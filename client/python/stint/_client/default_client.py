@@ -6,6 +6,7 @@ import logging
 import os
 import subprocess
 import threading
+import time
 from functools import cache
 from pathlib import Path
 from urllib.parse import quote
@@ -20,27 +21,41 @@ _making = threading.RLock()  # or each thread may make one, with its connections
 
 
 def _embedded_url() -> str | None:
-    """Returns the URL of the user's embedded Redis. If the package has the
-    program, that starts it. A run gets only the Redis that its worker names."""
-    if os.environ.get("STINT_WORKER"):
+    """Returns the URL of the user's embedded Redis, if that exists. If it does
+    not run, the package's program starts it again. A run gets only the Redis
+    that its worker names."""
+    if (os.environ.get("STINT_WORKER")
+            or os.environ.get("STINT_EMBEDDED") == "no"):
         return None
-    if not _PROGRAM.exists():
-        return _running_url()
-    started = subprocess.run([_PROGRAM, "embedded", "start"], text=True,
-                             stdin=subprocess.DEVNULL, capture_output=True)
-    url = started.stdout.strip() or _running_url()
-    if url is None:
-        raise Error(started.stderr.strip().removeprefix("stint: "), "INVALID")
-    return url
+    folder, can_start = _embedded_folder(), _PROGRAM.exists()
+    socket = os.path.join(folder, "redis.sock")
+    sign = os.path.join(folder, "redis.conf") if can_start else socket
+    while not os.path.exists(sign):
+        if time.monotonic() >= _wait_end():
+            return None
+        time.sleep(0.02)
+    if can_start:
+        started = subprocess.run([_PROGRAM, "embedded", "start"], text=True,
+                                 stdin=subprocess.DEVNULL, capture_output=True)
+        if started.returncode != 0:
+            raise Error(started.stderr.strip().removeprefix("stint: "),
+                        "INVALID")
+    return "unix://" + quote(socket)
 
 
-def _running_url() -> str | None:
+@cache
+def _wait_end() -> float:
+    """A worker may have been started at the same moment as this process, which
+    therefore waits for the embedded Redis, but only once."""
+    return time.monotonic() + 5
+
+
+def _embedded_folder() -> str:
     state = os.environ.get("XDG_STATE_HOME", "")
     if not os.path.isabs(state):
         state = os.path.expanduser("~/.local/state")
     home = os.environ.get("STINT_HOME") or os.path.join(state, "stint")
-    socket = os.path.abspath(os.path.join(home, "redis/redis.sock"))
-    return "unix://" + quote(socket) if os.path.exists(socket) else None
+    return os.path.abspath(os.path.join(home, "redis"))
 
 
 @cache
@@ -65,7 +80,8 @@ if hasattr(os, "register_at_fork"):  # Windows has no fork
 
 def default_client() -> Client:
     """Returns the client that was set. Otherwise each process makes one for
-    $STINT_URL, or else for the embedded Redis, when it first needs it."""
+    $STINT_URL, or else for the embedded Redis, when it first needs it. It never
+    creates the embedded Redis."""
     if _chosen is not None:
         return _chosen
     with _making:
