@@ -33,8 +33,7 @@ enum duty {
     DUTY_SETTLE = 16,
     DUTY_DELIVER = 32,
     DUTY_SAMPLE = 64,
-    DUTY_SETTINGS = 128,
-    DUTY_ASK_OLD = 256
+    DUTY_SETTINGS = 128
 };
 
 /* How long to wait if a broadcast has found no worker. */
@@ -277,14 +276,11 @@ static void reaper_on_duty(const struct redisReply *reply,
         return;
     }
     if (g->doing == SCRIPT_SAMPLE) {
-        g->script_losses = r->script_losses;
         g->is_counting = reply_i64(reply, 2) == 1;
         if (g->is_counting) {
             g->sample_mono_ms = g->idle_mono_ms = now_ms + SAMPLE_AGAIN_MS;
             if (g->sample_mono_ms < g->look_mono_ms)
                 g->look_mono_ms = g->sample_mono_ms;
-        } else if (r->caller->no_functions) {
-            g->due |= DUTY_ASK_OLD;
         }
         reaper_next(g, now_ms); /* The next look keeps its time. */
         return;
@@ -435,8 +431,6 @@ static void reaper_plan_sample(struct reaper_group *g, const char *word,
                                int64_t redis_ms, int64_t now_ms,
                                int64_t *wait_ms)
 {
-    if (word[0] == '\0')
-        return; /* An older library does not send it. */
     snprintf(g->heard, sizeof(g->heard), "%s", word);
     int is_idle = strcmp(g->heard, g->sampled) == 0;
     if (now_ms >= g->sample_mono_ms && (!is_idle || now_ms >= g->idle_mono_ms))
@@ -468,28 +462,6 @@ static int reaper_may_sample(struct reaper_group *g, int64_t now_ms)
     return 1;
 }
 
-/* Returns whether the group must be searched for old schedules again
- * (lua/features/old_schedules.lua). If Redis has lost the script of sample, it
- * has also lost the scripts by which readers see that an older program ran. */
-static int reaper_starts_over(const struct reaper_group *g)
-{
-    struct reaper *r = g->reaper;
-    r->script_losses +=
-        r->caller->no_functions && r->caller->lacks[SCRIPT_SAMPLE];
-    return g->script_losses != r->script_losses;
-}
-
-static void reaper_on_old(const struct redisReply *reply,
-                          const struct stint_err *err, void *arg)
-{
-    struct reaper_group *g = arg;
-    const struct redisReply *exists = reply_at(reply, 0);
-    (void)err; /* Without an answer, Redis may have them. */
-    g->has_old_scripts = exists == NULL || exists->integer != 0;
-    g->busy = 0;
-    reaper_go_on(g);
-}
-
 /* ---- Duties ---------------------------------------------------------------- */
 
 /* Returns how many ended tasks one part may keep. Ids spread the tasks evenly
@@ -506,8 +478,7 @@ static void reaper_call(struct reaper_group *g, enum script_id id)
 {
     struct args a;
     args_init(&a);
-    args_add_i64(&a,
-                 id == SCRIPT_SAMPLE ? reaper_starts_over(g) : REAP_TASKS_MAX);
+    args_add_i64(&a, id == SCRIPT_SAMPLE ? 0 : REAP_TASKS_MAX);
     /* If Redis stops during this call, the heartbeats of other workers wait,
      * too. */
     int64_t until_ms,
@@ -521,10 +492,8 @@ static void reaper_call(struct reaper_group *g, enum script_id id)
     }
     if (id == SCRIPT_PRUNE)
         args_add_i64(&a, reaper_retains(g));
-    if (id == SCRIPT_SAMPLE) {
+    if (id == SCRIPT_SAMPLE)
         args_add_i64(&a, !g->is_in_touch);
-        args_add_i64(&a, g->has_old_scripts);
-    }
     g->busy = 1;
     g->doing = id;
     reaper_send(g->reaper, id, g->name, &a, reaper_on_duty, g);
@@ -627,12 +596,6 @@ static void reaper_next(struct reaper_group *g, int64_t now_ms)
     if (g->due & DUTY_SETTINGS) {
         g->due &= ~DUTY_SETTINGS;
         reaper_copy_settings(g);
-        return;
-    }
-    if (g->due & DUTY_ASK_OLD) {
-        g->due &= ~DUTY_ASK_OLD;
-        g->busy = 1;
-        script_ask_old(g->reaper->caller, g->name, reaper_on_old, g);
         return;
     }
     if (g->due & DUTY_DELIVER) {

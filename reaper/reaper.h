@@ -57,9 +57,8 @@ struct reaper {
     int fleet_busy; /* The fleet's correction is under way. */
     /* The start of the second in which n_samples and n_steps count. */
     int64_t samples_mono_ms;
-    int n_samples;     /* samples in that second */
-    int n_steps;       /* further steps of counting in that second */
-    int script_losses; /* how often Redis lacked sample's script */
+    int n_samples; /* samples in that second */
+    int n_steps;   /* further steps of counting in that second */
     /* It is owned, or NULL if memory is not watched. */
     struct reaper_memory *memory;
     int64_t n_calls;        /* how many calls it has made */

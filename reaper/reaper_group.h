@@ -37,9 +37,7 @@ struct reaper_group {
     int64_t sample_mono_ms; /* DUTY_SAMPLE waits until then. */
     int64_t idle_mono_ms;   /* In an idle group, it also waits until then. */
     int is_counting;        /* The last sample asked for another one soon. */
-    int script_losses;      /* the reaper's script_losses at the last sample */
     int is_in_touch;        /* No call has failed since its last sample. */
-    int has_old_scripts;    /* Redis has the scripts of an older program. */
     char heard[48];         /* what wake last said of the group's activity */
     char sampled[48];       /* what it had said at the last sample */
     int has_settings;       /* It is an open part of a group in parts. */

@@ -345,19 +345,6 @@ static void script_ask_exists(struct script_caller *c, const char *key)
     store_call_at(c->store, key, 2 + SCRIPT_N, argv, len, script_on_exists, c);
 }
 
-void script_ask_old(struct script_caller *c, const char *group,
-                    store_reply_fn fn, void *arg)
-{
-    /* This is the SHA-1 of the script queue_task of 0.1.0, which loads all its
-     * scripts at once. */
-    const char *argv[] = {"SCRIPT", "EXISTS",
-                          "5e666980138c3ae0aef5af72994dbb39d790d794"};
-    const size_t len[] = {6, 6, 40};
-    char key[KEY_CAP];
-    script_base_key(c, key, group);
-    store_call_at(c->store, key, 3, argv, len, fn, arg);
-}
-
 /* Loads the script that tells the version; the others follow when needed. */
 static void script_load_first(struct script_caller *c, struct script_wait *w)
 {

@@ -218,11 +218,6 @@ void script_caller_init(struct script_caller *c, struct store *store,
 void script_load(struct script_caller *c, const char *group, script_done_fn fn,
                  void *arg);
 
-/* Asks whether a program of 0.1.0 has loaded its own scripts into the node with
- * the group's keys. The reply is that of SCRIPT EXISTS. */
-void script_ask_old(struct script_caller *c, const char *group,
-                    store_reply_fn fn, void *arg);
-
 /* Returns the text of a script for SCRIPT LOAD, which the caller frees. Returns
  * NULL without memory. */
 char *script_text(enum script_id id);

@@ -1,18 +1,12 @@
--- Finds the schedules that an older version has stored, because that version kept no index
--- (features/schedules.lua). The reaper searches all records in small steps, and adds what it finds
--- to the index. It does so once. Until it has finished, readers search the rest themselves.
+-- Adds the schedules in data of 0.1.0 to the index (features/schedules.lua), which that data lacks.
+-- The reaper searches all records of a group once, in small steps. Until it has finished, readers
+-- search the rest themselves.
 --
--- On a server without FUNCTION, an old program runs its own scripts. So it can store or change a
--- schedule at any time, and leaves no trace but those scripts in Redis's cache, which Lua cannot
--- see. While the cache has them, readers search all records (client/lib/look/schedules.c), and the
--- reaper repeats its search every hour. It also starts over when the cache has been emptied.
---
--- Two fields of :ended say how far the search is. A group that needs only one step has neither.
---   indexed     the cursor in :state, or 0 when the search has ended
---   indexed_at  when the last search ended
+-- The field `searched` of :ended is the cursor in :state, or 0 when nothing is left to search. A
+-- new group gets the 0 from its first sample, or from a call that fills it with many tasks.
 local keys = require 'base.keys'
-local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
+local put = require('base.writer').put
 local records = require 'base.records'
 local recent = require 'task.recent'
 local schedules = require 'features.schedules'
@@ -57,42 +51,34 @@ local function search(base, cursor, most, found)
     return cursor, steps
 end
 
--- Returns the two fields of :ended, or false values.
-local function progress(base)
-    return unpack(redis.call('HMGET', base .. keys.ENDED, 'indexed', 'indexed_at'))
+-- Returns the cursor from which the search goes on, or nil if the index has all schedules.
+function old_schedules.unsearched(base)
+    local cursor = redis.call('HGET', base .. keys.ENDED, 'searched')
+    return cursor ~= '0' and (cursor or '0') or nil
 end
 
--- Forgets all searches, so that readers search by themselves until the reaper has done so again.
-function old_schedules.start_over(base)
-    redis.call('HDEL', base .. keys.ENDED, 'indexed', 'indexed_at')
+-- Spares a group the search if it has no records before it gets `n` new tasks. A few tasks do not
+-- pay for this, because one step searches them.
+function old_schedules.skip_if_new(w, n)
+    if n >= STEP and redis.call('EXISTS', w.base .. keys.STATE) == 0 then
+        put(w, 'HSET', w.base .. keys.ENDED, 'searched', '0')
+    end
 end
 
 -- Takes the reaper's next steps, and returns true if records are left. `how` has these flags:
---   is_busy          Take only one step.
---   was_cut_off      Redis may have restarted, after which a cursor skips records.
---   has_old_scripts  Redis's cache has the scripts of an old program.
-function old_schedules.index_some(base, now, how)
-    local stored, ended_at = progress(base)
-    local is_stale = how.has_old_scripts and math.abs(now - (tonumber(ended_at) or 0)) >= HOUR
-    if stored == '0' and not is_stale then
+--   is_busy      Take only one step.
+--   was_cut_off  Redis may have restarted, after which a cursor skips records.
+function old_schedules.index_some(base, how)
+    local from = old_schedules.unsearched(base)
+    if not from then
         return false
     end
-    local from = not how.was_cut_off and stored or '0'
-    local cursor, steps = search(base, from, how.is_busy and 1 or REAPER_STEPS, function(id, score)
-        redis.call('ZADD', base .. keys.SCHEDULES, score, id)
-    end)
-    if cursor ~= '0' then
-        redis.call('HSET', base .. keys.ENDED, 'indexed', cursor)
-    elseif stored or steps > 1 then
-        redis.call('HSET', base .. keys.ENDED, 'indexed', cursor, 'indexed_at', num(now))
-    end
+    local cursor = search(base, how.was_cut_off and '0' or from, how.is_busy and 1 or REAPER_STEPS,
+                          function(id, score)
+                              redis.call('ZADD', base .. keys.SCHEDULES, score, id)
+                          end)
+    redis.call('HSET', base .. keys.ENDED, 'searched', cursor)
     return cursor ~= '0'
-end
-
--- Returns the cursor from which a reader must search, or nil if the index has all schedules.
-function old_schedules.unsearched(base)
-    local cursor, ended_at = progress(base)
-    return not ended_at and (cursor or '0') or nil
 end
 
 -- Takes a reader's next steps, and writes nothing. Returns the next cursor, the schedules that the

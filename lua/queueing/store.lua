@@ -23,6 +23,7 @@ local placement = require 'task.placement'
 local request = require 'task.request'
 local simple = require 'task.simple'
 local callers = require 'features.callers'
+local old_schedules = require 'features.old_schedules'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
@@ -252,6 +253,7 @@ function store.all_tasks(w, q)
         own_row = {turn = 0}, -- for each task that has a row to itself
         alike_until = 0, -- up to this index, the tasks differ from task i only in id and payload
     }
+    old_schedules.skip_if_new(w, q.n)
     local i, tasks, has_large = 1, out.tasks, false
     while i <= q.n do
         out.alike_until = q.alike_until[i] or out.alike_until

@@ -70,24 +70,33 @@ TEST(test_a_reader_finds_more_old_schedules_than_a_page_has)
     assert_int_equal(listed("0", 0), 40);
 }
 
-static void search_finish(const char *has_old_scripts)
+static void search_finish(void)
 {
-    while (strstr(ASK("sample", "0", "0", has_old_scripts), " 1") != NULL)
+    while (strstr(ASK("sample"), " 1") != NULL)
         continue;
 }
 
-TEST(test_the_reaper_searches_again_only_beside_an_old_program)
+TEST(test_the_reaper_searches_once)
 {
     others_queue(700);
-    search_finish("0");
     old_store("s0");
-    search_finish("1");
-    rules_now += HOUR;
-    search_finish("0");
-    REDIS("0", "ZCARD {stint:main}:schedules");
-    search_finish("1");
+    /* The end of a search by 0.3.0 does not count. */
+    REDIS("2", "HSET {stint:main}:ended indexed 0 indexed_at 1");
+    search_finish();
     REDIS("1", "ZCARD {stint:main}:schedules");
-    assert_int_equal(listed("0", 0), 1);
+    old_store("s1");
+    rules_now += HOUR;
+    ASK("sample", "1", "1", "1");
+    search_finish();
+    REDIS("1", "ZCARD {stint:main}:schedules");
+}
+
+TEST(test_a_new_group_is_not_searched_after_its_first_sample)
+{
+    rules_queue("u", "disabled=1");
+    ASK("sample");
+    others_queue(700);
+    assert_string_equal(ASK("schedules", "", "0"), "");
 }
 
 /* A cursor from before a restart of Redis may be anywhere. This one is at the end. */
@@ -96,22 +105,11 @@ TEST(test_a_search_that_was_cut_off_begins_anew)
     others_queue(700);
     for (int i = 0; i < 20; i++)
         old_store(rules_text("s%d", i));
-    REDIS("1", "HSET {stint:main}:ended indexed 1023");
+    REDIS("1", "HSET {stint:main}:ended searched 1023");
     ASK("sample", "0", "1");
-    search_finish("0");
+    search_finish();
     REDIS("20", "ZCARD {stint:main}:schedules");
     ASSERT_NO_WRITE(ASK("sample", "0", "1"));
-}
-
-TEST(test_the_reaper_starts_over_when_it_is_told_to)
-{
-    others_queue(700);
-    while (strstr(ASK("sample", "0"), " 1") != NULL)
-        continue;
-    old_store("s0");
-    ASK("sample", "1");
-    assert_int_equal(listed("0", 0), 1);
-    assert_int_equal(listed("0", 1), 1);
 }
 
 TEST(test_a_search_finds_a_schedule_that_an_older_version_has_enabled)
@@ -143,7 +141,7 @@ TEST(test_a_schedule_of_an_older_version_is_found_with_its_runs)
     while (strstr(ASK("sample"), " 1") != NULL)
         assert_in_range(++calls, 2, 8);
     assert_int_not_equal(calls, 1);
-    REDIS("0", "HGET {stint:main}:ended indexed");
+    REDIS("0", "HGET {stint:main}:ended searched");
     assert_non_null(strstr(ASK("schedules", "", "1"),
                            "f {} 8 {1} failing FAILED:5:0 COMPLETED:8:0 "));
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");

@@ -40,30 +40,25 @@ stopped() {
 }
 until_true 10 "it is STOPPED" stopped
 
-# An older program stores a schedule with its own script, after the reaper's search.
+# A large group is listed without a search, also if no reaper has seen it.
 cli() { redis-cli -s "$tmp/redis.sock" "$@"; }
-is_indexed() { [ "$(cli HEXISTS '{stint:main}:ended' indexed_at)" = 1 ]; }
-until_true 90 "the reaper has searched all tasks" is_indexed
 kill_hard "$worker_pid"
-sha1=$(zcat "$here/../golden/queue_task-0.1.0.lua.gz" | cli -x SCRIPT LOAD)
-cli EVALSHA "$sha1" 1 '{stint:main}' 1 0 0 old noop +3600000 '' repeats=0 '{}' >/dev/null
-equal "the index lacks its schedule" 0 "$(cli ZCARD '{stint:main}:schedules')"
-is_listed() { grep -q '"old"' <<<"$("$STINT" schedules --json)"; }
-is_listed || fail "stint schedules lacks it"
+seq 3000 | sed 's/.*/{"function":"noop","group_name":"new","start_time":"+1d","retry_failed":1}/' >"$tmp/tasks"
+"$STINT" queue-task --file "$tmp/tasks" >/dev/null || fail "queueing"
+exits "a schedule" 0 "$STINT" queue-task noop --id hourly --group new --repeats 0 --period 3600
+cli CONFIG RESETSTAT >/dev/null
+contains "the command lists it" '"hourly"' "$("$STINT" schedules --group new --json)"
 library=$(dirname "$STINT")/lua/library.lua
-equal "Python lists it" old "$(STINT_LIBRARY=$library PYTHONPATH=$here/../../client/python \
+equal "Python lists it" hourly "$(STINT_LIBRARY=$library PYTHONPATH=$here/../../client/python \
     /usr/bin/python3 -B -c 'import stint; print(stint.Client().schedules()[0]["id"])')"
-equal "Node.js lists it" old "$(STINT_LIBRARY=$library NODE_PATH=/usr/share/nodejs node --input-type=module -e "
+equal "Node.js lists it" hourly "$(STINT_LIBRARY=$library NODE_PATH=/usr/share/nodejs node --input-type=module -e "
     import {Client} from '$here/../../client/node/index.js';
     const client = new Client();
     console.log((await client.schedules())[0].id);
     await client.close();")"
-cli SCRIPT FLUSH >/dev/null
-worker w2 --heartbeat 2
-until_true 90 "after SCRIPT FLUSH, the reaper searches again" is_listed
+equal "nobody has searched" 0 "$(cli INFO commandstats | grep -c cmdstat_hscan)"
 
-# In a large group, the broker says that its list is not complete, and still alerts.
-zcat "$here/../golden/queue_task-0.1.0.lua.gz" | cli -x SCRIPT LOAD >/dev/null
+# While a large group is not searched yet, the broker says that its list is not complete, and still alerts.
 seq 24000 | sed 's/.*/{"function":"noop","start_time":"+1d","retry_failed":1}/' >"$tmp/tasks"
 "$STINT" queue-task --file "$tmp/tasks" >/dev/null || fail "queueing"
 mkdir "$tmp/hook"
@@ -74,7 +69,12 @@ until_true 30 "the receiver runs" test -s "$tmp/hook/port"
 echo '{"webhooks": [{"name": "ops", "url": "http://127.0.0.1:'"$(cat "$tmp/hook/port")"'/",
     "alerts": {"schedules": true, "every_s": 1}}]}' >"$tmp/broker.json"
 broker b --config "$tmp/broker.json"
-contains "the metrics say so" "stint_schedules_left_out 1" "$(curl -s "${url%/}/metrics")"
+says_so() { # The broker's reaper searches meanwhile.
+    cli HDEL '{stint:main}:ended' searched >/dev/null
+    grep -qx "stint_schedules_left_out 1" <<<"$(curl -s "${url%/}/metrics")"
+}
+until_true 30 "the metrics say so" says_so
+worker w2 --heartbeat 2
 exits "a schedule" 0 "$STINT" queue-task check --id check --repeats 0 --period 3600 --on-failure next
 until_true 60 "fails" grep -qs 'check of group main is failing' "$tmp/hook/received"
 touch "$tmp/mended"

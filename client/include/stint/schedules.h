@@ -65,7 +65,7 @@ enum {
      * have a problem. This is for callers that ask often, and includes
      * STINT_SHORT_SEARCH. */
     STINT_FEW_SCHEDULES = 2,
-    /* Search only 20,000 tasks for schedules that an older version has stored. */
+    /* Search only 20,000 tasks for schedules that the index lacks. */
     STINT_SHORT_SEARCH = 4
 };
 
@@ -76,10 +76,9 @@ enum {
  * NULL. Those with a problem come first, and the finished ones last.
  *
  * It reads at most 10,000 schedules and 64 MiB, and as much again for those
- * with a problem. Until the reaper has found the schedules that an older
- * version has stored, it searches up to five million tasks for them. It also
- * searches while a Redis without functions still has the scripts of that
- * version. It sets *complete to 0 if it may have left some out.
+ * with a problem. Data of 0.1.0 has no index of schedules. So until the reaper
+ * has looked through a group once, this searches up to five million tasks for
+ * them. It sets *complete to 0 if it may have left some out.
  *
  * Errors: INVALID (the name of the group). If some groups of a cluster are away,
  * `fn` still gets the schedules of the others. */

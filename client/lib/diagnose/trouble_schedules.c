@@ -135,11 +135,8 @@ int trouble_look_declared(struct trouble_look *l)
         for (size_t i = FIRST; rc == 0 && i + 2 < reply_n(r); i += 2)
             rc = owner_check(l, reply_str(r, i, &len),
                              reply_str(r, i + 1, &len));
-        /* An older library does not know the question, and sends no cursor. */
         snprintf(cursor, sizeof(cursor), "%s",
-                 rc == 0 && reply_n(r) > FIRST
-                     ? reply_str(r, reply_n(r) - 1, &len)
-                     : "");
+                 rc == 0 ? reply_str(r, reply_n(r) - 1, &len) : "");
         client_reply_free(r);
         if (rc != 0)
             return -1;

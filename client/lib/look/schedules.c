@@ -14,8 +14,8 @@
 #include "status.h"
 
 enum { ROWS_MAX = 10000, BYTES_MAX = 64 << 20, RUNS_MAX = 20, FIRST_ROW = 2 };
-/* How many calls may search for schedules that an older version has stored. One
- * call reads up to 500 records. */
+/* How many calls may search for schedules that the index lacks. One call reads
+ * up to 500 records. */
 enum { SEARCHES_MAX = 10000, SEARCHES_FEW = 40 };
 /* The elements of one schedule in a reply. */
 enum { ID, RECORD, TASK, USUAL, OUTCOME, TROUBLE, RUNS, OWNER, MOVE, ROW_LEN };
@@ -81,25 +81,9 @@ static char *cursor_next(struct listing *l, const struct redisReply *page)
     return strdup(cursor);
 }
 
-/* Returns true if an older program may store schedules that the index lacks. It
- * can do so only with its own scripts, which it needs if Redis has no functions. */
-static int has_old_scripts(stint *s, const char *part)
-{
-    struct client_answer answer = {0};
-    if (!s->caller.no_functions)
-        return 0;
-    script_ask_old(&s->caller, part, client_keep, &answer);
-    s->store->ops->wait(s->store);
-    const struct redisReply *exists = reply_at(answer.reply, 0);
-    int may_have = exists == NULL || exists->integer != 0;
-    client_reply_free(answer.reply);
-    return may_have;
-}
-
 static int pages_read(stint *s, struct listing *l, const char *group,
                       const char *part, struct stint_err *err)
 {
-    const char *first = has_old_scripts(s, part) ? "S0" : "";
     char *cursor = NULL;
     int rc = 0;
     do {
@@ -108,7 +92,7 @@ static int pages_read(stint *s, struct listing *l, const char *group,
         if (l->is_cut)
             break;
         args_init(&a);
-        args_add_str(&a, cursor != NULL ? cursor : first);
+        args_add_str(&a, cursor != NULL ? cursor : "");
         args_add_i64(&a, l->only_trouble);
         struct redisReply *page =
             client_call(s, SCRIPT_SCHEDULES, part, &a, err);

@@ -4,17 +4,15 @@
 -- nothing.
 --
 -- Each call also takes one step of counting the keys of limits (features/limit_totals.lua),
--- and one of indexing the schedules that an older version has stored (features/old_schedules.lua).
+-- and one of indexing the schedules in data of 0.1.0 (features/old_schedules.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: [<start_over:0|1>] [<was_cut_off:0|1>] [<has_old_scripts:0|1>]
---   ARGV[3] start_over       With 1, the search for schedules that an older version has stored
---                            begins anew.
---   ARGV[4] was_cut_off      With 1, that search begins anew unless it has ended. Pass it if
---                            Redis may have restarted.
---   ARGV[5] has_old_scripts  With 1, that search is repeated if it has ended an hour ago. Pass it
---                            while Redis has the scripts of an older version.
+-- Arguments: [<unused>] [<was_cut_off:0|1>]
+--   ARGV[3] unused       The verb ignores it. It keeps the next argument where the reapers of
+--                        0.3.0 pass it.
+--   ARGV[4] was_cut_off  With 1, the search for schedules that the index lacks begins anew unless
+--                        it has ended. Pass it if Redis may have restarted.
 -- Reply: <now_us> <written> [<more>]
 --   written  To how many of the three histories the call has written.
 --   more     1 if the count of the limits' keys or the index of schedules needs more steps, so
@@ -55,13 +53,9 @@ return function(KEYS, ARGV)
         end
     end
     local is_counting = limit_totals.advance(base, now)
-    if ARGV[3] == '1' then
-        old_schedules.start_over(base)
-    end
-    local is_indexing = old_schedules.index_some(base, now, {
+    local is_indexing = old_schedules.index_some(base, {
         is_busy = sample or is_counting,
         was_cut_off = ARGV[4] == '1',
-        has_old_scripts = ARGV[5] == '1',
     })
     return {num(now_us), num(n), (is_counting or is_indexing) and '1' or nil}
 end

@@ -12,10 +12,9 @@
 -- FLAGS: no-writes
 -- Arguments: <cursor> <only_trouble:0|1>
 --   ARGV[3] cursor        Where to go on. It is empty in the first call, and after the last page.
---                         While it begins with `S`, the verb searches for schedules that an older
---                         version has stored, and pages may be empty. Pass `I` to skip the rest
---                         of that search. Begin with `S0` to search all tasks, if an older
---                         program may run its own scripts.
+--                         While it begins with `S`, the verb searches for schedules that the
+--                         index lacks, and pages may be empty. Pass `I` to skip the rest of that
+--                         search.
 --   ARGV[4] only_trouble  With 1, only the schedules that have a problem.
 -- Reply: <now_us> <cursor> [<id> <record> <task> <usual> <outcome> <trouble> <runs> <owner>
 --        <move>]...

@@ -221,11 +221,6 @@ class Caller {
         return replyMs(await this.call('fleet_list', null, ['none']));
     }
 
-    // True once a call has shown that Redis has no functions.
-    get sendsScripts() {
-        return this.#root.#scripts !== null;
-    }
-
     // Goes over to scripts if the error says that Redis has no functions.
     #lacksFunctions(err) {
         if (memory.active || !UNKNOWN_COMMAND.test(err.message))

@@ -134,9 +134,7 @@ async function schedulesRead(groups, options) {
     const found = new Map(); // a schedule that runs between two pages comes twice
     for (const group of await groups.wanted(options.group))
         for (const part of groups.partsNamed(group)) {
-            // Without functions, an older program stores schedules with its own scripts,
-            // which keep no index. So search all tasks.
-            let cursor = groups.caller.sendsScripts ? 'S0' : '';
+            let cursor = '';
             do {
                 const [nowUs, next, ...rows] = await groups.caller.call(
                     'schedules', part, [cursor, options.trouble ? '1' : '0']);

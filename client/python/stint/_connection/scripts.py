@@ -223,11 +223,6 @@ class Caller:
         self._scripts = self._scripts or Scripts(self._library_text())
         return True
 
-    @property
-    def sends_scripts(self) -> bool:
-        """True once a call has shown that Redis has no functions."""
-        return self._scripts is not None
-
     def _evalsha(self, verb: str, words: tuple[Any, ...]) -> Any:
         assert self._scripts is not None
         try:

@@ -147,9 +147,7 @@ def _schedule(part: str, now_ms: int, row: list[str]) -> dict[str, Any]:
 
 def _part_read(link: Link, part: str, trouble: bool
                ) -> Iterator[dict[str, Any]]:
-    # Without functions, an older program stores schedules with its own scripts,
-    # which keep no index. So search all tasks.
-    cursor = "S0" if link.caller.sends_scripts else None
+    cursor = None
     while cursor != "":
         with link.deadline.call():
             now, cursor, *rows = link.call("schedules", part, cursor or "",
