@@ -5,4 +5,5 @@ target_sources(stintcore PRIVATE
   client.c
   missing.c
   parts.c
+  procedure.c
   time_check.c)
