@@ -114,6 +114,12 @@ int err_from_reply(struct stint_err *err, const char *text, size_t len)
     size_t word = 0, prefix = err_script_prefix(text, len);
     text += prefix;
     len -= prefix;
+    /* Redis refuses a command inside a script with ERR, and not with NOPERM. */
+    if (text_starts(text, len, "ERR The user executing the script can't") ||
+        text_starts(text, len, "ERR ACL failure in script"))
+        return err_set(err, STINT_AUTH,
+                       "NOPERM this user of Redis may not do that; "
+                       "docs/acl.md says which user may");
     while (word < len && text[word] != ' ')
         word++;
     enum stint_code code = STINT_REDIS;

@@ -1,47 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# deploy/users.acl: it is what lua/ needs and no more; on a Redis with these
-# users each may call exactly its functions and commands, on Stint's keys only;
-# who may not load the library is told who has to; passwords are replaced
-# without a gap.
+# deploy/users.acl: each user reaches only Stint's keys, and one that only looks
+# changes nothing; a user that may not load the library is told who has to; passwords
+# are replaced without a gap.
 . "$(dirname "$0")/lib.sh"
 deploy=$here/../../deploy
 
 # ---- The file and the rules --------------------------------------------------
 
-exits "users.acl is what lua/ needs" 0 "$deploy/acl"
-mkdir "$tmp/tree"
-cp -r "$deploy/../lua" "$tmp/tree/lua"
-cp -r "$deploy/../schema" "$tmp/tree/schema"
-mkdir "$tmp/tree/deploy"
-cp "$deploy/acl" "$deploy/users.acl" "$tmp/tree/deploy"
-# altered FILE SED: the same tree with a change
-altered() {
-    rm -rf "$tmp/altered"
-    cp -r "$tmp/tree" "$tmp/altered"
-    sed -i "$2" "$tmp/altered/$1"
-    cmp -s "$tmp/tree/$1" "$tmp/altered/$1" && fail "nothing altered in $1"
-}
-altered lua/verbs/look/stats.lua "s/'HMGET'/'ZLEXCOUNT'/"
-exits "a command nobody has heard of" 1 "$tmp/altered/deploy/acl"
-contains "is named" "does ZLEXCOUNT read or write" "$errout"
-altered lua/verbs/look/stats.lua "\$i redis.call('SRANDMEMBER', base .. ':task', '0')"
-exits "a command that a role lacks" 1 "$tmp/altered/deploy/acl"
-contains "is named, with the role" "stint-monitor lacks +srandmember" "$out"
-altered lua/task/moves.lua "s/put(w, 'ZREM', w.base .. keys.STOPS/put(w, 'ZPOPMAX', w.base .. keys.STOPS/"
-exits "one in a module, by a writer" 1 "$tmp/altered/deploy/acl"
-contains "is named, too" "ZPOPMAX" "$errout"
-altered lua/verbs/look/stats.lua "\$i redis.call(string.upper('hscan'), base)"
-exits "one that cannot be read" 1 "$tmp/altered/deploy/acl"
-altered lua/verbs/look/stats.lua "\$i local call = redis.call"
-exits "nor under another name" 1 "$tmp/altered/deploy/acl"
-altered schema/verbs/groups.toml 's/^duties = \["change"\]/duties = []/'
-exits "a function that no role has" 1 "$tmp/altered/deploy/acl" --write
-contains "is named" "no role may call set_limit" "$errout"
-altered deploy/users.acl "/stint-monitor/s/+info/+info +slowlog|get/"
-exits "a right that nothing needs" 1 "$tmp/altered/deploy/acl"
-contains "is named as such" "stint-monitor has what nothing needs: +slowlog|get" \
-    "$out"
+equal "it names no function" 0 "$(grep -c stint_ "$deploy/users.acl")"
 
 # ---- A Redis with these users ------------------------------------------------
 
@@ -136,192 +103,73 @@ contains "it says" "newer than this program's" "$out"
 as operator FUNCTION DELETE stint >/dev/null
 exits "loaded again" 0 "$STINT" library load --url "$(url_of stint-deploy)"
 
-# ---- Who may call which function ---------------------------------------------
-
-# By hand, not from what is tested.
-cat >"$tmp/may" <<'END'
-stint-deploy fleet_list
-stint-client set_limit limits parts
-stint-worker set_limit limits parts
-stint-broker set_limit limits parts
-stint-admin set_limit limits parts
-stint-client queue_task fire deliver messages stop_task requeue_task enable_task
-stint-client disable_task delete_task task_status list stats why family
-stint-client set_priority run_now search postpone_task
-stint-client fleet_heartbeat fleet_list set_parts measures history
-stint-client events event_functions
-stint-worker assign start progress report release heartbeat expire fire settle
-stint-worker recover rewind prune wake messages deliver fleet_heartbeat
-stint-worker fleet_list sample offer close_offer
-stint-worker task_status stats set_parts awaited queue_task stop_task
-stint-worker requeue_task enable_task disable_task delete_task list why family
-stint-worker set_priority run_now search postpone_task measures history events
-stint-worker event_functions
-stint-broker expire fire settle recover rewind prune wake messages deliver
-stint-broker fleet_heartbeat fleet_list fleet_reader events event_functions
-stint-broker task_status set_parts sample queue_task stop_task requeue_task
-stint-broker enable_task disable_task delete_task list stats why family
-stint-broker set_priority run_now search measures history fleet_command
-stint-broker pause_group resume_group keep_events postpone_task
-stint-monitor stats fleet_list measures history breakers
-stint-monitor backlog kinds counts
-stint-client add show counts find explain act
-stint-worker add show counts find explain act
-stint-broker add show counts find explain act
-stint-admin add show counts find explain act
-stint-client backlog kinds
-stint-worker backlog kinds
-stint-broker backlog kinds
-stint-admin backlog kinds
-stint-monitor fleet_memory
-stint-client fleet_memory
-stint-worker fleet_memory fleet_set_memory trim
-stint-broker fleet_memory fleet_set_memory trim set_retention
-stint-admin fleet_memory fleet_set_memory set_retention
-stint-broker fleet_session fleet_set_session fleet_audit fleet_add_audit
-stint-admin fleet_session fleet_set_session fleet_audit fleet_add_audit
-stint-client breakers
-stint-worker breakers
-stint-broker breakers set_breaker close_breaker
-stint-admin breakers set_breaker close_breaker
-stint-worker save_state load_state signal_task watch edit_task
-stint-worker complete_step fail_step sleep_step await_signal open_call
-stint-worker store_part await_children load_steps
-stint-client load_steps
-stint-broker load_steps
-stint-admin load_steps
-stint-client signal_task watch edit_task
-stint-broker signal_task watch edit_task
-stint-admin signal_task watch edit_task
-stint-client join_batch change_batch batches waiters
-stint-worker join_batch change_batch batches waiters
-stint-broker join_batch change_batch batches waiters
-stint-admin join_batch change_batch batches waiters
-stint-admin fsck_batches repair_batch
-stint-admin queue_task fire deliver messages stop_task requeue_task enable_task
-stint-admin disable_task delete_task task_status list stats why family
-stint-admin fleet_heartbeat fleet_list fleet_command set_parts fsck prune
-stint-admin fsck_keys repair repair_keys repair_parents quarantine wake
-stint-admin measures history
-stint-admin stop_run resume_task schedules retire_schedule fleet_owner
-stint-client stop_run resume_task schedules retire_schedule fleet_owner
-stint-worker stop_run resume_task schedules retire_schedule fleet_owner
-stint-broker stop_run resume_task schedules retire_schedule fleet_owner
-stint-admin note_outbox
-stint-client note_outbox
-stint-worker note_outbox
-stint-broker note_outbox
-stint-admin events event_functions keep_events fleet_reader
-stint-admin set_priority run_now search pause_group resume_group postpone_task
-END
-sed -n 's/^stint-client/stint-durable/p' "$tmp/may" >>"$tmp/may"
-functions=$(as operator FUNCTION LIST | sed -n 's/^stint_//p' | sort)
-equal "functions" "$(find "$here/../../lua/verbs" -name '*.lua' | grep -c .)" \
-    "$(echo "$functions" | grep -c .)"
-for role in $roles; do
-    for f in $functions; do
-        base='{stint:main}'
-        [ "${f#fleet_}" = "$f" ] || base='{stint}'
-        arg=0
-        [ "${f%_keys}" = "$f" ] || arg=:x # what is behind the base of a key
-        echo "FCALL stint_$f 1 $base 1 0 $arg"
-    done | as "$role" --csv >"$tmp/answers"
-    equal "$role: a line for each call" "$(wc -l <<<"$functions")" \
-        "$(wc -l <"$tmp/answers")"
-    allowed=$(grep "^$role " "$tmp/may" | tr '\n' ' ')
-    for f in $functions; do
-        read -r answer
-        got=yes
-        case $answer in
-        *NOPERM* | *"can't run this command"* | *"can't access"*) got=no ;;
-        esac
-        wanted=no
-        [[ $allowed == *" $f "* ]] && wanted=yes
-        [ "$got" = "$wanted" ] ||
-            fail "$role $f: wanted $wanted, got $got: $answer"
-        n=$((${n:-0} + 1))
-    done <"$tmp/answers"
-    answer=$(as "$role" FCALL stint_fleet_list 1 other 1 0 0)
-    case $answer in
-    *NOPERM*) ;;
-    *) fail "$role calls a function on a key that is not Stint's: $answer" ;;
-    esac
-done
-ok "$n pairs of a user and a function"
-
 # ---- Who may say which command -----------------------------------------------
 
-# All commands of the server, with each of some keys, against deploy/acl --list.
-keys=("{stint:main}:task" "{stint:main}:ended" "{stint:main}:wake"
-    "{stint:main}:wake:f" "{stint}:groups" "{stint2:main}:task" "x{stint:main}:t")
-as operator COMMAND LIST FILTERBY PATTERN '*' | tr a-z A-Z | sort -u \
-    >"$tmp/commands"
-[ "$(grep -c . "$tmp/commands")" -gt 300 ] || fail "not all commands"
-{
-    while read -r command; do
-        echo "COMMAND INFO ${command}"
-    done <"$tmp/commands"
-} | as operator --json |
-    sed -nE 's/^\[\["([^"]+)",(-?[0-9]+),.*/\1 \2/p' >"$tmp/arity"
-equal "arities" "$(grep -c . "$tmp/commands")" "$(grep -c . "$tmp/arity")"
-"$deploy/acl" --list >"$tmp/listed"
-awk -v listed="$tmp/listed" -v asked="$tmp/asked" \
-    -v expected="$tmp/expected" -v roles="$(echo "$roles" | paste -sd' ')" \
-    -v keys="$(printf '%s ' "${keys[@]}")" '
-    # A pattern of ours: a * at its end or before a }, nothing else of a glob.
-    function matches(key, pattern) {
-        gsub(/[{}]/, "[&]", pattern)
-        gsub(/\*/, ".*", pattern)
-        return key ~ "^" pattern "$"
-    }
-    FILENAME == listed {
-        if ($2 == "command") {
-            p = $4
-            sub(/^(%R)?~/, "", p)
-            n[$1 $3]++
-            pattern[$1 $3, n[$1 $3]] = p
-        }
-        next
-    }
-    {
-        command = toupper($1)
-        if (command ~ /^(FCALL|FCALL_RO|ACL\|DRYRUN)$/)
-            next
-        words = ($2 < 0 ? -$2 : $2) - 1
-        sub(/\|/, " ", $1)
-        words -= $1 ~ / /
-        r = split(roles, role, " ")
-        k = split(keys, key, " ")
-        for (i = 1; i <= r; i++)
-            for (j = 1; j <= k; j++) {
-                # What comes before one is known is for all.
-                may = command ~ /^(AUTH|HELLO|QUIT|RESET)$/
-                of = command # a command allows all that is behind its name
-                if (!n[role[i] of])
-                    sub(/\|.*/, "", of)
-                for (m = 1; m <= n[role[i] of]; m++) {
-                    p = pattern[role[i] of, m]
-                    if (p == "-" || matches(key[j], p))
-                        may = 1
-                }
-                line = "ACL DRYRUN " role[i] " " $1
-                for (w = 1; w <= words; w++)
-                    line = line " " (w > 1 && command ~ /SET$|ZADD/ ? w - 1 : \
-                                     key[j])
-                print line >asked
-                print may, role[i], command, key[j] >expected
-            }
-    }' "$tmp/listed" "$tmp/arity"
-as operator <"$tmp/asked" | grep . >"$tmp/answers"
-equal "an answer each" "$(grep -c . "$tmp/asked")" "$(grep -c . "$tmp/answers")"
-paste -d' ' <(sed -E 's/^OK$/1/; t; s/.*/0/' "$tmp/answers") "$tmp/expected" |
-    awk '$1 != $2 { print "wanted " $2 ", got " $1 ": " $3, $4, $5 }' \
-        >"$tmp/wrong"
-equal "all as listed" "" "$(head -n 20 "$tmp/wrong")"
-ok "$(grep -c . "$tmp/expected") triples of user, command and key, allowed: \
-$(grep -c "^1" "$tmp/expected")"
+# Each command of the server that has a key, and whether it writes.
+as operator COMMAND LIST | sed 's/^/COMMAND INFO /' | as operator --json |
+    python3 -c 'import json, sys
+for line in sys.stdin:
+    name, arity, flags, first_key, *_ = json.loads(line)[0]
+    if first_key == 1:
+        print(name, abs(arity) - 2, "write" in flags)' >"$tmp/commands"
+[ "$(grep -c True "$tmp/commands")" -gt 80 ] || fail "not all commands"
 
-# The same for the worst of them, without DRYRUN.
+# allowed USER KEY [True]: the commands, or only those that write, that it may send
+allowed() {
+    grep "${3:-.}" "$tmp/commands" >"$tmp/asked"
+    awk -v user="$1" -v key="$2" '{
+        printf "ACL DRYRUN %s %s %s", user, $1, key
+        for (i = 0; i < $2; i++) printf " %s", key
+        print ""
+    }' "$tmp/asked" | as operator | grep . | paste -d' ' "$tmp/asked" - |
+        awk '$4 == "OK" { print $1 }' | xargs
+}
+contains "a client may write Stint's keys" hset "$(allowed stint-client '{stint:main}:task')"
+for role in $roles; do
+    for key in other '{stint2:main}:task' 'x{stint:main}:task'; do
+        equal "$role may do nothing with $key" "" "$(allowed "$role" "$key")"
+    done
+    contains "nor call a function on it" NOPERM "$(as "$role" FCALL stint_fleet_list 1 other 1 0 0)"
+done
+for role in stint-monitor stint-deploy; do
+    for key in '{stint:main}'{,:task,:state,:settings,:limits,:queued,:wake} \
+        '{stint}'{,:workers,:groups,:command}; do
+        equal "$role may not write $key" "" "$(allowed "$role" "$key" True)"
+    done
+done
+for key in task run run:one step:one journal:one events; do
+    equal "a monitor reads no value of :$key" "" "$(allowed stint-monitor "{stint:main}:$key" |
+        grep -owE 'get|h(m?get|getall|scan|vals)|l(range|index)|x(rev)?range|dump')"
+done
+
+# A monitor may call any function, but no function may write for it.
+kill -STOP "$early"
+exits "a task that waits" 0 "$STINT" queue-task none --group idle --id waits
+changes() {
+    as operator INFO persistence | grep rdb_changes
+}
+before=$(changes)
+while read -r key call; do
+    # shellcheck disable=SC2086 # words
+    answer=$(as stint-monitor FCALL "stint_${call%% *}" 1 "$key" ${call#* } </dev/null)
+    [[ $answer =~ NOPERM|"can't run this command"|"can't access" ]] ||
+        fail "a monitor may call $call: $answer"
+done <<'END'
+{stint:idle} add {"function":"f"}
+{stint:idle} act {"action":"stop","id":"waits"}
+{stint:idle} show waits
+{stint:idle} pause_group 1 0
+{stint:idle} heartbeat 1 0 w.0123abcd 950 1
+{stint} fleet_command 1 0 disable w.0123abcd
+END
+equal "a monitor has changed nothing" "$before" "$(changes)"
+kill -CONT "$early"
+for command in stats "stats --kept" backlog workers; do
+    # shellcheck disable=SC2086 # words
+    exits "a monitor runs $command" 0 "$STINT" $command --url "$(url_of stint-monitor)"
+done
+
+# The worst commands, without DRYRUN.
 set -f
 while read -r command; do
     for role in $roles; do
@@ -397,10 +245,8 @@ contains "which are not good enough here" "no append-only file" "$errout"
 exits "a task in the group of benches" 0 "$STINT" queue-task sleep_ms --id left \
     --group-name bench
 exits "stopped" 0 "$STINT" stop-task left
-"$STINT" bench clean >"$tmp/out" 2>&1 && fail "a client forgets a group"
-contains "a client may not remove it" NOPERM "$(cat "$tmp/out")"
-exits "an admin may" 0 "$STINT" bench clean --url "$(url_of stint-admin)"
-contains "and does" "removed 1 task" "$out"
+exits "an admin removes it" 0 "$STINT" bench clean --url "$(url_of stint-admin)"
+contains "with its task" "removed 1 task" "$out"
 seq 600 | sed 's/.*/{"function":"none","id":"kid-&","depends_on":["parent"]}/' |
     { echo '{"function":"none","id":"parent"}' && cat; } |
     "$STINT" queue-task --file - >/dev/null || fail "queueing a family"
@@ -410,7 +256,7 @@ exits "and brought back, for which its children move" 0 "$STINT" requeue-task \
 exits "an admin checks" 0 "$STINT" fsck --url "$(url_of stint-admin)"
 exits "and pauses workers" 0 "$STINT" disable --all --url "$(url_of stint-admin)"
 exits "or lets them go on" 0 "$STINT" resume --all --url "$(url_of stint-admin)"
-exits "which a client cannot" 3 "$STINT" disable --all
+exits "which a monitor cannot" 3 "$STINT" disable --all --url "$(url_of stint-monitor)"
 
 # ---- New passwords -----------------------------------------------------------
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # A broker as the user stint-broker of deploy/users.acl: what the dashboard and
 # programs ask for is served, events are told, the duties of time are done; what
-# Redis refuses (fsck) is refused as that and not as if Redis was away.
+# Redis refuses is refused as that and not as if Redis was away.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/broker.sh"
 deploy=$here/../../deploy
@@ -71,10 +71,8 @@ asks 200 GET /metrics
 contains "with numbers" 'stint_tasks_ended' "$answer"
 asks 200 GET /readyz
 asks 200 GET $api/doctor
-asks 403 GET $api/fsck
-contains "Redis refuses that" "urn:stint:redis-refused" "$answer"
-contains "in its words" "NOPERM" "$answer"
-asks 403 GET $api/quarantine
+asks 200 GET $api/fsck
+asks 200 GET $api/quarantine
 asks 400 POST $api/tasks '{"function":"f","durability":2}'
 
 # The duties: nobody else does them once the worker has gone.
@@ -85,6 +83,15 @@ is_expired() {
     curl -s --max-time 120 "$url$api/tasks/late" | grep -q '"EXPIRED"'
 }
 until_true 20 "the broker does the duties" is_expired
+
+operator() {
+    REDISCLI_AUTH=$(awk '$1 == "operator" { print $2 }' users/passwords) \
+        redis-cli -s "$tmp/s" --user operator "$@"
+}
+operator ACL SETUSER stint-broker clearselectors '(~* +@all -hscan)' >/dev/null
+asks 403 GET $api/fsck
+contains "Redis refuses a command in a script" "urn:stint:redis-refused" "$answer"
+contains "in its words" "NOPERM" "$answer"
 kill -TERM "$broker_pid"
 ended "$broker_pid" 8
 equal "it ends" 0 "$ended_status"

@@ -85,7 +85,7 @@ gate
 cat gates.json >"$sys/etc/stint/main.json"
 
 # The older release lacks rights and the functions.
-sed -i 's/ +fcall|stint_why//; /^user default/s/+@all/-@all/' "$sys/etc/redis/users.acl"
+sed -i 's/ +fcall_ro//; s/ +hlen//; /^user default/s/+@all/-@all/' "$sys/etc/redis/users.acl"
 equal "older users" OK "$(operator ACL LOAD)"
 contains "doctor warns of them" "a restart may lose tasks" "$(stint doctor)"
 equal "no functions" OK "$(operator FUNCTION FLUSH)"

@@ -51,7 +51,7 @@ until_true 20 "all of it runs" all_completed 200
 load "s/^local LIBRARY = '6 /local LIBRARY = '0 /"
 equal "an older library is there" 0 "$(loaded)"
 queue older 200 # connects, and so replaces it
-equal "a newer client has replaced it" 5 "$(loaded)"
+equal "a newer client has replaced it" 6 "$(loaded)"
 until_true 20 "and the worker goes on" all_completed 400
 for i in 1 2 3 4 5; do # clients of both versions, one after the other
     load "$newer"

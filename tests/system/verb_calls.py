@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Holds schema/verbs/ against the library in a Redis: its functions, their
-flags, and their replies to the examples of docs/reference/verbs.md.
+flags, and their replies to the examples of schema/verbs/.
 Run: verb_calls.py SOCKET."""
 import math
 import pathlib

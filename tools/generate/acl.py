@@ -1,20 +1,44 @@
 # SPDX-License-Identifier: MIT
 """Writes the users of Redis, and their table in the manual."""
-import subprocess
-import sys
+import re
 
 import prose
 from source import SchemaError, Source
 
+# A command that the Lua sends, or collects in a writer.
+SENT = re.compile(r"\b(?:redis\.p?call\(|(?:put|list)\([\w.]+, *)'(\w+)'")
+
+
+def grants(commands: str) -> list[str]:
+    return ['+' + command.lower() for command in commands.split()]
+
+
+def rules(commands: str | dict[str, str]) -> list[str]:
+    """Commands with keys get a selector, which Redis checks by itself."""
+    if isinstance(commands, str):
+        return grants(commands)
+    return ['(%s)' % ' '.join([
+        *('~' + key.replace('{G}', '{stint:*}').replace('{F}', '{stint}')
+          for key in keys.split()), *grants(names)])
+        for keys, names in commands.items()]
+
+
+def check_lua(source: Source, granted: set[str]) -> None:
+    for path in sorted((source.root / 'lua').rglob('*.lua')):
+        for command in set(SENT.findall(path.read_text('utf-8'))) - granted:
+            raise SchemaError(f'{path.relative_to(source.root)} sends '
+                              f'{command}, which schema/users.toml lacks')
+
 
 def users(source: Source) -> str:
-    """deploy/acl finds out which commands the Lua of each verb sends."""
-    run = subprocess.run(
-        [sys.executable, source.root / 'deploy/acl', '--print'],
-        capture_output=True, encoding='utf-8', check=False)
-    if run.returncode != 0:
-        raise SchemaError(run.stderr.strip())
-    return run.stdout
+    schema = source.toml('users')
+    sets = schema['commands']
+    check_lua(source, {'TIME', *' '.join(sets['data'].values()).split()})
+    return ''.join(' '.join([
+        f'user {name} on #{"0" * 64} resetkeys resetchannels -@all',
+        *(rule for wanted in ['connect', *user['commands']]
+          for rule in rules(sets[wanted]))]) + '\n'
+        for name, user in schema['users'].items())
 
 
 def table(source: Source) -> str:

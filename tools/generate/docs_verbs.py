@@ -1,23 +1,34 @@
 # SPDX-License-Identifier: MIT
-"""Writes the reference of the verbs, for those who call them themselves."""
+"""Writes the reference of the public functions, and that of the verbs."""
 import pattern
 import prose
 import verbs
 from source import Source
 
 WIDTH = 150
-INTRODUCTION = '''\
+PUBLIC = '''\
 # Functions in Redis
 
-Stint's rules are functions in Redis, which this manual calls verbs. The
-libraries call them for you. Read this page if you call them yourself, from
-`redis-cli` or from a language that has no package. `stint library load` loads
-them. [keys.md](../keys.md) describes the stored data, and what to do when a
-call fails.
+These functions are for `redis-cli`, and for languages that have no package.
+Each takes the key `{stint:GROUP}` and its arguments, and returns one string.
+[A guide](../guides/redis-cli.md) shows them, and `stint library load` loads
+them. All other functions whose names begin with `stint_` are private, and may
+change with any release.
 
-[add](#add), [show](#show) and [counts](#counts) take only the key and their
-arguments, and return one string. [A guide](../guides/redis-cli.md) shows them.
-All other verbs are called like this:
+A function with the flag `no-writes` may be called with `FCALL_RO`. One with
+`allow-oom` also works when Redis's memory is full.
+
+A function that refuses a call has changed nothing. The first word of its error
+says why:
+
+'''
+PRIVATE = '''\
+# The verbs
+
+This page is for developers of Stint. The verbs are private: only Stint's own
+programs call them, and they may change with any release. Users call
+[the public functions](reference/verbs.md). [keys.md](keys.md) describes the
+stored data, and what to do when a call fails.
 
     FCALL stint_VERB 1 KEY 1 0 ARGUMENTS...
 
@@ -58,16 +69,14 @@ def words_table(verb: verbs.Verb) -> str:
     return prose.table(['value', 'meaning'], rows.items()) if rows else ''
 
 
-def section(verb: verbs.Verb, users: dict[str, list[str]]) -> str:
+def section(verb: verbs.Verb) -> str:
     key = '{stint}' if verb.key == 'fleet' else '{stint:main}'
     facts = {
         'Key': KEYS[verb.key],
         'Arguments': forms_text(verb.arguments),
         'Reply': forms_text(verb.reply),
         'Refusals': ', '.join(verb.refuses),
-        'Flags': ', '.join(f'`{flag}`' for flag in verb.flags),
-        'Users': ', '.join(f'`{user}`' for user, duties in users.items()
-                           if set(duties) & set(verb.duties))}
+        'Flags': ', '.join(f'`{flag}`' for flag in verb.flags)}
     head = '' if verb.public else '1 0 '
     call = f"redis-cli FCALL stint_{verb.name} 1 '{key}' {head}{verb.example}"
     return '\n'.join(filter(None, [
@@ -77,18 +86,26 @@ def section(verb: verbs.Verb, users: dict[str, list[str]]) -> str:
         words_table(verb)]))
 
 
-def write(source: Source) -> str:
-    shared, all_verbs = source.toml('verbs'), verbs.load(source)
-    users = {name: user['duties']
-             for name, user in source.toml('users')['users'].items()}
-    refusals = sorted({**shared['refusals'], **ANY_VERB}.items())
-    topics = {title: [verb for verb in all_verbs if verb.topic == topic]
-              for topic, title in shared['topics'].items()}
-    parts = [INTRODUCTION + prose.table(['refusal', 'meaning'], refusals),
-             '## All verbs\n',
-             prose.table(['topic', 'verbs'], (
+def page(source: Source, introduction: str, is_public: bool) -> str:
+    shared = source.toml('verbs')
+    chosen = [verb for verb in verbs.load(source) if verb.public == is_public]
+    refusals = {**ANY_VERB, **{word: shared['refusals'][word]
+                               for verb in chosen for word in verb.refuses}}
+    topics = {title: some for topic, title in shared['topics'].items()
+              if (some := [verb for verb in chosen if verb.topic == topic])}
+    parts = [introduction + prose.table(['refusal', 'meaning'],
+                                        sorted(refusals.items())),
+             prose.table(['topic', 'names'], (
                  (title, ', '.join(f'[{v.name}](#{v.name})' for v in some))
                  for title, some in topics.items()))]
     for title, some in topics.items():
-        parts += [f'## {title}\n', *(section(verb, users) for verb in some)]
+        parts += [f'## {title}\n', *map(section, some)]
     return '\n'.join(parts)
+
+
+def public(source: Source) -> str:
+    return page(source, PUBLIC, is_public=True)
+
+
+def private(source: Source) -> str:
+    return page(source, PRIVATE, is_public=False)

@@ -13,7 +13,6 @@ class Verb:
     name: str
     topic: str
     about: str
-    duties: list[str]
     flags: list[str]
     example: str
     arguments: list[pattern.Pattern]  # a pattern for each form
@@ -40,7 +39,7 @@ def forms(given: str | list[str]) -> list[pattern.Pattern]:
 
 
 def make(name: str, topic: str, table: dict[str, Any],
-         shared: dict[str, Any], duties: set[str]) -> Verb:
+         shared: dict[str, Any]) -> Verb:
     """Raises TypeError for a missing or unknown key."""
     own = table.get('words', {})
     verb = Verb(name, topic, **{**table,
@@ -52,19 +51,14 @@ def make(name: str, topic: str, table: dict[str, Any],
             (used - set(verb.words), 'no sentence explains the word'),
             (set(own) - used, 'no pattern has the word'),
             (set(verb.refuses) - set(shared['refusals']), 'unknown refusal'),
-            (set(verb.duties) - duties, 'no user has the duty'),
             ({verb.key} - {'group', 'fleet', 'both'}, 'unknown key')):
         if wrong:
             raise SchemaError(f'{text} "{min(wrong)}"')
-    if not verb.duties:
-        raise SchemaError('it has no duty, so no user may call it')
     return verb
 
 
 def load(source: Source) -> list[Verb]:
     shared = source.toml('verbs')
-    duties = {duty for user in source.toml('users')['users'].values()
-              for duty in user['duties']}
     abouts = {action.verb: action.about for action in actions.load(source)}
     verbs = []
     for topic in shared['topics']:
@@ -72,7 +66,7 @@ def load(source: Source) -> list[Verb]:
             if name in abouts:
                 table = {'about': abouts.pop(name), **table}
             try:
-                verbs.append(make(name, topic, table, shared, duties))
+                verbs.append(make(name, topic, table, shared))
             except (SchemaError, TypeError) as error:
                 raise SchemaError(
                     f'schema/verbs/{topic}.toml: [{name}]: {error}') from None

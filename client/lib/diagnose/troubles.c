@@ -98,10 +98,7 @@ static int look_end(struct trouble_look *l, const char *what, const char *group,
         f.code = TROUBLE_UNCHECKED;
         f.group = group;
         f.subject = what;
-        if (strstr(l->err->text, "NOPERM") == NULL &&
-            strstr(l->err->text, "ACL") == NULL &&
-            strstr(l->err->text, "executing the script can't") == NULL)
-            trouble_tell(l, &f);
+        trouble_tell(l, &f);
     } else if ((code == STINT_UNREACHABLE || code == STINT_UNKNOWN) &&
                store_is_cluster(l->s->store)) {
         if (!l->is_partial)
