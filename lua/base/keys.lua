@@ -28,6 +28,8 @@ keys.CALLED_OF = ':called:'         -- ID@LIFE, zset: the tasks that a workflow 
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
 keys.RETRIES = ':retries'           -- zset: id -> due time, of QUEUED tasks whose last run failed
 keys.SCHEDULES = ':schedules'       -- zset: the tasks that repeat (features/schedules.lua)
+keys.TAGS = ':tags'                 -- zset: the tasks of each tag (features/tags.lua)
+keys.TAGGED = ':tagged'             -- hash: id -> the tags under which TAGS has the task
 
 -- The sets of tasks. Each task is in exactly one of them (task/placement.lua). Each comment says
 -- which tasks the set holds
@@ -84,6 +86,11 @@ keys.BATCH_OF = ':batch:'           -- NAME, hash: a batch, in the group main
 keys.AFTER_OF = ':after:'           -- NAME, zset: the tasks that have waited for a batch
 keys.BATCHES = ':batches'           -- zset: batch -> when the verb prune next checks the batch
 keys.BATCHED = ':batched'           -- hash: batch -> the counts of its members in this part
+
+-- Actions on many tasks. These keys expire, and TOKEN names one action
+keys.ACTION_OF = ':action:'         -- TOKEN, hash: the selected tasks (acting/selection.lua)
+keys.TODO_OF = ':todo:'             -- TOKEN:LIST, zset: those that wait for their turn
+keys.HOLD_OF = ':hold:'             -- MARK, string: the end of a lease (features/holds.lua)
 
 -- Limits and circuit breakers
 keys.LIMITS = ':limits'             -- hash: limit -> its values

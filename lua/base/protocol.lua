@@ -26,6 +26,9 @@ protocol.FORMAT = FORMAT
 -- The library's version (SCRIPT_LIBRARY in script.h), and the SHA1 of its text.
 protocol.LIBRARY = LIBRARY
 
+-- True in the library of functions, and false in a script for EVALSHA.
+protocol.IS_LIBRARY = '@FORM@' == 'library'
+
 -- Returns true if the key base .. name may exist. Fails with TRYAGAIN if the key's hash slot is
 -- just moving to this node of a cluster.
 --

@@ -204,8 +204,11 @@ function writer.write(w)
         drop_empty_level(w, heads[k][1])
     end
     for k = 1, #order do
-        if order[k].cmd == 'ZREM' and order[k][1] then
-            drop_empty_level(w, order[k].key)
+        local l = order[k]
+        if l.cmd == 'ZREM' and l[1] then
+            drop_empty_level(w, l.key)
+        elseif l.pass == writer.RECORDS and l[1] and l.key == keys.of(w.base).TASK then
+            w.hooks.on_payloads(w, l)
         end
     end
     w.heads, w.order, w.by = {}, {}, {}

@@ -22,6 +22,7 @@ local retention = require 'task.retention'
 local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
 local events = require 'features.events'
+local indexes = require 'features.indexes'
 local kept_ids = require 'features.kept_ids'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
@@ -239,6 +240,7 @@ function lone.queue(base, argv, now, now_us, waiter)
                                            at, turn, stop)) then
         return nil
     end
+    indexes.add(base, id, task, now)
     if events_kept > 0 then
         events.add_event(base, events_kept, 'queue_task', 1, 'QUEUED - 0 ' .. fn .. ' ' .. id)
         if worker then

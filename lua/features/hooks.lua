@@ -23,6 +23,7 @@ local declared = require 'features.declared'
 local dependencies = require 'features.dependencies'
 local events = require 'features.events'
 local gates = require 'features.gates'
+local indexes = require 'features.indexes'
 local kept_ids = require 'features.kept_ids'
 local journal = require 'features.journal'
 local limits = require 'features.limits'
@@ -249,6 +250,11 @@ function hooks.on_save(w, id, r)
     end
 end
 
+-- Called when the writer has stored or deleted payloads, with the list of that command.
+function hooks.on_payloads(w, list)
+    indexes.follow(w, list)
+end
+
 -- ---- The end of a call: flush() calls these in this order ---------------------------
 
 function hooks.before_checks(w, now)
@@ -330,6 +336,9 @@ function hooks.after_flush(w, now)
     end
     if w.events then
         events.write_events(w)
+    end
+    if w.n_stored then
+        indexes.after_queueing(w.base, w.n_stored, now)
     end
 end
 

@@ -23,7 +23,7 @@ known_keys.GROUP = {
     {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
     {keys.GATES, 'zset'}, {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
-    {keys.SCHEDULES, 'zset'},
+    {keys.SCHEDULES, 'zset'}, {keys.TAGS, 'zset'}, {keys.TAGGED, 'hash'},
     {keys.TOTALS, 'hash'}, {keys.RETRIES, 'zset'},
 }
 known_keys.N_WALKED, known_keys.N_HASHES = 12, 3
@@ -42,6 +42,7 @@ known_keys.KINDS = {
     inbox = {type = 'zset'}, watchers = {type = 'zset'},
     signal = {type = 'zset'}, wake = {type = 'zset'},
     history = {type = 'list'}, kept = {type = 'zset'},
+    action = {type = 'hash'}, todo = {type = 'zset'}, hold = {type = 'string'},
 }
 
 -- The keys of the fleet that have a fixed name.

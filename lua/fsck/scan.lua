@@ -9,6 +9,7 @@ local reads = require 'base.reads'
 local walk = require 'task.walk'
 local partition = require 'features.partition'
 local faults = require 'fsck.faults'
+local index_checks = require 'fsck.index_checks'
 local known_keys = require 'fsck.known_keys'
 local task_checks = require 'fsck.task_checks'
 local unique_checks = require 'fsck.unique_checks'
@@ -42,6 +43,8 @@ local function places_of(f)
     end
     walk.add_places(places, keys.RESTING)
     walk.add_places(places, keys.UNIQUE)
+    walk.add_places(places, keys.TAGGED)
+    walk.add_places(places, keys.TAGS)
     return places
 end
 
@@ -141,8 +144,8 @@ local function check_place(f, at, name, cursor)
     if not check_types(f, name, at == 1 and cursor == '0') then
         return '0', 0
     end
-    local command = (at <= known_keys.N_HASHES or name == keys.UNIQUE) and 'HSCAN'
-        or f.is_plain_set[key] and 'SSCAN' or 'ZSCAN'
+    local command = (at <= known_keys.N_HASHES or name == keys.UNIQUE or name == keys.TAGGED)
+        and 'HSCAN' or f.is_plain_set[key] and 'SSCAN' or 'ZSCAN'
     local may_be_large = name == keys.RUN or name == keys.TASK and reads.has_large(f.base)
     local count = may_be_large and 1 or name == keys.TASK and FEW or MANY
     return scan_on(f, command, key, cursor, count, function(found, after)
@@ -150,6 +153,8 @@ local function check_place(f, at, name, cursor)
             return worker_checks.check_resting(f, found)
         elseif name == keys.UNIQUE then
             return unique_checks.check_unique_keys(f, found)
+        elseif name == keys.TAGGED or name == keys.TAGS then
+            return index_checks.check_entries(f, name, found)
         end
         return task_checks.check_ids(f, at, name, key, found, after, seen)
     end)

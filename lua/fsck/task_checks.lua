@@ -19,6 +19,7 @@ local batch_checks = require 'fsck.batch_checks'
 local dependency_checks = require 'fsck.dependency_checks'
 local faults = require 'fsck.faults'
 local known_keys = require 'fsck.known_keys'
+local index_checks = require 'fsck.index_checks'
 local limit_checks = require 'fsck.limit_checks'
 local step_checks = require 'fsck.step_checks'
 local unique_checks = require 'fsck.unique_checks'
@@ -146,6 +147,7 @@ local function check_task(f, id, text, r, task)
     if r.unique and unique.owns_key(r, f.now) then
         unique_checks.check_key(f, id, r)
     end
+    index_checks.check_task(f, id, task)
     check_worker(f, id, r)
 end
 

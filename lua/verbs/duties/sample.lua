@@ -4,7 +4,8 @@
 -- nothing.
 --
 -- Each call also takes one step of counting the keys of limits (features/limit_totals.lua),
--- and one of indexing the schedules in data of 0.1.0 (features/old_schedules.lua).
+-- and one of indexing the schedules in data of 0.1.0 (features/old_schedules.lua). After that,
+-- it takes one of putting the stored tasks into the indexes for searches (features/indexes.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -15,13 +16,14 @@
 --                        it has ended. Pass it if Redis may have restarted.
 -- Reply: <now_us> <written> [<more>]
 --   written  To how many of the three histories the call has written.
---   more     1 if the count of the limits' keys or the index of schedules needs more steps, so
---            that the caller should call again soon.
+--   more     1 if the count of the limits' keys or an index needs more steps, so that the caller
+--            should call again soon.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
+local indexes = require 'features.indexes'
 local limit_totals = require 'features.limit_totals'
 local old_schedules = require 'features.old_schedules'
 local samples = require 'features.samples'
@@ -56,6 +58,6 @@ return function(KEYS, ARGV)
     local is_indexing = old_schedules.index_some(base, {
         is_busy = sample or is_counting,
         was_cut_off = ARGV[4] == '1',
-    })
+    }) or indexes.advance(base, now)
     return {num(now_us), num(n), (is_counting or is_indexing) and '1' or nil}
 end

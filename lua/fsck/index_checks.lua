@@ -1,0 +1,60 @@
+-- Checks that the index of tags (features/tags.lua) agrees with the payloads. It does so only while
+-- searches rely on the index. Until then, the walk of features/indexes.lua corrects it.
+local keys = require 'base.keys'
+local put = require('base.writer').put
+local indexes = require 'features.indexes'
+local tags = require 'features.tags'
+local faults = require 'fsck.faults'
+
+local find, gmatch, match = string.find, string.gmatch, string.match
+
+local index_checks = {}
+
+local function has_type(f, name, wanted)
+    local is = faults.type_of(f, f.base .. name)
+    return is == wanted or is == 'none'
+end
+
+local function is_checked(f)
+    if f.checks_index == nil then
+        f.checks_index = indexes.is_complete(f.base) and has_type(f, keys.TAGGED, 'hash')
+            and has_type(f, keys.TAGS, 'zset')
+    end
+    return f.checks_index
+end
+
+-- Checks that the index has the tags of a task.
+function index_checks.check_task(f, id, task)
+    local text = is_checked(f) and not find(id, '@', 1, true) and tags.of(task)
+    local is_right = not text or redis.call('HGET', f.base .. keys.TAGGED, id) == text
+    for tag in gmatch(text or '', '%S+') do
+        is_right = is_right and tonumber(redis.call('ZSCORE', f.base .. keys.TAGS, id .. ' ' .. tag) or -1)
+            == tonumber(tags.score_of(tag))
+    end
+    if not is_right then
+        faults.report(f, id .. ': has tags, but is not in the index ' .. f.base .. keys.TAGS)
+        if f.w then
+            tags.write(f.base, {id}, {text})
+        end
+    end
+end
+
+-- Checks a page of :tags or :tagged, whose name is `name`: the task of each entry must exist. An entry
+-- of :tags must also be in :tagged, or nothing would ever delete it. Returns the number of entries.
+function index_checks.check_entries(f, name, found)
+    f.effort = f.effort + faults.TASK_COST / 8 * #found
+    for i = 1, is_checked(f) and #found or 0, 2 do
+        local id, tag = match(found[i], '^(%S*)(.*)$')
+        if redis.call('HSTRLEN', f.base .. keys.TASK, id) == 0 or name == keys.TAGS
+            and not find(' ' .. (redis.call('HGET', f.base .. keys.TAGGED, id) or '') .. ' ',
+                         tag .. ' ', 1, true) then
+            faults.report(f, id .. ': is in ' .. f.base .. name .. ', but no task has this id and these tags')
+            if f.w then
+                put(f.w, name == keys.TAGS and 'ZREM' or 'HDEL', f.base .. name, found[i])
+            end
+        end
+    end
+    return #found / 2
+end
+
+return index_checks
