@@ -10,6 +10,7 @@
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local put = require('base.writer').put
+local recent = require 'task.recent'
 local steps = require 'features.steps'
 
 local find, format, sub = string.find, string.format, string.sub
@@ -67,6 +68,34 @@ function signals.keep(w, id, r, name, data, time, is_oldest)
     local line = format('%s %s %s\n', r.named_sent, num(time), name)
     put(w, 'HSET', key, 'named', table.concat(is_oldest and {line, lines} or {lines, line}))
     put(w, 'HSET', key, format('n%s', r.named_sent), data)
+end
+
+-- Deletes the unread signals of a schedule whose round has ended, so that none counts for the next
+-- round. The keys of the senders stay, so that a repeated signal is still recognized.
+function signals.drop_unread(w, id, r)
+    local key = steps.key(w.base, id)
+    if r.named_kept then
+        for _, signal in ipairs((signals.kept(w.base, id, r))) do
+            put(w, 'HDEL', key, signal.field)
+        end
+        put(w, 'HDEL', key, 'named')
+        r.named_kept = nil
+    end
+    if steps.unheard(r) > 0 then
+        steps.forget_signal(w, id, r)
+        for n = (r.signals_heard or 0) + 1, tonumber(r.signals_sent) do
+            put(w, 'HDEL', key, num(n))
+        end
+        r.signals_heard = r.signals_sent
+    end
+end
+
+-- Returns a true value if a round of a schedule has ended, and the next one has not started. A
+-- round includes its pauses and retries, and a run that was lost or released.
+function signals.is_between_rounds(r)
+    return recent.is_schedule(r) and r.status ~= 'RUNNING' and r.start > 0 and r.next > r.start
+        and r.times_failed == r.earlier_failures
+        and not (r.step_count or r.has_state or r.awaits or r.continued_since)
 end
 
 -- Returns true if a signal for the step is kept. It does not decode the lines, so that report stays

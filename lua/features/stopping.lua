@@ -13,6 +13,7 @@ local moves = require 'task.moves'
 local series = require 'task.series'
 local events = require 'features.events'
 local limits = require 'features.limits'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
 
 local stopping = {}
@@ -79,6 +80,7 @@ function stopping.go_on(w, id, r, status, now, outcome, next_match)
         r.dropped_due = num(now)
     end
     steps.restart(w, id, r)
+    signals.drop_unread(w, id, r)
     if r.limits then
         limits.free_slots(w, id, r)
     end

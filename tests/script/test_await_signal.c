@@ -62,6 +62,38 @@ TEST(test_the_report_also_names_a_run_of_a_schedule_that_leaves_signals)
     assert_memory_equal(rules_record("a"), "QUEUED ", 7);
 }
 
+TEST(test_no_signal_of_one_round_counts_for_the_next)
+{
+    static const char *const ends[] = {"COMPLETED", "FAILED", "STOPPED"};
+    flow_start("repeats=0 period=1000 onward=1");
+    for (size_t i = 0; i < 3; i++) {
+        const char *key = ends[i];
+        EXPECT("KEPT", "signal_task", "a", key, "{\"signal\":1}", "go");
+        EXPECT("KEPT", "signal_task", "a", key + 1, "{\"signal\":2}", "");
+        if (strcmp(key, "STOPPED") == 0)
+            EXPECT_START("OK", "stop_run", "a");
+        assert_string_equal(rules_report("a", ends[i]), "OK");
+        REDIS("keys", "HKEYS {stint:main}:step:a");
+        ASSERT_NO_WRITE(EXPECT_START("-STATE it is a schedule", "signal_task",
+                                     "a", "late", "{\"signal\":3}", "go"));
+        rules_now += 1000;
+        TAKES("a");
+        EXPECT("AGAIN", "signal_task", "a", key, "{\"signal\":1}", "go");
+        assert_non_null(strstr(STEP("await_signal", "go", "", ""), "WAITING"));
+    }
+}
+
+TEST(test_a_round_keeps_an_early_signal_over_a_release_and_a_retry)
+{
+    flow_start("repeats=0 period=1000 retry=1");
+    EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    SENDS("KEPT", "go", "1");
+    TAKES("a");
+    assert_string_equal(rules_report("a", "FAILED"), "OK");
+    SENDS("KEPT", "on", "2");
+    assert_int_equal(rules_number("a", "kept"), 2);
+}
+
 TEST(test_a_signal_between_the_step_and_the_pause_is_not_missed)
 {
     flow_start("");

@@ -851,6 +851,8 @@ int64_t sim_steps_value(const char *json);
 int64_t sim_steps_continued(const struct sim *s, struct sim_task *t);
 /* Its next run gets no state. */
 void sim_steps_restart(struct sim_task *t);
+/* A schedule drops its unread signals. */
+void sim_steps_end_round(struct sim_task *t);
 /* Its record has changed. */
 void sim_steps_changed(struct sim *s, struct sim_task *t);
 

@@ -128,8 +128,11 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
 {
     const struct stint_task_options *o = &t->options;
     struct verdict v = {.status = status};
-    if (t->is_renewed && !is_stopping && strcmp(status, "STOPPED") != 0)
+    if (t->is_renewed && !is_stopping && strcmp(status, "STOPPED") != 0) {
+        if (strcmp(status, "CONTINUED") != 0)
+            sim_steps_end_round(t);
         return (struct verdict){"QUEUED", t->begin_ms, t->begin_ms};
+    }
     if (strcmp(status, "CONTINUED") == 0) {
         int64_t due_ms = sim_steps_continued(s, t);
         const struct run_again *again = &t->reported->again;
@@ -152,6 +155,7 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
         if (t->repeats != 0 && t->n_run >= t->repeats)
             return v;
+        sim_steps_end_round(t);
         judge_series(s, t, before, "EXPIRED", &v);
         if (is_stopping)
             v.status = "STOPPED";
@@ -160,6 +164,8 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
     if (t->is_missed && !is_stopping) {
         t->n_failed = t->n_past;
         judge_series(s, t, before, "EXPIRED", &v);
+        if (strcmp(v.status, "QUEUED") == 0)
+            sim_steps_end_round(t);
         return v;
     }
     if (strcmp(status, "STOPPED") == 0 || is_stopping) {
@@ -189,6 +195,7 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
     if (strcmp(v.status, "QUEUED") == 0) {
         t->n_past = t->n_failed;
         sim_steps_restart(t);
+        sim_steps_end_round(t);
     }
     return v;
 }

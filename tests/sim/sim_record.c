@@ -501,6 +501,7 @@ static void follow_stopped_run(const struct sim_call_view *c,
     if (!t->was_stopping_run || strcmp(t->rec.status, "QUEUED") != 0)
         return;
     sim_steps_restart(t);
+    sim_steps_end_round(t);
     if (strcmp(c->verb, "report") == 0 || t->cronline == NULL ||
         t->moved_ms != 0)
         t->n_failed = t->n_past;

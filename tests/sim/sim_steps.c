@@ -168,6 +168,14 @@ void sim_steps_restart(struct sim_task *t)
     t->steps.journal.is_void = 1;
 }
 
+void sim_steps_end_round(struct sim_task *t)
+{
+    if (t->cronline == NULL && t->repeats == 1)
+        return;
+    t->steps.n_heard = t->steps.n_sent;
+    t->steps.named.n = 0;
+}
+
 void sim_steps_changed(struct sim *s, struct sim_task *t)
 {
     if (sim_is_held(&t->rec))
@@ -181,7 +189,8 @@ void sim_steps_changed(struct sim *s, struct sim_task *t)
     t->is_outdated = t->is_outdated && sim_is_held(&t->rec);
     /* A new start_time, declared during the run, comes first. And stop-run
      * ends the run that has got the signal, so the next one is due as planned. */
-    if (t->rec.heard > t->before.heard && t->rec.next_ms > sim_redis_ms(s) &&
-        t->rec.next_ms != t->moved_ms && !t->was_stopping_run)
+    if (t->rec.heard > t->before.heard && t->steps.data != 0 &&
+        t->rec.next_ms > sim_redis_ms(s) && t->rec.next_ms != t->moved_ms &&
+        !t->was_stopping_run)
         sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
 }

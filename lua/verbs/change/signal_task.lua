@@ -48,11 +48,14 @@ local function has_room(base, id, r, name, is_awaited)
 end
 
 -- Returns an error reply if the task takes no such signal.
-local function check_receiver(r, task, data)
+local function check_receiver(r, task, data, name)
     if ENDED[r.status] or r.status == 'BROKEN' then
         return redis.error_reply('STATE it is ' .. r.status)
     elseif r.broadcast then
         return redis.error_reply('STATE a broadcast takes no signals')
+    elseif name and signals.is_between_rounds(r) then
+        return redis.error_reply('STATE it is a schedule whose last round has ended, and whose '
+            .. 'next one has not started')
     elseif payloads.seal_of(task, #payloads.function_of(task) + 2)
         and not payloads.seal_of(data) then
         return redis.error_reply('STATE it is encrypted: a signal needs STINT_KEY_FILE')
@@ -89,7 +92,7 @@ return function(KEYS, ARGV)
     if find(seen, entry, 1, true) then
         return {num(now_us), 'AGAIN'}
     end
-    local refusal = check_receiver(r, task, data)
+    local refusal = check_receiver(r, task, data, name)
     if refusal then
         return refusal
     end

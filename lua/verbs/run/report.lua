@@ -59,6 +59,7 @@ local kept_ids = require 'features.kept_ids'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
 local offers = require 'features.offers'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
 local unique = require 'features.unique'
 local workflows = require 'features.workflows'
@@ -184,11 +185,15 @@ local function end_run(c, id, r, result, outcome)
         c.unread = c.unread or {}
         c.unread[#c.unread + 1] = id
     end
-    if (r.has_state or r.woken or r.step_count)
-        and (status == 'COMPLETED' or not ended and r.earlier_failures == r.times_failed) then
+    local is_over = status == 'COMPLETED' or not ended and r.earlier_failures == r.times_failed
+    if is_over and (r.has_state or r.woken or r.step_count) then
         -- This run of the series is over, so the next one begins at the first step, without the
         -- saved state.
         workflows.end_run(w, id, r, status, ended)
+    end
+    if is_over and (r.named_kept or r.signals_sent) and ended ~= 'COMPLETED'
+        and recent.is_schedule(r) then
+        signals.drop_unread(w, id, r)
     end
     if not ended then
         if r.retry_at and r.waits_at and result.has_failed and not r.has_outdated_state then
