@@ -79,20 +79,16 @@ test('functions declare schedules', async (t) => {
     const when = task('when', {period: 3600, id: 'hourly', start_time: '2020-01-01T00:00:00Z'},
                       () => {});
     task('plain', {retry_failed: 2}, () => {});
-    const warned = once(process, 'warning'), early = await leap.delay();
-    assert.match((await warned)[0].message, /^leap has not been synchronized/);
-    assert.equal((await early.status()).cronline, LEAP);
-    await client.deleteTask(early.id);
+    for (const one of [leap, when, leap.options({group: 'far', id: 'extra'})]) {
+        const {cronline, repeats} = await (await one.delay()).status();
+        assert.deepEqual([cronline, repeats], [null, 1]);
+    }
     for (const options of [{dryRun: true}, {dry_run: true}]) {
         assert.equal(changes(await syncSchedules('shop', options)), 'hourly:created leap:created');
         await syncAgain(); // as when its worker asks for that
         assert.deepEqual(await client.schedules(), []);
     }
     assert.equal(changes(await syncSchedules('shop')), 'hourly:created leap:created');
-    for (const one of [leap, when, leap.options({group: 'far', id: 'extra'})]) {
-        const {cronline, repeats} = await (await one.delay()).status();
-        assert.deepEqual([cronline, repeats], [null, 1]);
-    }
 
     const tasks = path.join(server.folder, 'tasks.mjs');
     writeFileSync(tasks, `import {task} from '${INDEX}';

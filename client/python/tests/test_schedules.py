@@ -134,20 +134,15 @@ class Schedules(unittest.TestCase):
         self.assertEqual(self.places(), {"a": "main"})
         self.assertEqual(changes(self.sync({}, allow_empty=True)), "a:removed")
 
-    def test_a_call_of_a_synchronized_function_is_one_run(self):
+    def test_a_call_of_a_scheduled_function_is_one_run(self):
         self.addCleanup(stint.set_default_client,
                         stint.set_default_client(self.client))
-        with self.assertLogs("stint", "WARNING"):
-            early = leap.delay()
-        self.assertEqual(early.status()["cronline"], LEAP)
-        self.client.delete_task(early.id)
-        stint.sync_schedules("shop")
         for job in (leap.delay(), when.delay(), asyncio.run(leap.adelay()),
                     leap.options(group="far", id="extra").delay()):
             status = job.status()
             self.assertEqual((status["cronline"], status["repeats"]), (None, 1))
         self.assertEqual(job.id, "extra")
-        self.assertEqual(self.places(), {"hourly": "main", "leap": "main"})
+        self.assertEqual(self.places(), {})
         job = leap.options(cronline="@yearly").delay()
         self.assertEqual(job.status()["timezone"], "Europe/Rome")
 

@@ -29,13 +29,14 @@ function isSchedule({name, defaults}) {
 const OF_THE_SCHEDULE = ['id', 'cronline', 'timezone', 'missed', 'repeats', 'prevent_drift',
                          'on_failure', 'start_time', 'stop_time'];
 
-/** Returns whether a task with the function's defaults would be a copy of its schedule.
+/** Returns the function's options that a task of delay() does not get, so that it is one run and
+ * no copy of the function's schedule.
  * @param {import('../tasks/settings.js').Definition} definition
  * @param {object} given the options that the caller has set */
-function copiesSchedule({defaults: {cronline, period, repeats, id}}, given) {
-    if (['cronline', 'period', 'repeats'].some((name) => name in given))
-        return false;
-    return Boolean(cronline) || ((period ?? null) !== null && (repeats ?? (id ? 0 : 1)) === 0);
+function notOfOneRun({defaults: {cronline, period, repeats, id}}, given) {
+    const isRun = !['cronline', 'period', 'repeats'].some((name) => name in given) &&
+        (cronline || ((period ?? null) !== null && (repeats ?? (id ? 0 : 1)) === 0));
+    return isRun ? OF_THE_SCHEDULE.filter((name) => !(name in given)) : [];
 }
 
 /** See index.d.cts.
@@ -71,4 +72,4 @@ async function syncAgain() {
             `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
 }
 
-module.exports = {OF_THE_SCHEDULE, copiesSchedule, syncAgain, syncSchedules};
+module.exports = {notOfOneRun, syncAgain, syncSchedules};

@@ -8,7 +8,7 @@ const {idJoin, idMake} = require('../base/ids.js');
 const {jsonRead, jsonWrite} = require('../base/json.js');
 const {UNIQUE_ARGS} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
-const {OF_THE_SCHEDULE, copiesSchedule} = require('../client/declared_schedules.js');
+const {notOfOneRun} = require('../client/declared_schedules.js');
 const {registry} = require('../functions/registry.js');
 const {keysLoad} = require('../queueing/encryption.js');
 const {taskMake} = require('../queueing/record.js');
@@ -27,7 +27,7 @@ function withGroupName({group, ...others}) {
  * @param {Record<string, any>} own @returns {Record<string, any>} */
 function withDefaults(definition, own) {
     const defaults = withGroupName(definition.defaults);
-    for (const name of copiesSchedule(definition, own) ? OF_THE_SCHEDULE : [])
+    for (const name of notOfOneRun(definition, own))
         if (name in defaults)
             defaults[name] = null;
     return {...defaults, ...withGroupName(own)};

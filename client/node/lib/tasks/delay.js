@@ -5,10 +5,10 @@ const {setImmediate} = require('node:timers/promises');
 
 const {Refused} = require('../base/errors.js');
 const {FIELDS, SYNONYMS} = require('../base/generated.js');
-const {CALLEE, GROUPS, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
+const {CALLEE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
        snakeName} = require('../base/option_names.js');
 const {warnOnce} = require('../base/warn.js');
-const {OF_THE_SCHEDULE, copiesSchedule} = require('../client/declared_schedules.js');
+const {notOfOneRun} = require('../client/declared_schedules.js');
 const {Job, RowJob, YOUNG_MS} = require('../client/job.js');
 const {memory} = require('../connection/testing_switch.js');
 const {argsRead, argsShorten, argsTrim, argsWrite,
@@ -59,10 +59,13 @@ function inOrder(args) {
     return ready;
 }
 
-/** @param {Definition} definition @param {Record<string, any>} options
+/** @param {Definition} definition @param {Record<string, any>} declared
  * @param {() => any} clientGet @param {object} chosen what was passed to options() */
-function methodsMake(definition, options, clientGet, chosen = {}) {
-    const isScheduled = copiesSchedule(definition, chosen);
+function methodsMake(definition, declared, clientGet, chosen = {}) {
+    const dropped = notOfOneRun(definition, chosen);
+    const options = dropped.length > 0 ? {...declared} : declared;
+    for (const option of dropped)
+        delete options[option];
     const {name, handler, collect, schemas, result} = definition;
     const checked = (args) => argsWrite(schemas, argsTrim(args)).catch(refuse);
     const habit = {isAwaited: false};
@@ -82,7 +85,7 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
             return {...keyed, function: name, args};
         }},
         options: (more) =>
-            methodsMake(definition, optionsJoin(options, more), clientGet,
+            methodsMake(definition, optionsJoin(declared, more), clientGet,
                         optionsJoin(chosen, more)),
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
@@ -91,9 +94,8 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
                 warnOfOptions(name, given.at(-1));
             if (!(options.id || options.unique || options.unique_for))
                 currentRun()?.[DELAY_NOTE]?.(name);
-            const [args, keyed] = schemas || checking ? await inOrder(prepared(given))
-                                                      : [argsTrim(given), options];
-            const all = isScheduled ? await singleRun(client, definition, keyed, chosen) : keyed;
+            const [args, all] = schemas || checking ? await inOrder(prepared(given))
+                                                    : [argsTrim(given), options];
             // A program that has waited for the last job will wait for this one.
             const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;
             habit.isAwaited = false;
@@ -125,7 +127,7 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
             if (typeof cronline !== 'string')
                 throw new TypeError('schedule: pass an id and a cronline');
             const args = schemas ? await checked(given) : argsTrim(given);
-            return clientGet().schedule(id, name, {...options, cronline, args});
+            return clientGet().schedule(id, name, {...declared, cronline, args});
         },
         ...direct && {direct}};
     methods.delay[QUEUES] = name;
@@ -163,30 +165,6 @@ function callableMake(definition, clientGet) {
     Object.defineProperty(callable, 'name', {value: definition.name});
     return Object.assign(callable,
                          methodsMake(definition, definition.defaults, clientGet));
-}
-
-// ---- One run of a schedule --------------------------------------------------
-// Lets delay() queue one run of a function whose options declare a schedule.
-
-/** Returns the options for a call that copiesSchedule. If the schedule has been synchronized, they
- * queue one run. Otherwise they stay, because the call is then how the program creates its schedule.
- * @param {any} client @param {Definition} definition @param {Record<string, any>} options
- * @param {object} given */
-async function singleRun(client, {name, defaults}, options, given) {
-    const group = defaults.group ?? 'main', id = defaults.id ?? name.replaceAll('/', '.');
-    const groups = (await client[GROUPS]()).timed();
-    await groups.refresh(group);
-    const [, record] = await groups.caller.call('task_status', groups.route(group, id), ['1', id]);
-    if (record.includes(' owner=')) {
-        const single = {...options};
-        for (const option of OF_THE_SCHEDULE.filter((one) => !(one in given)))
-            delete single[option];
-        return single;
-    }
-    if (!options.id)
-        process.emitWarning(`${name} has not been synchronized, so this call creates one more ` +
-            'schedule. For a single run, call syncSchedules() first', 'StintWarning');
-    return options;
 }
 
 module.exports = {callableMake};

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import os
 import threading
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
 from .._base.errors import Error, Refused
-from .._connection.routing import Link
 from .._control.schedules import log
 from .._functions.registry import Handler, registry
 from .default_client import default_client
@@ -46,39 +45,19 @@ def _schedule_of(handler: Handler) -> dict[str, Any] | None:
     except (TypeError, Refused) as why:
         raise Refused({"args": "%s is a schedule, and so must work without "
                        "arguments: %s" % (handler.name, why)}) from None
-    return {"id": _id_of(handler), "function": handler.name, **options}
+    return {"id": handler.name.replace("/", "."), "function": handler.name,
+            **options}
 
 
-def _id_of(handler: Handler) -> str:
-    return str(handler.defaults.get("id") or handler.name.replace("/", "."))
-
-
-def copies_schedule(handler: Handler, given: frozenset[str]) -> bool:
-    """Returns whether a task with the function's defaults would be a copy of
-    its schedule. `given` names the options that the caller has set."""
+def not_of_one_run(handler: Handler, given: Collection[str]) -> frozenset[str]:
+    """Returns the function's options that a task of `delay` does not get, so
+    that it is one run and no copy of the function's schedule. `given` names the
+    options that the caller has set."""
     own = {k: v for k, v in handler.defaults.items() if v is not None}
-    return not given & {"cronline", "period", "repeats"} and (
+    is_run = {"cronline", "period", "repeats"}.isdisjoint(given) and (
         "cronline" in own or "period" in own and (
             own.get("repeats") == 0 or "id" in own and "repeats" not in own))
-
-
-def single_run(link: Link, handler: Handler, options: Mapping[str, Any],
-               given: frozenset[str]) -> Mapping[str, Any]:
-    """Returns the options for a call that `copies_schedule`. If the schedule
-    has been synchronized, they queue one run. Otherwise they stay, because the
-    call is then how the program creates its schedule."""
-    group, id = handler.defaults.get("group_name") or "main", _id_of(handler)
-    with link.deadline.call():
-        link.refresh(group)
-        record = link.call("task_status", link.route(group, id), "1", id)[1]
-    if " owner=" in record:
-        return {k: v for k, v in options.items()
-                if k in given or k not in _OF_THE_SCHEDULE}
-    if options.get("id") is None:
-        log.warning("%s has not been synchronized, so this call creates one "
-                    "more schedule. For a single run, call sync_schedules() "
-                    "first", handler.name)
-    return options
+    return _OF_THE_SCHEDULE.difference(given) if is_run else frozenset()
 
 
 def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,

@@ -13,7 +13,7 @@ from .._base import ids, json as _json
 from .._base.errors import Refused
 from .._base.generated import JSON_DEPTH_MAX
 from .._base.time import time_write
-from .._client.declared_schedules import _OF_THE_SCHEDULE, copies_schedule
+from .._client.declared_schedules import not_of_one_run
 from .._functions.registry import Handler, handlers
 from .._queueing.encryption import Keys, keys_load
 from .._queueing.record import Task
@@ -25,8 +25,8 @@ _TOKEN = re.compile("[A-Za-z0-9-]{8,64}")
 def with_defaults(handler: Handler, own: Mapping[str, Any]) -> dict[str, Any]:
     """Adds the options of the function. If these declare a schedule, the task
     is one run of it."""
-    is_run = copies_schedule(handler, frozenset(own))
-    return {**{name: None if is_run and name in _OF_THE_SCHEDULE else value
+    dropped = not_of_one_run(handler, own)
+    return {**{name: None if name in dropped else value
                for name, value in handler.defaults.items()}, **own}
 
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from .._client import aio_calls
 from .._client.client import Client, _task_options
-from .._client.declared_schedules import copies_schedule, single_run
+from .._client.declared_schedules import not_of_one_run
 from .._client.default_client import default_client
 from .._client.job import Habit, Job, Origin
 from .._connection import call_order, testing_switch
@@ -50,14 +50,15 @@ class Call(Generic[P, R]):
     def __init__(self, handler: Handler, options: Mapping[str, Any],
                  given: frozenset[str] = frozenset()) -> None:
         self._handler = handler
-        self._options = options
+        self._declared = options
+        dropped = not_of_one_run(handler, given)
+        self._options = options = {
+            name: value for name, value in options.items()
+            if name not in dropped} if dropped else options
         self._given = given  # the names that were passed to `options`
-        self._copies_schedule = copies_schedule(handler, given)
         self._habit = Habit()
         self._group: str = options.get("group_name") or "main"
         self._has_default_key = unique_key.has_default_key(options)
-        # The task's options may depend on what Redis has.
-        self._needs_redis = self._copies_schedule or self._has_default_key
         self._is_new = options.keys().isdisjoint(("id", "unique", "unique_for"))
 
     @property
@@ -67,18 +68,15 @@ class Call(Generic[P, R]):
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
         """Returns a copy with these options, too. None drops a default."""
         more = defaults_read(options)
-        return Call(self._handler, {**self._options, **more},
+        return Call(self._handler, {**self._declared, **more},
                     self._given.union(more))
 
     def _queue(self, client: Client, call: Arguments,
                is_awaited: bool = False) -> tuple[str, Watch | None]:
         """Returns the id, and the watch if Redis has noted one."""
         options, link = self._options, client._link
-        if self._needs_redis:
+        if self._has_default_key:  # It depends on what Redis has.
             call_order.enter(link, [self._group])
-        if self._copies_schedule:
-            options = single_run(link, self._handler, options, self._given)
-        if self._has_default_key:
             options = {**options, "unique": unique_key.key_of(
                 link, self._group, self.name, call,
                 self._handler.signature.shortest(*call))}
@@ -87,7 +85,7 @@ class Call(Generic[P, R]):
             form, named = None, _task_options(self.name, (), None, options)
         t = client._queue_one({**named, "args": call[0], "vars": call[1]}, form,
                               watch := Watch(link) if is_awaited else None)
-        if form is None and not self._needs_redis:
+        if form is None and not self._has_default_key:
             self._prepared = t.form, {
                 name: value.copy() if isinstance(value, list) else value
                 for name, value in options.items()}, named
@@ -118,7 +116,7 @@ class Call(Generic[P, R]):
         """The same as `delay`, for asyncio."""
         call = self._handler.signature.encode(args, vars)
         client = default_client()
-        if self._needs_redis:
+        if self._has_default_key:
             id, _ = await aio_calls.call(client, lambda c: self._queue(c, call))
         else:
             id = await aio_calls.queue(
