@@ -28,12 +28,13 @@ function declarers.is_newer(identity, digest, seen)
         < (find(seen, declarers.identity_of(digest, ''), 1, true) or 0)
 end
 
--- Returns true if workers have declared the set in force, and none of them is alive. `but` is a
--- worker that does not count, because its code has changed.
-function declarers.are_gone(base, owner, now, but)
+-- Returns true if a live worker declares the set in force, false if all such workers are gone, and
+-- nil if no worker has declared it. `but` is a worker that does not count, because its code has
+-- changed.
+function declarers.are_alive(base, owner, now, but)
     local last = redis.call('ZRANGE', base .. keys.DECLARERS_OF .. owner, '-2', '-1', 'WITHSCORES')
     local at = last[#last - 1] == but and but ~= '' and #last - 2 or #last
-    return last[at] ~= nil and tonumber(last[at]) < now
+    return last[at] and tonumber(last[at]) >= now
 end
 
 -- Call it when another set comes into force.
@@ -58,7 +59,7 @@ function declarers.note(base, owner, worker, set, is_in_force, now)
 end
 
 -- Renews the worker's lease on the sets in force. Returns true if it has to declare again, because
--- the set in force is older than its own, or has lost its workers. It says so once for each declaration.
+-- the set in force is older than its own, or has no live worker. It says so once for each declaration.
 function declarers.renew(base, worker, lease_end, now)
     local own = base .. keys.DECLARES_OF .. worker
     local sets, must_declare = redis.call('HGETALL', own), false
@@ -68,7 +69,7 @@ function declarers.renew(base, worker, lease_end, now)
         if in_force == digest then
             redis.call('ZADD', base .. keys.DECLARERS_OF .. owner, '0', '', num(lease_end), worker)
         elseif in_force and (declarers.is_newer(identity, in_force, seen)
-                             or declarers.are_gone(base, owner, now)) then
+                             or not declarers.are_alive(base, owner, now)) then
             redis.call('HDEL', own, owner)
             must_declare = true
         end

@@ -135,15 +135,35 @@ TEST(test_a_worker_whose_code_goes_back_does_not_hold_its_later_set)
     assert_string_equal(declare("w", "a"), "OK");
 }
 
-TEST(test_a_set_that_no_worker_declares_stays)
+TEST(test_a_worker_replaces_a_set_that_no_worker_declares)
 {
     declare("old", "a");
-    begin("b", "", "", "x/main");
-    rules_now += 100000;
-    assert_false(beat("old", "9000"));
-    assert_string_equal(declare("old", "a"), "SUPERSEDED");
     beat("old", "0");
     REDIS("0", "EXISTS {stint}:declares:old");
+    assert_string_equal(begin("b", "", "", "y/main"), "OK x/main");
+    assert_string_equal(begin("a", "", "", "x/main"), "SUPERSEDED");
+    assert_string_equal(declare("again", "a"), "OK");
+
+    assert_false(beat("again", "9000"));
+    rules_now += 100000; /* the worker is cut off */
+    assert_string_equal(begin("c", "", "", "y/main"), "OK x/main");
+    assert_true(beat("again", "9000"));
+}
+
+TEST(test_only_a_worker_removes_what_a_live_worker_declares)
+{
+    declare("w", "a");
+    assert_string_equal(begin("b", "", "", "y/main"), "OK");
+    assert_string_equal(begin("c", "", "rollback", "z/main"), "OK y/main");
+    EXPECT("OK", "fleet_owner", "end", "shop", "1000000000000000.a", "y/main");
+    assert_string_equal(begin("d", "", "empty", ""), "OK z/main");
+    ASSERT_NO_WRITE(
+        assert_string_equal(begin("e", "", "", "x/other"), "SUPERSEDED"));
+    assert_false(beat("w", "9000"));
+    assert_string_equal(
+        ASK("fleet_owner", "begin", "shop", "b", "", "", "y/main", "new"),
+        "OK 1000000000000001.b x/main z/main");
+    assert_string_equal(begin("a", "", "", "x/main"), "SUPERSEDED");
 }
 
 RULES_MAIN()

@@ -9,7 +9,12 @@
 -- gone. So if a client dies, the next one finds all that is left.
 --
 -- A set that is older than the one in force is ignored, unless the workers that have declared that
--- one are all gone (features/declarers.lua). A set keeps its age when it comes back in this way.
+-- one are all gone (features/declarers.lua). A set keeps its age when it comes back in this way. A
+-- worker's set also replaces a newer one that no worker has declared.
+--
+-- While live workers declare the set in force, a caller that is no worker is a *guest*. It may have
+-- loaded only a part of the application. So it creates and changes schedules, but moves none, and
+-- removes none of the workers'. Their set stays in force, and the guest uses its token.
 --
 -- The hash :owners has two fields for each owner:
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
@@ -72,16 +77,35 @@ local function read_owner(base, name)
             seen = seen or '', places = found[2] or ''}
 end
 
--- Returns the places of the owner that are not in the list `places`.
-local function other_places(owner, places)
+-- Returns the places in the text `places` that are not in the text `but`.
+local function without(places, but)
     local is_listed, others = {}, {}
-    for _, place in ipairs(places) do
+    for place in gmatch(but, '%S+') do
         is_listed[place] = true
     end
-    for place in gmatch(owner.places, '%S+') do
+    for place in gmatch(places, '%S+') do
         others[#others + 1] = not is_listed[place] and place or nil
     end
     return others
+end
+
+-- Returns the places that the set in force declares, and the line feed behind them.
+local function head_of(owner)
+    return match(owner.places, '^[^\n]*\n') or ''
+end
+
+-- Returns true if a schedule in the text `wanted` has one of the places `others`.
+local function has_move(wanted, others)
+    local is_elsewhere = {}
+    for _, place in ipairs(others) do
+        is_elsewhere[match(place, '^[^/]*')] = true
+    end
+    for id in gmatch(wanted, '([^/ ]+)/') do
+        if is_elsewhere[id] then
+            return true
+        end
+    end
+    return false
 end
 
 -- Returns the list `seen` with `identity` at its front, and nowhere else.
@@ -119,26 +143,34 @@ function steps.begin(owner, argv, now_us, now)
     end
     local identity, worker = identity_of(digest, release), argv[9] or ''
     local is_known = not flags.rollback and find(owner.seen, identity, 1, true)
-    if is_known and digest ~= owner.digest and not declarers.is_newer(identity, owner.digest, owner.seen)
-        and not declarers.are_gone(owner.base, owner.name, now, worker) then
+    local is_other, others = digest ~= owner.digest, without(owner.places, argv[8])
+    local are_alive = declarers.are_alive(owner.base, owner.name, now, worker)
+    local is_guest = is_other and are_alive and worker == '' and owner.digest
+    if is_known and is_other and not declarers.is_newer(identity, owner.digest, owner.seen)
+        and (are_alive or are_alive == nil and worker == '')
+        or is_guest and has_move(argv[8], others) then
         if worker ~= '' and not flags.dry then
             declarers.note(owner.base, owner.name, worker, digest .. identity, false, now)
         end
         return {num(now_us), 'SUPERSEDED'}
     end
-    local others = other_places(owner, wanted)
+    local head, tail = argv[8] .. '\n', ''
+    if is_guest then
+        head = head_of(owner)
+        others, tail = without(concat(others, ' '), head), concat(without(argv[8], head), ' ') .. ' '
+    end
     local refusal = refusal_of(owner, wanted, others, flags)
     if refusal then
         return redis.error_reply(refusal)
     end
-    local generation = digest == owner.digest and owner.generation
-        or num(math.max(tonumber(owner.generation or 0) + 1, now_us))
-    local token = generation .. '.' .. digest
+    local stays = is_guest or not is_other
+    local token = stays and owner.generation .. '.' .. owner.digest
+        or num(math.max(tonumber(owner.generation or 0) + 1, now_us)) .. '.' .. digest
     if not flags.dry then
         local seen = is_known and owner.seen
             or with_first(identity, with_first(identity_of(digest, ''), owner.seen))
-        write_owner(owner, token, seen, argv[8] .. '\n' .. concat(others, ' '))
-        if digest ~= owner.digest then
+        write_owner(owner, token, seen, head .. tail .. concat(others, ' '))
+        if not stays then
             declarers.clear(owner.base, owner.name)
         end
         if worker ~= '' then
@@ -152,8 +184,8 @@ steps['end'] = function(owner, argv, now_us)
     if not owner.digest or argv[5] ~= owner.generation .. '.' .. owner.digest then
         return {num(now_us), 'SUPERSEDED'}
     end
-    local head = match(owner.places, '^[^\n]*\n') or '' -- the places that it declares
-    local left = other_places(owner, words_of(head .. ' ' .. argv[6]))
+    local head = head_of(owner)
+    local left = without(owner.places, head .. ' ' .. argv[6])
     write_owner(owner, argv[5], owner.seen, head .. concat(left, ' '))
     return {num(now_us), 'OK'}
 end
