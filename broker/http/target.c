@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "target.h"
 
-#include <openssl/crypto.h>
+#include <event2/http.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "text/utf8.h"
@@ -28,23 +29,21 @@ static int text_is_clean(const char *text, size_t len, int blanks)
 static char *text_decode(char **to, const char *from, size_t len,
                          int plus_is_blank)
 {
-    char *start = *to, *p = start;
-    for (size_t i = 0; i < len; i++) {
-        if (from[i] == '%') {
-            int high = len - i > 2 ? OPENSSL_hexchar2int(from[i + 1]) : -1;
-            int low = high >= 0 ? OPENSSL_hexchar2int(from[i + 2]) : -1;
-            if (low < 0)
-                return NULL;
-            *p++ = (char)(high << 4 | low);
-            i += 2;
-        } else {
-            *p++ = (char)(plus_is_blank && from[i] == '+' ? ' ' : from[i]);
-        }
+    char *text = memcpy(*to, from, len);
+    size_t size = 0, n_escapes = 0;
+    text[len] = '\0';
+    for (size_t i = 0; i < len; i++)
+        n_escapes += from[i] == '%';
+    char *decoded = evhttp_uridecode(text, plus_is_blank, &size);
+    /* It copies a bad escape, and each good one shortens the text by two. */
+    int is_good = decoded != NULL && size + 2 * n_escapes == len &&
+                  text_is_clean(decoded, size, plus_is_blank);
+    if (is_good) {
+        memcpy(text, decoded, size + 1);
+        *to += size + 1;
     }
-    *p = '\0';
-    *to = p + 1;
-    return text_is_clean(start, (size_t)(p - start), plus_is_blank) ? start
-                                                                    : NULL;
+    free(decoded);
+    return is_good ? text : NULL;
 }
 
 /* ---- The path, the query ------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Splits the target of a request into decoded segments of the path and decoded
  * pairs of the query. Refuses what a browser or a proxy may read in another
- * way. No I/O, no memory of its own. */
+ * way. It does no I/O, and keeps no memory of its own. */
 #ifndef STINT_BROKER_TARGET_H
 #define STINT_BROKER_TARGET_H
 

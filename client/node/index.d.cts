@@ -1158,7 +1158,7 @@ export class Client {
     taskSteps(id: Id, options?: OfGroup): Promise<Step[]>;
     /** Waits until all tasks have ended, and returns their statuses in the same order.
      * After `timeout` seconds it throws the code TIMEOUT. A task that is deleted meanwhile
-     * has 'GONE', or null if the environment has STINT_GONE=null. */
+     * has 'GONE'. */
     wait(ids: Id | Iterable<Id>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;

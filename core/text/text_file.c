@@ -25,10 +25,6 @@ int text_file_mark(const char *head, size_t n)
     if (n >= 2 &&
         (memcmp(head, "\xff\xfe", 2) == 0 || memcmp(head, "\xfe\xff", 2) == 0))
         return -1;
-    /* Without a mark every other byte is 0. */
-    if (n >= HEAD && !head[0] == !head[2] && !head[1] == !head[3] &&
-        !head[0] != !head[1])
-        return -1;
     return n >= 3 && memcmp(head, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
 }
 

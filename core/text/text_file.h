@@ -16,7 +16,7 @@ struct text_file {
 };
 
 /* The bytes of the mark that these first bytes of a text (4, if it has so many)
- * begin with; -1: it is UTF-16. */
+ * begin with; -1: it has the mark of UTF-16. */
 int text_file_mark(const char *head, size_t n);
 /* Like read(2), but without a byte-order mark. The first call takes a `cap` of 4
  * or more. Returns 0 at the end, and -1 with *why: it cannot be read, or it is

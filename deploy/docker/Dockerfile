@@ -22,7 +22,6 @@ RUN cmake -S . -B /build -DBUILD_TESTING=OFF && \
 
 FROM debian:12-slim
 COPY --from=build /packages /packages
-COPY deploy/docker/stint-healthy /usr/local/bin/stint-healthy
 # No recommended packages: redis-server would be one.
 RUN apt-get update && \
     apt-get install -y --no-install-recommends \

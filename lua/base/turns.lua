@@ -6,9 +6,8 @@
 -- *turn*. For example, if "b" and then "a" are queued for the time 5000, their scores are 5000
 -- and 5000.001. Because of the fraction, a task is due if its score is below now + 1.
 --
--- A task with a turn above 0 always gets a state record. This protects it from the scripts of
--- version 0.1.0. When those make the first record of a task, they copy the score into it, and a
--- fraction would make the record unreadable.
+-- A task with a turn above 0 always gets a state record. So a task without a record has a whole
+-- score, which is its due time.
 local num = require('base.numbers').num
 local writer = require 'base.writer'
 

@@ -31,7 +31,7 @@ function facts.of_task(base, id, now)
     local record = redis.call('HGET', base .. keys.STATE, id) or ''
     local r = record ~= '' and records.decode(record)
     local due = r and r.next or numbers.whole(redis.call('ZSCORE', base .. keys.QUEUED, id))
-    return {base = base, id = id, now = now, record = record, r = r,
+    return {base = base, id = id, now = now, r = r,
             task = redis.call('HGET', base .. keys.TASK, id) or '',
             due = due and tonumber(due) or nil}
 end

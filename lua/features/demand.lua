@@ -36,8 +36,7 @@ end
 -- Returns the state of a limit: `room` is how many tasks it would let through, and `is_ready` is
 -- true if a task with one of its slots waits for a worker.
 local function read_limit(base, name, now)
-    -- The monitor of an older users.acl may not read the settings. An error has no elements.
-    local set = redis.pcall('HMGET', base .. keys.LIMITS, string.match(name, '^[^/]+'), name)
+    local set = redis.call('HMGET', base .. keys.LIMITS, string.match(name, '^[^/]+'), name)
     local limit = limits.read_values((set[1] or '') .. ' ' .. (set[2] or ''))
     local slots, running = base .. keys.SLOTS_OF .. name, limit.running or 0
     local n_ready, room = redis.call('ZCOUNT', slots, '0', '0'), math.huge

@@ -368,9 +368,6 @@ end
 -- If there are too many such children for one call, the whole set :children:ID is renamed to
 -- :ending:ENTRY, and the verb settle tells them. ENTRY is "ID STATUS NUMBER[ GONE]", and is
 -- listed in :endings. The renaming happens at once, so call this last before the flush.
---
--- Returns an error reply if the caller's Redis user may not rename keys, as with an older
--- users.acl. Otherwise returns nil.
 function dependencies.end_life(w, id, status, now, now_us, is_gone)
     local key = w.base .. keys.CHILDREN_OF .. id
     writer.check_type(key, 'zset')
@@ -394,10 +391,7 @@ function dependencies.end_life(w, id, status, now, now_us, is_gone)
     put(w, 'ZREM', endings, id)
     put(w, 'ZADD', endings, num(now), entry)
     writer.check_types(w)
-    if redis.pcall('RENAME', key, w.base .. keys.ENDING_OF .. entry).err then
-        return redis.error_reply('STATE too many tasks depend on it to tell them in one call: '
-            .. 'stop it, and try again when they have been told')
-    end
+    redis.call('RENAME', key, w.base .. keys.ENDING_OF .. entry)
 end
 
 -- Tells the children of the tasks in w.ended, a list of {id, status, entry}. `entry` is present

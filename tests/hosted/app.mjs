@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// As app.py, in Node.js. Its argument is `serve`, or the library: redis or
-// ioredis.
-import Module, {createRequire} from 'node:module';
+// As app.py, in Node.js. Its argument is `serve`, or the library of the clients
+// that it passes in: redis or ioredis.
+import {createRequire} from 'node:module';
 import {createInterface} from 'node:readline';
 
 import {Client, defaultClient, serve, StintError, task}
@@ -15,13 +15,6 @@ let clients, waits;
 
 task('node.parent', (run, id) =>
     defaultClient().queueTask('noop', [], {id: `${id}.child`}));
-
-// Debian's Node.js always finds Debian's node-redis, which Stint would prefer.
-if (library === 'ioredis') {
-    const resolve = Module._resolveFilename;
-    Module._resolveFilename = (name, ...more) =>
-        resolve(name === 'redis' ? 'redis-is-hidden' : name, ...more);
-}
 
 async function connect(node) {
     const module = createRequire(import.meta.url)(library);

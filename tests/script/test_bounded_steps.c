@@ -262,7 +262,7 @@ static const struct row rows[] = {
     {"task_status", "1,000 results of 20 KiB", status_outcomes},
     {"task_status", "1,000 results of 100 bytes", status_small},
     {"task_status", "250 tasks, 100 of 1 MiB", status_there_now},
-    {"task_status", "the same, as older clients ask", status_there_then},
+    {"task_status", "the same, with their payloads", status_there_then},
     {"fsck", "tasks of 1 MiB, results of 256 KiB", fsck_large},
     {"fsck", "1,100 workers, 1,100 functions", fsck_places},
     {"fsck", "a child of 1 MiB and 1,000 parents", fsck_families},

@@ -94,16 +94,14 @@ TEST(test_workers)
     assert_int_equal(walk("workers", "leases", 'w', 0), MANY);
 }
 
-/* What older callers ask for. */
-TEST(test_older_callers)
+/* What a person asks for with redis-cli. */
+TEST(test_without_an_argument)
 {
     char seen[10000] = {0};
     fill("groups", 'g', MANY, 1);
     fill("leases", 'w', 3, 1);
-    const char *words = ASK("fleet_list", "0");
+    const char *words = ASK("fleet_list", "");
     assert_int_equal(note(words, 'g', seen), 1000);
-    assert_int_equal(note(words, 'w', seen), 0);
-    assert_int_equal(note(ASK("fleet_list", ""), 'w', seen), 0);
     assert_non_null(strstr(ASK("fleet_list", ""), " w0002 1002 {}"));
     assert_null(strstr(ASK("fleet_list", "none"), "g0"));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The gate of limits: order and progress while limits and workers change. */
 #include "rules.h"
+#include "why.h"
 
 #define TAKES(ids) assert_string_equal(take("w1", "f g"), ids)
 
@@ -226,8 +227,10 @@ TEST(test_no_task_passes_a_doomed_one)
     EXPECT("OK", "postpone_task", "e", "1000000000900", "doom");
     EXPECT("OK", "postpone_task", "d", "1000000000900", "line");
     run_in_order("f");
-    assert_non_null(strstr(ASK("why", "g"), " e doomed"));
-    assert_non_null(strstr(ASK("why", "e"), " e doomed"));
+    assert_non_null(
+        strstr(why_of("g"), "is about to be stopped, deleted or disabled"));
+    assert_non_null(
+        strstr(why_of("e"), "is about to be stopped, deleted or disabled"));
     ASK("stop_task", "e");
     TAKES("");
     rules_now += 900; /* the caller has died */
@@ -481,11 +484,11 @@ TEST(test_tasks_beyond_a_lowered_limit_count_as_waiting)
 
 /* ---- why ------------------------------------------------------------------ */
 
-static void why_ends(const char *id, const char *end)
+static void why_says(const char *id, const char *lack, const char *other)
 {
-    const char *words = ASK("why", id);
-    assert_true(strlen(words) > strlen(end));
-    assert_string_equal(words + strlen(words) - strlen(end), end);
+    const char *text = why_of(id);
+    if (strstr(text, lack) == NULL || strstr(text, other) == NULL)
+        fail_msg("%s lacks %s, or %s", text, lack, other);
 }
 
 TEST(test_why_names_the_task_that_holds_it_up)
@@ -493,20 +496,26 @@ TEST(test_why_names_the_task_that_holds_it_up)
     limit("one", "1");
     rules_queue("a", "limit=one retry=1 delay=1000");
     rules_queue("b", "limit=one");
-    why_ends("b", "one running 0  a ready");
+    why_says("b", "one: no slot is free",
+             "Task a keeps a slot, and waits for a worker.");
     assert_string_equal(take("w2", "g"), "");
-    why_ends("b", "one order 0  a parked");
+    why_says("b", "one: an earlier task comes first",
+             "Task a is ahead, and waits for a worker that can run it. To "
+             "learn more, run stint why main/a.");
     TAKES("a");
-    why_ends("b", "one running 0  a running");
+    why_says("b", "one: the most tasks that it allows are running",
+             "Task a keeps a slot, and is running.");
     rules_report("a", "FAILED");
-    why_ends("b", "one order 0  a retry");
+    why_says("b", "one: an earlier task comes first",
+             "Task a is ahead, and waits for its retry. To learn more, run "
+             "stint why main/a.");
 }
 
 TEST(test_limits_without_settings_are_noted)
 {
     limit("api/k", "1");
     rules_queue("a", "limit=api/k limit=db/x");
-    why_ends("a", " db/x");
+    assert_non_null(strstr(why_of("a"), "limit db/x has no settings"));
     EXPECT("0 db", "limits", "unset");
     rules_now += DAY + 1;
     EXPECT("0", "limits", "unset");

@@ -98,7 +98,6 @@ TEST(test_times_are_whole)
     static const char *const asked[][12] = {
         {"task_status", "1", "a"},
         {"family", "10", "a"},
-        {"why", "a"},
         {"list", "", "", "10", ""},
         {"assign", "w1", "t", "0", "0", "f"},
         {"search", "10", "", "", "", "", "", "", "", "", "", ""}};
@@ -106,7 +105,6 @@ TEST(test_times_are_whole)
     rules_queue("a", "");
     EXPECT("OK", "delete_task", "b");
     REDIS("1000000000000.001", "ZSCORE {stint:main}:queued a");
-    /* Without one, the scripts of 0.1.0 would make it of the score. */
     assert_string_equal(rules_record("a"), "QUEUED 0 - - 1000000000000 0 0");
     rules_now += 10;
     for (size_t i = 0; i < sizeof(asked) / sizeof(*asked); i++) {

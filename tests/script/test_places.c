@@ -2,6 +2,7 @@
 /* Which task starts next, behind a backlog: see docs/guides/groups.md. A task
  * keeps its place whatever happens to it while it waits. */
 #include "rules.h"
+#include "why.h"
 
 #define NEXT(id) assert_string_equal(take("w1", "f g"), id)
 
@@ -40,11 +41,6 @@ static void replace(const char *start, const char *rules)
 {
     EXPECT("0 REPLACED id a", "queue_task", "0", "new", "f", start, "",
            rules_text("unique=k dup=2%s", rules), "{\"args\":[2]}");
-}
-
-static const char *why(const char *id)
-{
-    return ASK_ALL("why", id, "reasons", "1", "1", "1", "1", "0", "");
 }
 
 /* ---- Replaced tasks ------------------------------------------------------- */
@@ -222,19 +218,21 @@ TEST(test_why_counts_parked_and_prefetched_tasks)
     assert_string_equal(take("w2", "f"), "");
     assert_string_equal(rules_assign("w1", 0, 1, "f g"), "g0");
     queue_many("f", 1, "f", "");
-    assert_non_null(strstr(why("g3"), "in_standing_line,ahead,2"));
-    assert_non_null(strstr(why("f0"), "in_standing_line,ahead,3"));
-    assert_non_null(strstr(why("f0"), "prefetched_go_first,count,1"));
+    assert_non_null(strstr(why_of("g3"), "2 tasks are ahead of it"));
+    assert_non_null(strstr(why_of("f0"), "3 tasks are ahead of it"));
+    assert_non_null(
+        strstr(why_of("f0"), "Workers have also prefetched 1 task"));
 }
 
 TEST(test_why_blames_a_rate_only_for_starts)
 {
     EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
     queue_many("a", 2, "f", "limit=api");
-    assert_non_null(strstr(why("a1"), "lack_slot"));
-    assert_non_null(strstr(why("a1"), "doing_ready,other,a0"));
+    assert_non_null(strstr(why_of("a1"), "no slot is free"));
+    assert_non_null(
+        strstr(why_of("a1"), "Task a0 keeps a slot, and waits for a worker."));
     NEXT("a0");
-    assert_non_null(strstr(why("a1"), "lack_rate"));
+    assert_non_null(strstr(why_of("a1"), "its rate is used up"));
 }
 
 TEST(test_why_counts_the_older_tasks_at_a_rate)
@@ -245,8 +243,10 @@ TEST(test_why_counts_the_older_tasks_at_a_rate)
     queue_many("c", 3, "f", "limit=customer");
     queue_many("plain", 1, "f", "");
     queue_many("later", 2, "f", "limit=api");
-    assert_non_null(strstr(why("plain0"), "older_at_rates,count,4"));
-    assert_null(strstr(why("a0"), "older_at_rates"));
+    assert_non_null(
+        strstr(why_of("plain0"),
+               "Up to 4 older tasks at a rate limit may also go first"));
+    assert_null(strstr(why_of("a0"), "at a rate limit may also go first"));
 }
 
 RULES_MAIN()

@@ -540,7 +540,10 @@ static void step_client(void)
 static void step_read(void)
 {
     switch (walk_random(5)) {
-    case 0: CALL("why", walk_there()); break;
+    case 0:
+        CALL("why", rules_text("main/%s", walk_there()), "text", "", "only",
+             "f");
+        break;
     case 1: CALL("family", "10", walk_there(), walk_there()); break;
     case 2: CALL("task_status", "3", walk_there(), walk_there()); break;
     case 3: CALL("stats", ""); break;

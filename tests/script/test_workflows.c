@@ -2,6 +2,7 @@
 /* Where a workflow meets the other rules: its end, a requeue, a series, why,
  * repairs and so on. test_open_call.c has the tasks that it calls. */
 #include "flow.h"
+#include "why.h"
 
 #define REQUEUES(how)       EXPECT("OK", "requeue_task", "a", how)
 #define REQUEUE_KEEPS(step) EXPECT("OK  " step, "requeue_task", "a", "0")
@@ -90,9 +91,7 @@ TEST(test_why_tells_what_a_requeue_relies_on)
     flow_start("");
     DONE("undo");
     ENDS("FAILED");
-    assert_non_null(
-        strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
-               "failed_between_steps"));
+    assert_non_null(strstr(why_of("a"), "relies on all completed steps"));
 }
 
 TEST(test_steps_that_ran_beside_a_failure_do_not_keep_it)
@@ -118,8 +117,7 @@ TEST(test_steps_that_ran_beside_a_failure_do_not_keep_it)
     STEP_IS("2 step COMPLETED 2 +0 +2 0 z", "complete_step", "z", "0", "v");
     ENDS("FAILED");
     assert_non_null(
-        strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
-               "failure_stays,step,y"));
+        strstr(why_of("a"), "A requeue keeps the failure of step y,"));
     REQUEUE_KEEPS("y");
     TAKES("a");
     STEP_IS("1 step FAILED 2 +0 +1 0 y e", "complete_step", "y", "0", "v");
@@ -759,16 +757,14 @@ TEST(test_a_search_by_time_finds_a_task_that_is_kept_for_it)
 
 static void assert_why(const char *reason)
 {
-    const char *all =
-        ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", "");
+    const char *all = why_of("a");
     if (strstr(all, reason) == NULL)
         fail_msg("%s lacks %s", all, reason);
 }
 
 static int why_has(const char *reason)
 {
-    return strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
-                  reason) != NULL;
+    return strstr(why_of("a"), reason) != NULL;
 }
 
 static void late_tell(void)
@@ -781,9 +777,9 @@ TEST(test_why_names_a_late_step_until_it_or_its_run_has_ended)
 {
     flow_start("retry=1");
     late_tell();
-    assert_why("step_is_late,step,a %20#2");
+    assert_why("Step a %20#2 is over its timeout");
     EXPECT("OK", "progress", "w1", "a", rules_ticket("a"), "{}");
-    assert_false(why_has("step_is_late"));
+    assert_false(why_has("is over its timeout"));
     late_tell();
     ENDS("TIMEOUT");
     assert_string_equal(rules_field("a", "inside"), "");
@@ -795,11 +791,11 @@ TEST(test_why_names_the_step_of_a_run_that_ignores_its_timeout)
     late_tell();
     EXPECT("OK", "progress", "w1", "a",
            rules_text("%s timeout", rules_ticket("a")), "{}");
-    assert_why("run_lingers");
-    assert_why("step_has_timed_out,step,a %20#2");
+    assert_why("but some of its work goes on");
+    assert_why("Step a %20#2 has timed out");
     EXPECT("OK", "progress", "w1", "a",
            rules_text("%s cancel", rules_ticket("a")), "{}");
-    assert_false(why_has("step_"));
+    assert_false(why_has("Step "));
 }
 
 TEST(test_why_names_a_slow_step_and_the_progress_stays)
@@ -809,11 +805,11 @@ TEST(test_why_names_a_slow_step_and_the_progress_stays)
     EXPECT("OK", "progress", "w1", "a", rules_ticket("a"), "{}");
     EXPECT("OK", "progress", "w1", "a",
            rules_text("%s slow a b", rules_ticket("a")), "");
-    assert_why("step_is_under_way,step,a b");
-    assert_false(why_has("last_step"));
+    assert_why("Step a b is under way");
+    assert_false(why_has("Its last step was"));
     REDIS("{}", "HGET {stint:main}:run a");
     EXPECT("OK", "progress", "w1", "a", rules_ticket("a"), "");
-    assert_why("last_step,step,first");
+    assert_why("Its last step was first");
 }
 
 TEST(test_why_names_the_other_waits)
@@ -822,20 +818,20 @@ TEST(test_why_names_the_other_waits)
     STEP_OK("await_signal", "cancel", "", "");
     STEP_OK("sleep_step", "month", "+5000", "");
     PAUSES();
-    assert_why("waits_for_named_signal,signal,cancel,step,cancel");
-    assert_why("also_waits_at_step,step,month");
-    assert_false(why_has("also_waits_at_step,step,cancel"));
+    assert_why("At step cancel, it waits for the signal cancel");
+    assert_why("It also waits at step month");
+    assert_false(why_has("It also waits at step cancel"));
 }
 
 TEST(test_why_tells_that_a_failure_waits_for_other_steps)
 {
     flow_start("");
     STEP_OK("fail_step", "y", "0 seen=0", "e");
-    assert_false(why_has("failure_waits"));
+    assert_false(why_has("gets that failure only when"));
     STEP_OK("complete_step", "poll", "0 seen=0", "v");
-    assert_why("failure_waits");
+    assert_why("gets that failure only when");
     STEP_OK("complete_step", "undo", "0 seen=1", "v");
-    assert_false(why_has("failure_waits"));
+    assert_false(why_has("gets that failure only when"));
 }
 
 TEST(test_why_names_the_failure_that_a_completed_saga_has_caught)
@@ -844,7 +840,7 @@ TEST(test_why_names_the_failure_that_a_completed_saga_has_caught)
     STEP_OK("fail_step", "hotel", "0", "e");
     DONE("undo");
     ENDS("COMPLETED");
-    assert_why("step_has_failed,attempts,1,step,hotel,with_error,1");
+    assert_why("Step hotel has failed 1 time");
 }
 
 TEST(test_why_counts_no_tries_of_a_call_and_explains_its_requeue)
@@ -852,51 +848,52 @@ TEST(test_why_counts_no_tries_of_a_call_and_explains_its_requeue)
     flow_start("");
     flow_call("c");
     STEP_OK("fail_step", "c", "0", "e");
-    assert_why("call_has_failed,step,c,with_error,1");
+    assert_why("Step c, which calls other tasks, has failed");
     ENDS("FAILED");
-    assert_why("call_has_failed,step,c");
+    assert_why("Step c, which calls other tasks, has failed");
     REQUEUES("0");
     TAKES("a");
     flow_call("c");
     STEP_OK("fail_step", "c", "0", "e");
     ENDS("FAILED");
-    assert_why("call_has_failed_again,step,c");
+    assert_why("Step c has failed again after a requeue");
 }
 
 TEST(test_why_names_the_step_and_what_it_waits_for)
 {
     flow_start("retry=1 delay=5");
     DONE("x");
-    assert_why("last_step,step,x");
+    assert_why("Its last step was x");
     STEP_OK("fail_step", "y", "0", "e");
     ENDS("FAILED");
-    assert_why("step_has_failed,attempts,1,step,y");
+    assert_why("Step y has failed 1 time");
     rules_now += 5;
     TAKES("a");
     sleep_a_second();
-    assert_why("sleeps_at_step,left,1000,step,nap");
+    assert_why("At step nap, it sleeps for another 1.0 s");
     rules_now += 1000;
-    assert_why("goes_on_at_step,step,nap");
+    assert_why("It will go on at step nap");
     TAKES("a");
     STEP_OK("await_signal", "go#2", "", "");
     PAUSES();
     ASK("signal_task", "a", "k", "{}", "og");
-    assert_why("waits_for_named_signal,signal,go,step,go#2");
-    assert_why("keeps_named_signal,signal,og");
+    assert_why("At step go#2, it waits for the signal go");
+    assert_why("It keeps the signal og for a later wait");
     EXPECT("QUEUED", "run_now", "a");
     TAKES("a");
-    STEP_OK("await_signal", "soon", "+70", "");
+    STEP_OK("await_signal", "soon", "+700", "");
     PAUSES();
-    assert_why("waits_for_named_signal_until,left,70,signal,soon,step,soon");
-    rules_now += 70;
+    assert_why("At step soon, it waits for the signal soon; without it, "
+               "it continues in 0.7 s");
+    rules_now += 700;
     TAKES("a");
     flow_queue("main", "k", flow_call("c"));
     STEP_OK("store_part", "c#ids0", "", "", "main/k");
     STEP_OK("await_children", "c", "", "", "main/k");
     PAUSES();
-    assert_why("waits_for_children,parents,main/k,step,c");
+    assert_why("At step c, it waits for its children: main/k");
     EXPECT("STOPPED", "stop_task", "a");
-    assert_why("last_step,step,c");
+    assert_why("Its last step was c");
 }
 
 /* ---- Repairs ------------------------------------------------------------ */

@@ -11,12 +11,12 @@ export PYTHONDONTWRITEBYTECODE=1 NODE_PATH=${NODE_PATH:-/usr/share/nodejs}
 node_program=$(type -P node || type -P nodejs || echo false)
 feeder_names=() feeder_pids=()
 
-# Is there such a library, or one of them for "node"? node-redis 4 has no Sentinel.
+# Is there such a library? "node" needs node-redis. node-redis 4 has no Sentinel.
 node_can() {
     "$node_program" -e '
         const [name, url] = process.argv.slice(1);
         const there = (name) => { try { return require(name); } catch {} };
-        process.exit(+(name === "node" ? !(there("redis") ?? there("ioredis"))
+        process.exit(+(name === "node" ? !there("redis")
             : name === "redis" && url.includes("+sentinel:")
                 ? !there(name)?.createSentinel : !there(name)));
         ' "$1" "$STINT_URL"

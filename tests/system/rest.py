@@ -82,10 +82,9 @@ def files_as_people_save_them():
     a = c.post(f"{API}/tasks/bulk", (task % "marked2").replace("\r\n", "", 1),
                type=LINES)
     check(b'"marked2"' in a.body, a.body)
-    for encoding in ("utf-16", "utf-16-le"):
-        a = c.call("POST", f"{API}/tasks", (task[1:] % "x").encode(encoding),
-                   400)
-        same("UTF-16 is named", "the body is UTF-16: send UTF-8", a["detail"])
+    a = c.call("POST", f"{API}/tasks", (task[1:] % "x").encode("utf-16"), 400)
+    same("UTF-16 is named", "the body is UTF-16: send UTF-8", a["detail"])
+    c.call("POST", f"{API}/tasks", (task[1:] % "x").encode("utf-16-le"), 400)
 
 
 def deleted_while_somebody_waits():

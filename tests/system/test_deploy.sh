@@ -57,10 +57,8 @@ sed -n 's/^COPY \([^-][^ ]*\) .*/\1/p' "$deploy/docker/Dockerfile" |
     while read -r file; do
         [ -e "$deploy/../$file" ] || fail "Dockerfile: no $file"
     done || exit 1
-for script in stint-healthy secrets-for-compose; do
-    bash -n "$deploy/docker/$script" || fail "$script"
-    [ -x "$deploy/docker/$script" ] || fail "$script cannot be executed"
-done
+bash -n "$deploy/docker/secrets-for-compose" || fail "secrets-for-compose"
+[ -x "$deploy/docker/secrets-for-compose" ] || fail "secrets-for-compose cannot be executed"
 ok "the files of the image"
 
 # Secrets: passwords of users let their roles in, and are nobody else's to read.
@@ -94,12 +92,11 @@ until_true 10 "the worker of compose.yaml comes in" \
     eval '[[ $("$STINT" workers) = *ACTIVE* ]]'
 
 # The health of a container: its worker is known by its host.
-PATH=$(dirname "$STINT"):$PATH
-until_true 10 "healthy: the worker" "$deploy/docker/stint-healthy" worker
-exits "nothing to say of others" 0 "$deploy/docker/stint-healthy" cron
+until_true 10 "healthy: the worker" "$STINT" healthy worker
+exits "nothing to say of others" 0 "$STINT" healthy cron
 kill_hard "$worker_pid"
 until_true 30 "a dead one is not healthy" \
-    eval '! "$deploy/docker/stint-healthy" worker'
+    eval '! "$STINT" healthy worker'
 exits "no broker is not healthy" 1 env STINT_HEALTH_PORT=1 \
-    "$deploy/docker/stint-healthy" broker
+    "$STINT" healthy broker
 passed

@@ -20,7 +20,7 @@ load() {
     r -x FUNCTION LOAD REPLACE <"$tmp/library.lua" >/dev/null
 }
 loaded() { # the number of the library
-    r FCALL stint_fleet_list 1 '{stint}' 1 0 0 | sed -n '3s/ .*//p'
+    r FCALL stint_fleet_list 1 '{stint}' 1 0 none | sed -n '3s/ .*//p'
 }
 cat >"$tmp/worker.json" <<END
 {"concurrency": 4, "tasks": {"noop": {"module": "$NOOP_MODULE"}}}

@@ -27,7 +27,7 @@ MORE = {
     "requeue_task": ["failed-1 1 7 'all hold' main/queued-1"],
     "edit_task": ["queued-1 old 7 0 +0 '' '' {}"],
     "task_status": ["there queued-1", "'runs 0' failed-1", "3 failed-1"],
-    "why": ["limited-2", "missing-1", "queued-1 reasons",
+    "why": ["main/limited-2 first",
             "main/failed-1 text", "main/child-1 text", "main/child-1 first",
             "main/missing-1 text", "main/limited-2 text '' only mail",
             "failed-1 child 1.2", "missing-1 child 1", "failed-1 child x"],

@@ -172,7 +172,8 @@ TEST(what_is_wrong_in_csv_has_a_place)
     char *all = entries_of(nul, sizeof nul - 1, 1);
     assert_string_equal(all, "2 !column 2: has a NUL byte\n");
     free(all);
-    static const char wide[] = "f\0u\0n\0c\0";
+    static const char wide[] = "\xff\xfe"
+                               "f\0u\0n\0c\0";
     all = entries_of(wide, sizeof wide - 1, 1);
     assert_string_equal(all, "1 !!is UTF-16: save it as UTF-8\n");
     free(all);

@@ -139,7 +139,7 @@ TEST(each_reader_reads_each_form)
         }
 }
 
-TEST(utf16_is_named)
+TEST(utf16_is_refused_and_named_by_its_mark)
 {
     static const struct {
         const char *mark;
@@ -155,7 +155,8 @@ TEST(utf16_is_named)
             write_bytes(bytes, save(bytes, readers[i].text, forms[k].mark, 1,
                                     forms[k].before, forms[k].behind));
             assert_int_equal(readers[i].read(&err), -1);
-            if (strstr(err.text, "is UTF-16: save it as UTF-8") == NULL)
+            if (forms[k].mark[0] != '\0' &&
+                strstr(err.text, "is UTF-16: save it as UTF-8") == NULL)
                 fail_msg("reader %zu, form %zu: %s", i, k, err.text);
         }
 }

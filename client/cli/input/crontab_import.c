@@ -14,8 +14,7 @@
 #include "text/utf8.h"
 #include "time/cron.h"
 
-/* This is 3,650 days. Workers of earlier versions would ignore a longer
- * timeout, and use their default. */
+/* cron sets no timeout. This is 3,650 days. */
 enum { NO_TIMEOUT_S = 315360000 };
 
 _Static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");

@@ -22,8 +22,7 @@ static void field_append(char to[static CALLER_CAP], const char *record,
 }
 
 /* Returns what one workflow says of its call, and replaces `caller` by the one to
- * ask next. Functions of an older version give another reply, which counts as
- * OPEN. */
+ * ask next. */
 static int workflow_ask(stint *s, char caller[static CALLER_CAP],
                         struct stint_err *err)
 {

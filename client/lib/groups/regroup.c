@@ -167,7 +167,7 @@ static int part_close(struct regroup *g, int part, char word[static 8],
 {
     if (part_call(g, part, "see", word, err))
         return -1;
-    g->has = g->last[0] != '\0' ? g->last : NULL; /* an older library */
+    g->has = g->last;
     int rc = part_call(g, part, "close", word, err);
     g->has = NULL;
     return rc;

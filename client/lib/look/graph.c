@@ -208,7 +208,7 @@ static int graph_step(struct graph *g, size_t first, struct stint_err *err)
     struct args a;
     parts_route(g->s, g->nodes[first].group, node_id(&g->nodes[first]), base);
     args_init(&a);
-    snprintf(most, sizeof(most), "%zu some", g->limit + 1);
+    snprintf(most, sizeof(most), "%zu", g->limit + 1);
     args_add_str(&a, most);
     for (size_t i = first; i < g->n && n < STEP && i < first + 10 * STEP; i++)
         if (g->nodes[i].status[0] == '\0' &&

@@ -146,16 +146,11 @@ withClient('a URL may have parameters of ioredis', async () => {
     assert.match((await warning)[0].message, /ignores the parameter family/);
 });
 
-withClient('STINT_GONE=null lets wait return null for a deleted task', async (client) => {
+withClient('wait returns GONE for a deleted task', async (client) => {
     await client.queueTask('f', [], {id: 'gone'});
     test.mock.method(Watches.prototype, 'sleep', async () => { // wait has seen the task
         await server.stint('delete-task', 'gone');
         return 0;
     }, {times: 1});
-    process.env.STINT_GONE = 'null';
-    try {
-        assert.deepEqual(await client.wait('gone'), [null]);
-    } finally {
-        delete process.env.STINT_GONE;
-    }
+    assert.deepEqual(await client.wait('gone'), ['GONE']);
 });

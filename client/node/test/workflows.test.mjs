@@ -14,9 +14,7 @@ import {promisify} from 'node:util';
 import required from '../index.cjs';
 import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
         testing} from '../index.js';
-import {invoke} from '../lib/worker/invoke.js';
 import {Journal, Trouble} from '../lib/workflows/journal/journal.js';
-import {Run} from '../lib/worker/run.js';
 
 const DAY = {'~standard': {validate: (value) =>
     value instanceof Date ? {value} : {issues: [{message: 'is no Date'}]}}};
@@ -706,13 +704,6 @@ scenario('result() inside a task warns once', async (context) => {
             await (await double.delay(i)).result();
     });
     assert.deepEqual(mock.calls.map((call) => /run\.call/.test(call.arguments[0])), [true]);
-});
-
-test('an old worker gets a workflow back', async () => {
-    body = (run) => run.step('a', fail).catch(() => 'caught');
-    const {unrun, error} = JSON.parse(await invoke(new Run(
-        {run: 't@1', steps: true, task: {id: 't', function: 'flow'}}, assert.fail, assert.fail)));
-    assert.deepEqual([unrun, error], [true, 'Error: flow is a workflow, and needs a newer worker']);
 });
 
 test('a direct call runs steps and children inline, and cannot wait', async () => {

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Finds and reads Django's settings. As a program, it prints the Redis and the
 groups of the setting TASKS for `stint worker --django`, which reads them in
-client/cli/commands/worker_application.c. Released workers start it by its
-name, so it cannot move into _integrations/."""
+client/cli/commands/worker_application.c. The worker starts it by its name,
+which that of 0.3.0 knows, too."""
 from __future__ import annotations
 
 import contextlib

@@ -11,6 +11,7 @@ import tempfile
 import textwrap
 import time
 import unittest
+from unittest import mock
 
 from stint._worker.frames import BrokenFrame, Frames, frame
 from test_vectors import load
@@ -703,6 +704,14 @@ class Starting(unittest.TestCase):
                          r'  File "[^"]*tasks.py", line 1, in <module>\n'
                          r"    import nowhere_at_all\nModuleNotFoundError: No "
                          r"module named 'nowhere_at_all'\n\Z")
+
+    def test_the_variable_for_step_options_is_refused(self):
+        with mock.patch.dict(os.environ, STINT_STEP_OPTIONS="no"):
+            d = self.start()
+        self.assertIsNone(d.get())
+        status, _, err = d.end()
+        self.assertEqual(status, 1)
+        self.assertIn("stint.configure(step_options=False)", err)
 
     def test_two_tasks_of_one_name(self):
         d = self.start(files={"tasks.py": textwrap.dedent('''

@@ -228,12 +228,10 @@ class Retries(Case):
                 lambda run: run.step("charge", slow, charge), **options))
             return charge.call_count
 
-        self.addCleanup(setattr, registry, "step_options", None)
+        self.addCleanup(setattr, registry, "step_options", True)
         self.assertEqual(n_charges(), 3)
         with mock.patch.dict(os.environ, STINT_STEP_OPTIONS="no"):
-            self.assertEqual(n_charges(), 1)
-            stint.configure(step_options=True)
-            self.assertEqual(n_charges(), 3)
+            self.assertEqual(n_charges(), 0)
         stint.configure(step_options=False)
         self.assertEqual([n_charges(), n_charges(retry_failed=1)], [1, 2])
         self.assertRaises(TypeError, stint.configure, step_options="no")

@@ -12,7 +12,6 @@ import branch_shapes
 import stint
 import workflow_tasks
 from stint._queueing.parents import deliver
-from test_child import Driver
 from test_client import PROGRAM
 from worker_case import HERE, WithWorker
 
@@ -250,19 +249,6 @@ class Workflows(WithWorker):
              self.server.url], capture_output=True, text=True, check=True)
         self.assertIn("--name add|end (one of these names)", said.stderr)
         self.client.stop_task(job.id)
-
-
-class OldWorker(unittest.TestCase):
-    def test_it_gives_a_workflow_back(self):
-        d = Driver(files={"tasks.py": (HERE / "workflow_tasks.py").read_text()})
-        self.addCleanup(d.close)
-        d.sock.settimeout(100)
-        d.get()
-        d.send(type="run", run="t@1", steps=True,
-               task={"function": "counts", "id": "t", "args": [1], "vars": {}})
-        answer = d.get()
-        self.assertEqual((answer["type"], answer["unrun"]), ("failed", True))
-        self.assertIn("needs a newer worker", answer["error"])
 
 
 if __name__ == "__main__":

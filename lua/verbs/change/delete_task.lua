@@ -72,10 +72,8 @@ return function(KEYS, ARGV)
     moves.erase(w, id, r)
     put(w, 'UNLINK', base .. keys.RUN_OF .. id)
     put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
-    local refusal = r.has_children and dependencies.end_life(
-        w, id, ENDED[r.status] and r.status or 'DELETED', now, now_us, true)
-    if refusal then
-        return refusal
+    if r.has_children then
+        dependencies.end_life(w, id, ENDED[r.status] and r.status or 'DELETED', now, now_us, true)
     end
     writer.flush(w, now)
     -- flush() needs the set of children to tell them of the end, so delete that set last.

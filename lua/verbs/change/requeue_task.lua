@@ -284,9 +284,8 @@ return function(KEYS, ARGV)
     end
     moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
 
-    refusal = r.has_children and dependencies.end_life(w, id, old_status, now, now_us)
-    if refusal then
-        return refusal
+    if r.has_children then
+        dependencies.end_life(w, id, old_status, now, now_us)
     end
     if failed_parent then -- flush() tells the task of that parent's end, which fails the task.
         w.ended[#w.ended + 1], w.must_settle = failed_parent, true

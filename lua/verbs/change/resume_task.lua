@@ -59,9 +59,8 @@ return function(KEYS, ARGV)
     steps.drop(w, id, r)
     r.doomed_until, r.late, r.dropped_due = nil, nil, not due and num(now) or nil
     moves.requeue(w, id, r, due or now, task)
-    refusal = r.has_children and dependencies.end_life(w, id, 'STOPPED', now, now_us)
-    if refusal then
-        return refusal
+    if r.has_children then
+        dependencies.end_life(w, id, 'STOPPED', now, now_us)
     end
     writer.flush(w, now)
     return {num(now_us), 'OK'}

@@ -135,10 +135,9 @@ local function renew(base, worker, description, lease, now, commands)
             note_release(base, worker, now)
         end
         -- Redis has lost data if the stored lease ended before a heartbeat that it has answered.
-        -- The users of an older users.acl may not call ZSCORE here.
         local heard = tonumber(match(description, '"heard_ms":(%d+)'))
-        local stored = heard and redis.pcall('ZSCORE', base .. keys.LEASES, worker)
-        if heard and (not stored or (tonumber(stored) or heard) < heard and heard <= now) then
+        local stored = heard and redis.call('ZSCORE', base .. keys.LEASES, worker)
+        if heard and (not stored or tonumber(stored) < heard and heard <= now) then
             commands[#commands + 1] = '0 forgotten'
         end
         redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)

@@ -2,12 +2,12 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [<what:groups|workers|releases|unloaded|declared|none|0> [<cursor>]]
+-- Arguments: [<what:groups|workers|releases|unloaded|declared|none> [<cursor>]]
 --        or: serving <ref> <question> <looks>
 --   ARGV[3] what      `groups` and `workers` return a page of these, and `none` returns neither.
---                     Without this argument the reply has the first 1,000 of both, and with `0`
---                     the first 1,000 groups. `unloaded` returns the last workers that could not
---                     load their tasks, each with the time of its end as its `lease`.
+--                     Without this argument the reply has the first 1,000 of both. `unloaded`
+--                     returns the last workers that could not load their tasks, each with the
+--                     time of its end as its `lease`.
 --   ARGV[4] cursor    Where to go on. It is empty in the first call, and in the last reply.
 --   ARGV[4] ref       `PART/ID` of a task.
 --   ARGV[5] question  With `serving`, the call counts a page of the workers of a group for the
@@ -138,8 +138,6 @@ return function(KEYS, ARGV)
         add_unloaded(reply, base)
     elseif what == 'declared' then
         next_cursor = add_declared(reply, base, cursor, now_us)
-    elseif what == '0' then
-        add_groups(reply, base, cursor)
     elseif what == '' then -- This caller does not ask again, so it gets any number of bytes.
         add_groups(reply, base, cursor)
         add_workers(reply, base, cursor, math.huge)

@@ -3,9 +3,8 @@
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
 -- Arguments: <count> [<id>]...
---   ARGV[3] count  The most children to name for each task. If `some` follows after a blank, the
---                  reply may leave out the last tasks when they are large, and the caller asks
---                  for these again.
+--   ARGV[3] count  The most children to name for each task. The reply may leave out the last
+--                  tasks when they are large, and the caller asks for these again.
 --   ARGV[4] id     The id of a task.
 -- Reply: <now_us> [<record> <task> <due> <children>]...
 --   record    A task's state record. It is empty if the task has none, because it has no rules
@@ -19,14 +18,9 @@ local keys = require 'base.keys'
 local numbers = require 'base.numbers'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local reads = require 'base.reads'
 local kept_ids = require 'features.kept_ids'
 
 local match = string.match
-
--- An old client does not pass "some", so its reply must cover all tasks. After this many bytes, the
--- reply has the stand-in "? {}" instead of each further payload.
-local OLD_CLIENTS_ROOM = 4194304
 
 -- Listing one child takes about as long as reading this many bytes. So each child counts as that
 -- many bytes against the budget of the call.
@@ -35,16 +29,15 @@ local BYTES_PER_CHILD = 160
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    local most, some = match(ARGV[3], '^(%d+) ?(%l*)$')
+    local most = match(ARGV[3], '^%d+') -- Clients of 0.3.0 add a word.
     local reply, bytes, hours = {num(now_us)}, 0, nil
     for i = 4, #ARGV do
-        if some == 'some' and bytes >= bounds.ROOM then
+        if bytes >= bounds.ROOM then
             break
         end
         local id = ARGV[i]
         local record = redis.call('HGET', base .. keys.STATE, id)
-        local task = bytes < OLD_CLIENTS_ROOM and redis.call('HGET', base .. keys.TASK, id)
-            or bytes >= OLD_CLIENTS_ROOM and reads.presence(base, {id})[1]
+        local task = redis.call('HGET', base .. keys.TASK, id)
         if not record and not task then -- prune may have deleted the task and kept its id.
             hours = hours or kept_ids.hours_of(base, now)
             record, task = kept_ids.kept_record(base, hours, id)

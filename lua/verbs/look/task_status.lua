@@ -11,8 +11,7 @@
 --                     is the newest run, the reply also has the payload, the outcome and the
 --                     saved state.
 --                   - `1`: the payloads. `2` adds the outcomes, and `3` also the earlier runs.
---                     Clients from before library 2 ask for many tasks in this way, and do not
---                     ask again.
+--                     These are meant for one task, because the caller does not ask again.
 --   ARGV[4] id      The id of a task.
 -- Reply: <now_us> [<record> <task> <due> <outcome> <runs>]... [<rest> [<unread>]]
 --   record   A task's state record. It is empty if the task has none, because it has no rules and
@@ -41,7 +40,7 @@ local steps = require 'features.steps'
 
 local find, match = string.find, string.match
 
-local OLD_CLIENTS_ROOM = 4194304 -- bytes in the reply to a client that does not ask again
+local WHOLE_ROOM = 4194304 -- bytes in a reply with the detail 1, 2 or 3, which has no next page
 
 -- Returns the earlier runs of a task from the nth on, and true if there may be more. This function
 -- stops after `room` bytes, but returns at least one run. Redis cannot tell the length of a list's
@@ -105,10 +104,10 @@ local function look_at_runs(base, id, record, first, found)
 end
 
 local function look_by_number(base, ids, detail, found)
-    local room = OLD_CLIENTS_ROOM
+    local room = WHOLE_ROOM
     if #ids == 1 or reads.fitting(base .. keys.TASK, ids, 1, room) == #ids then
         found.tasks = reads.fetch(base .. keys.TASK, ids)
-    else -- An old client that asks for many tasks only needs to know whether they exist.
+    else -- The payloads have no room, so say only whether the tasks exist.
         found.tasks = reads.presence(base, ids)
     end
     if detail ~= '1' then

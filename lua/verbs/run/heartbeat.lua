@@ -15,7 +15,7 @@
 --                   - LISTED is 1 if the list of the worker's tasks follows, and otherwise 0.
 --                   - `r` says that the worker rests: it takes no new tasks.
 --                   - HEARD is the last time in us that the worker has had from Redis. Tasks that
---                     were assigned later are not taken back. Older workers leave it out.
+--                     were assigned later are not taken back. It may be left out.
 --   ARGV[6] id      The id of a task.
 --   ARGV[7] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.

@@ -25,8 +25,8 @@
 --                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have three.
 --                     - `unique=KEY` is the task's unique key. Both kinds of KEY have the stored
 --                       form that docs/keys.md describes.
---                     - `former=HEX` is the key that older clients make of the task. The task
---                       takes it instead if a task owns it.
+--                     - `former=HEX` is the key under which data before 0.3.0 may hold the task.
+--                       The task takes it instead if a task owns it.
 --                     - `caller=PART/ID@LIFE` names the workflow that calls the task.
 --                     - `receipt=TOKEN` names the row of an outbox from which the task comes.
 --                       Redis keeps `ID@TOKEN` like the id of a deleted task, and skips a task

@@ -25,7 +25,7 @@
 --                    - LATE is how many ms after its recorded start the run really began.
 --                    - DIGEST is a digest of the error, by which the circuit breaker tells errors
 --                      apart.
---                    - FUNCTION is the task's function. Older workers leave it out.
+--                    - FUNCTION is the task's function. It may be left out.
 --   ARGV[7] outcome  The result, error and output of the run as a JSON object. It may be empty.
 --                    With CONTINUED, `LENGTH:` and a state of that many bytes come first.
 -- Reply: <now_us> [<verdict:OK|AGAIN|STALE>]... [MORE] [<unread>]

@@ -5,8 +5,8 @@
 -- Arguments: <worker> [<id> <ticket>]...
 --   ARGV[3] worker  The name of a worker.
 --   ARGV[4] id      The id of a task.
---   ARGV[5] ticket  `FENCE TOKEN @FUNCTION`: the ticket of the run, and the task's function.
---                   Older workers leave the function out.
+--   ARGV[5] ticket  `FENCE TOKEN @FUNCTION`: the ticket of the run, and the task's function. The
+--                   function may be left out.
 -- Reply: <now_us> [<verdict:OK|STALE|EXPIRED>]...
 --   verdict  One word for each task. OK also answers a repeated call. STALE means that the task
 --            was stopped, belongs to another worker, or has to wait again because a limit has

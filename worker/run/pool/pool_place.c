@@ -627,9 +627,6 @@ static void place_hear(struct place *p, const struct heard *h,
     if (h->hear == pool_run_on_failed &&
         json_is_true(json_object_get(frame, "unrun")))
         place_hear_unrun(p, e, frame);
-    if (h->hear == pool_run_on_failed &&
-        json_is_true(json_object_get(frame, "unsure")))
-        place_spoil(p, "an error may have come from any run", NULL);
     const json_t *last = json_object_get(frame, "last");
     if (h->is_answer && json_is_number(last) &&
         json_number_value(last) <= (double)(clock_mono_ms() - e->disturbed_ms))

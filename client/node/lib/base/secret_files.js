@@ -17,8 +17,7 @@ function fileRead(file, what, code = 'NOAUTH') {
         throw new StintError(code, `cannot read the ${what} ${file}: ${
             err.code}`, {cause: err});
     }
-    if (/^(\xff\xfe|\xfe\xff|[^\0]\0[^\0]\0|\0[^\0]\0[^\0])/.test(
-        bytes.toString('latin1', 0, 4)))
+    if (['fffe', 'feff'].includes(bytes.toString('hex', 0, 2)))
         throw new StintError(code, `the ${what} ${
             file} is UTF-16: save it as UTF-8`);
     return bytes.toString().replace(/^\ufeff/, '');

@@ -463,10 +463,8 @@ class Client {
             throw notFound(lost);
         for (let pauseMs = 0; ;) {
             const open = all.filter((id) => !ended.has(id));
-            if (open.length === 0) {
-                const gone = process.env.STINT_GONE === 'null' ? null : 'GONE';
-                return all.map((id) => ended.get(id) === 'GONE' ? gone : ended.get(id));
-            }
+            if (open.length === 0)
+                return all.map((id) => ended.get(id));
             if (performance.now() >= until)
                 throw new StintError('TIMEOUT', `${open.length} of ${
                     all.length} have not ended; see \`stint why ${open[0]}\``);

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Opens a URL of stint(1) with node-redis, or else with ioredis.
+// Opens a URL of stint(1) with node-redis, and copies or closes a client that was passed in.
 'use strict';
 const {setMaxListeners} = require('node:events');
 
 const {StintError} = require('../base/errors.js');
 const {optionalPackage} = require('../base/files.js');
 const {credentials} = require('../base/secret_files.js');
-const {reasonOf} = require('./loss_reason.js');
 const {Primary} = require('./sentinel.js');
 const {tlsOptions} = require('./tls.js');
 const {urlRead} = require('./url.js');
@@ -54,104 +53,58 @@ function abortable(make) {
     return conn;
 }
 
-// If ioredis disconnects during the handshake of TLS, the socket may report two
-// errors. ioredis listens for one, and the second would end the program.
-function disconnectGuard(conn) {
-    const disconnect = conn.disconnect.bind(conn);
-    conn.disconnect = (...args) => {
-        conn.stream?.on('error', () => {});
-        disconnect(...args);
-    };
-    return conn;
-}
-
 // Reads the HOST:PORT of a node of a cluster.
 function nodeAt(address) {
     const at = address.lastIndexOf(':');
     return {host: address.slice(0, at), port: Number(address.slice(at + 1))};
 }
 
-// ---- The libraries ----------------------------------------------------------
+// ---- Connections ------------------------------------------------------------
+// They speak RESP 2, because 3 needs more rights.
 
-// one: a connection to {host, port} or {path}, which connects again by itself.
-// cluster: of all nodes. ask: sends a command without a key. RESP 2: 3 needs
-// more rights.
-const REDIS = {
-    one(redis, url, place, user, db) {
-        const conn = passwordFollow(abortable((signal) => redis.createClient({
-            ...user, database: db, RESP: 2,
-            socket: {...socketAt(place, tlsOptions(url)), signal}})), user);
-        conn.on('error', () => {}); // calls tell
-        conn.connect().catch(() => {});
-        return conn;
-    },
-    // Waits for a node that is away only after the first connection; before, it
-    // tries the next node. Version 4 would wait for ever.
-    cluster(redis, url, turn) {
-        const tlsAt = tlsOptions(url), user = userOf(url);
-        let isThere = false, cause;
-        const reconnectStrategy = (tries) => isThere
-            ? Math.min(1000, 50 * (tries + 1)) : new Error('it is away');
-        const credentialsProvider = isFromFile(user) ? { // from version 5 on
-            type: 'async-credentials-provider',
-            credentials: async () => ({...user})} : undefined;
-        const rootNodes = url.nodes.map((_, i) =>
-            ({socket: socketAt(url.nodes[(turn + i) % url.nodes.length], tlsAt)}));
-        const conn = abortable((signal) => redis.createCluster({
-            rootNodes,
-            nodeAddressMap: (address) => socketAt(nodeAt(address), tlsAt),
-            RESP: 2, defaults: Object.defineProperties(
-                {credentialsProvider, socket: {reconnectStrategy, signal}},
-                Object.getOwnPropertyDescriptors(user))}));
-        conn.on('error', (err) => {
-            cause = err;
-            // Version 4 tells the error before the node connects again.
-            for (const node of conn.masters ?? conn.getMasters())
-                passwordFollow(node.client, user);
-        });
-        return {conn, leave: () => { isThere = false; }, async connect() {
-            cause = undefined;
-            await conn.connect().catch((err) => {
-                rootNodes.push(rootNodes.shift()); // 4.5 tries only the first
-                throw cause ?? err; // err says only that no node answers
-            });
-            isThere = true;
-        }};
-    },
-    ask: (conn, argv) => conn.sendCommand(argv)};
+// Returns a connection to {host, port} or {path}, which connects again by itself.
+function serverOpen(redis, url, place, user, db) {
+    const conn = passwordFollow(abortable((signal) => redis.createClient({
+        ...user, database: db, RESP: 2,
+        socket: {...socketAt(place, tlsOptions(url)), signal}})), user);
+    conn.on('error', () => {}); // calls tell
+    conn.connect().catch(() => {});
+    return conn;
+}
 
-const IOREDIS = {
-    one(Redis, url, place, user, db) {
-        const conn = passwordFollow(new Redis({
-            autoResendUnfulfilledCommands: false, maxRetriesPerRequest: null,
-            ...place, ...user, db, protocol: 2,
-            tls: tlsOptions(url)(place.host)}), user);
-        conn.on('error', () => {});
-        return disconnectGuard(conn);
-    },
-    cluster(Redis, url) {
-        const tlsAt = tlsOptions(url), user = userOf(url);
-        // By default it resolves the names itself, and TLS sees only addresses.
-        const conn = new Redis.Cluster(url.nodes, {
-            dnsLookup: (host, done) => done(null, host),
-            redisOptions: {...user, protocol: 2, tls: tlsAt()}});
-        let cause;
-        conn.on('+node', (node) => { // it has not connected yet
-            node.options.tls = tlsAt(node.options.host);
-            passwordFollow(disconnectGuard(node), user);
-            // ioredis reads the slots over a copy, and drops that one's errors.
-            const duplicate = node.duplicate.bind(node);
-            node.duplicate = (options) => disconnectGuard(duplicate(options))
-                .on('error', (err) => { cause = err; });
+// Waits for a node that is away only after the first connection; before, it
+// tries the next node. Version 4 would wait for ever.
+function clusterOpen(redis, url, turn) {
+    const tlsAt = tlsOptions(url), user = userOf(url);
+    let isThere = false, cause;
+    const reconnectStrategy = (tries) => isThere
+        ? Math.min(1000, 50 * (tries + 1)) : new Error('it is away');
+    const credentialsProvider = isFromFile(user) ? { // from version 5 on
+        type: 'async-credentials-provider',
+        credentials: async () => ({...user})} : undefined;
+    const rootNodes = url.nodes.map((_, i) =>
+        ({socket: socketAt(url.nodes[(turn + i) % url.nodes.length], tlsAt)}));
+    const conn = abortable((signal) => redis.createCluster({
+        rootNodes,
+        nodeAddressMap: (address) => socketAt(nodeAt(address), tlsAt),
+        RESP: 2, defaults: Object.defineProperties(
+            {credentialsProvider, socket: {reconnectStrategy, signal}},
+            Object.getOwnPropertyDescriptors(user))}));
+    conn.on('error', (err) => {
+        cause = err;
+        // Version 4 tells the error before the node connects again.
+        for (const node of conn.masters ?? conn.getMasters())
+            passwordFollow(node.client, user);
+    });
+    return {conn, leave: () => { isThere = false; }, async connect() {
+        cause = undefined;
+        await conn.connect().catch((err) => {
+            rootNodes.push(rootNodes.shift()); // 4.5 tries only the first
+            throw cause ?? err; // err says only that no node answers
         });
-        conn.on('error', (err) => {
-            if (cause !== undefined)
-                err.message += ` ${reasonOf(cause)}`;
-            cause = undefined;
-        });
-        return {conn};
-    },
-    ask: (conn, argv) => conn.call(...argv)};
+        isThere = true;
+    }};
+}
 
 // Returns the driver that this package depends on, or null. Its name is written out, and stands
 // within `try`, so that a bundler takes it along if it is there.
@@ -175,13 +128,9 @@ function library() {
         loading.note();
     loading.isDone = true;
     const redis = ownRedis() ?? optionalPackage('redis');
-    if (redis !== null)
-        return [REDIS, redis];
-    const ioredis = optionalPackage('ioredis');
-    if (ioredis !== null)
-        return [IOREDIS, ioredis.default ?? ioredis];
-    throw new StintError('INVALID', 'neither redis nor ioredis is installed: ' +
-                         'npm install redis');
+    if (redis === null)
+        throw new StintError('INVALID', 'the package redis is not installed: npm install redis');
+    return redis;
 }
 
 // Closes a connection at once.
@@ -206,13 +155,11 @@ function copyOf(given) {
     return {conn, connect: () => conn.connect()};
 }
 
-/** Returns some of the nodes that a connection to a cluster knows.
+/** Returns some of the nodes that our own connection to a cluster knows.
  * @returns {{host: string, port: number}[]} */
 function nodesOf(conn) {
-    const all = typeof conn.call === 'function' // ioredis
-        ? conn.nodes('all').map((node) => node.options)
-        : conn.masters?.map((node) => nodeAt(node.address)) ??
-            conn.getMasters().map((node) => node.client.options.socket); // before 4.6
+    const all = conn.masters?.map((node) => nodeAt(node.address)) ??
+        conn.getMasters().map((node) => node.client.options.socket); // before 4.6
     return all.slice(0, NODES_KEPT).map(({host, port}) => ({host, port}));
 }
 
@@ -228,21 +175,21 @@ function open(text, nodes = [], turn = 0) {
     const url = urlRead(text);
     url.nodes.push(...nodes.filter(({host, port}) =>
         !url.nodes.some((one) => one.host === host && one.port === port)));
-    const [how, driver] = library();
+    const driver = library();
     const said = {url};
     if (url.kind === 'cluster')
-        return {...how.cluster(driver, url, turn), ...said};
+        return {...clusterOpen(driver, url, turn), ...said};
     const user = userOf(url);
     if (url.kind === 'redis' && !url.tls)
         said.node = url.nodes[0];
     if (url.kind !== 'sentinel')
-        return {conn: how.one(driver, url, url.kind === 'unix'
+        return {conn: serverOpen(driver, url, url.kind === 'unix'
             ? {path: url.path} : url.nodes[0], user, url.db), ...said};
     const asker = sentinelUserOf(url);
     return {...said, primary: new Primary(url, {
-        ask: how.ask, end, openAt: (node, isSentinel) =>
-            how.one(driver, url, node, isSentinel ? asker : user,
-                    isSentinel ? 0 : url.db)})};
+        ask: (conn, argv) => conn.sendCommand(argv), end, openAt: (node, isSentinel) =>
+            serverOpen(driver, url, node, isSentinel ? asker : user,
+                       isSentinel ? 0 : url.db)})};
 }
 
 module.exports = {copyOf, end, loading, nodesOf, open};

@@ -45,7 +45,8 @@ function errorFromReply(text, cause, isCluster) {
     if (word === 'MOVED' || word === 'ASK')
         return new StintError('INVALID', 'this Redis is a node of a cluster: ' +
             'pass a client of the whole cluster', {cause});
-    if (['WRONGPASS', 'NOPERM', 'DENIED'].includes(word))
+    if (['WRONGPASS', 'NOPERM', 'DENIED'].includes(word) ||
+        /The user executing the script can't|ACL failure in script/.test(text))
         return new StintError('NOAUTH', text, {cause});
     if (word === 'OOM')
         return new StintError(word, `Redis is full; stint doctor says what to do (${text})`,

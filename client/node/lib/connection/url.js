@@ -50,14 +50,16 @@ function refuse(text) {
 }
 
 function decode(text, what) {
-    if (/%(?![0-9a-f]{2})/i.test(text))
-        refuse(`the ${what} of the URL has a % that two hex digits do not ` +
-               'follow');
-    const bytes = text.replace(/(%[0-9a-f]{2})+/gi, (codes) =>
-        Buffer.from(codes.replaceAll('%', ''), 'hex').toString());
-    if (bytes.includes('\0'))
+    let decoded = '';
+    try {
+        decoded = decodeURIComponent(text);
+    } catch {
+        refuse(`the ${what} of the URL ${/%(?![0-9a-f]{2})/i.test(text)
+            ? 'has a % that two hex digits do not follow' : 'is not UTF-8'}`);
+    }
+    if (decoded.includes('\0'))
         refuse(`the ${what} of the URL has a NUL in it`);
-    return bytes;
+    return decoded;
 }
 
 function number(text, least, most, what) {

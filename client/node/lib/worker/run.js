@@ -8,7 +8,7 @@ const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
-const {markFinal, markUnrun} = require('../runs/outcome.js');
+const {markFinal} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches/outside_awaits.js');
 const {inside} = require('../workflows/steps/current.js');
 const {Journal, Trouble} = require('../workflows/journal/journal.js');
@@ -70,7 +70,6 @@ class Run {
     #again = null; // the text of that frame
     #saves = []; // of each that waits: its number, and what answers it
     #nSaves = 0;
-    #hasWorkflows;
     /** @type {number | undefined} Redis's clock less ours, if the worker moves the timeout */
     #clockOffsetMs;
     #mustLeave;
@@ -105,7 +104,6 @@ class Run {
         this.context = task.context ?? {};
         this.error = undefined; // what its answer() has failed it with
         this.#hasSteps = frame.steps === true;
-        this.#hasWorkflows = frame.workflows === true;
         if (frame.step_clock === true)
             this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
         this.#mustLeave = frame.leave === true;
@@ -301,9 +299,6 @@ class Run {
             };
         if (this.isCancelled)
             journal.hangUp(this.signal.reason);
-        if (!this.#hasWorkflows)
-            journal.hangUp(markUnrun(
-                new Error(`${this.function} is a workflow, and needs a newer worker`)));
         return this.#steps = new Steps(flow, this.#clientGet);
     }
 
@@ -409,8 +404,7 @@ class Run {
 
     #stepsCheck() {
         if (!this.#hasSteps)
-            throw new Error(
-                'steps need a newer worker, or a function without collect');
+            throw new Error('steps need a worker, and a function without collect');
     }
 
     #progressSend() {

@@ -32,8 +32,6 @@ class Forgetful extends Journal {
 }
 
 class DirectWorkflow extends Workflow {
-    workerCheck() {}
-
     /** @returns {Promise<never>} */
     startOver() {
         throw workerNeeded('startOver', 'start over');

@@ -12,7 +12,7 @@ const {setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
-const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
+const {failureFrame, isFinal, markFinal} = require('../runs/outcome.js');
 const {traceStep} = require('../runs/tracing.js');
 const {followed} = require('./branches/cut_off_steps.js');
 const {restEnd} = require('./branches/failed_alls.js');
@@ -200,13 +200,6 @@ class Workflow {
         if (outer?.flow === this)
             throw markFinal(new Error(`step ${name} is inside step ${outer.name}: a replay ` +
                 'would skip it. Move it out, or make the outer one a task for run.call'));
-    }
-
-    // For what the first workers with workflows do not know.
-    workerCheck() {
-        if (this.journal.restartClock === undefined)
-            throw new Trouble(markUnrun(
-                new Error(`${this.run.function} is a workflow, and needs a newer worker`)));
     }
 
     /** What ends the run, so that no more steps begin.
@@ -486,7 +479,6 @@ class Workflow {
             this.#nBusy++;
             (async () => {
                 this.journal.check();
-                this.workerCheck();
                 if (refusal !== undefined)
                     throw new Error(refusal);
                 ending.again = await startOverFrame(this.run, args);
@@ -633,7 +625,7 @@ class Workflow {
 
     /** @param {string} name @param {Rules} rules */
     #tryOf(name, rules) {
-        if (this.journal.restartClock === undefined) // Such a worker counts only for the task.
+        if (this.journal.restartClock === undefined) // A direct call counts nothing.
             return undefined;
         const nFailed = this.journal.steps.get(name)?.attempts ?? 0;
         const retries = rules.retries ?? this.run.task.retry_failed ?? 0;

@@ -45,6 +45,8 @@ _UNKNOWN_COMMAND = re.compile("(ERR )?((unknown|unsupported) (sub)?command|"
 # Redis 6 puts this before the error of a command in a script.
 _IN_SCRIPT = re.compile(r"^(ERR )?Error running script .*?: -?"
                         r"(?=(READONLY|OOM|MISCONF|NOREPLICAS) )")
+_DENIED_IN_SCRIPT = re.compile("The user executing the script can't|"
+                               "ACL failure in script")
 _LOAD_DENIED = (f"Redis lacks version {SCRIPT_LIBRARY} of Stint's functions, "
                 "and this user may not load it: run `stint library load` as "
                 "one who may (stint-deploy): %s")
@@ -83,6 +85,8 @@ def classify(e: Exception) -> Failed:
         return Failed("UNREACHABLE", text)
     if "DENIED" in text[:40]:
         return Failed("NOAUTH", text[text.index("DENIED"):])
+    if _DENIED_IN_SCRIPT.search(text):
+        return Failed("NOAUTH", text)
     if "MovedError" in names or "AskError" in names or word in ("MOVED", "ASK"):
         return Failed("INVALID", "this Redis is a node of a cluster: pass a "
                                  "redis.cluster.RedisCluster")

@@ -15,7 +15,6 @@ from .._base.errors import Error
 from .._base.ids import GROUP
 
 _PASSWORD_BYTES_MAX = 8191
-_UTF_16 = re.compile(rb"\xff\xfe|\xfe\xff|[^\0]\0[^\0]\0|\0[^\0]\0[^\0]")
 
 # Parameters behind the ?: for which URLs, and the environment variable that
 # sets them if the URL does not.
@@ -280,7 +279,7 @@ def password_read(path: str) -> str:
     except OSError as why:
         raise Error("cannot read the password file %s: %s"
                     % (path, why.strerror), "NOAUTH") from why
-    if _UTF_16.match(line):
+    if line.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         raise Error("the password file %s is UTF-16: save it as UTF-8" % path,
                     "NOAUTH")
     line = line.removeprefix(codecs.BOM_UTF8).rstrip(b"\r\n")

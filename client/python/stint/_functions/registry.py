@@ -11,6 +11,7 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import Any, Literal
 
+from .._base.errors import Error
 from .._base.ids import FUNCTION
 from .signature import Signature, types_choose
 
@@ -84,8 +85,8 @@ class Registry:
         self.choices: dict[str, Names] = {}
         #: A worker has been told the names.
         self.is_served = False
-        #: A step has the options of its @task. None until it is chosen.
-        self.step_options: bool | None = None
+        #: A step has the options of its @task.
+        self.step_options = True
 
     def add(self, handler: Handler) -> None:
         name = handler.name = handler.name_in(self.names or "bare")
@@ -140,9 +141,16 @@ registry = Registry()
 handlers = registry.handlers
 
 
+def check_environment() -> None:
+    """Raises Error for a variable that could repeat a step if it were ignored."""
+    if os.environ.get("STINT_STEP_OPTIONS"):
+        raise Error("STINT_STEP_OPTIONS is not supported: unset it, and call "
+                    "stint.configure(step_options=False) in place of its "
+                    'value "no"', "INVALID")
+
+
 def uses_step_options() -> bool:
-    if registry.step_options is None:
-        return os.environ.get("STINT_STEP_OPTIONS") != "no"
+    check_environment()  # A plain call and a test have no worker that checks.
     return registry.step_options
 
 
@@ -160,7 +168,7 @@ def configure(*, names: Names | None = None, types: bool | None = None,
 
     With `step_options=False`, a step has the timeout and the retries of its
     workflow, even if its function is under @task. Only workers need this
-    setting. The default is False if $STINT_STEP_OPTIONS is "no"."""
+    setting."""
     if step_options is not None:
         if not isinstance(step_options, bool):
             raise TypeError("step_options must be True or False")

@@ -79,7 +79,7 @@ class Again(BaseException):
             self.frame["state"] = state_copy(without_models(state))
 
 
-NO_STEPS = "steps need a newer worker, or a function without collect"
+NO_STEPS = "steps need a worker, and a function without collect"
 
 
 class Run:
@@ -87,7 +87,7 @@ class Run:
 
     # Python is slow to make an object with 30 attributes or more in its dict.
     __slots__ = ("__dict__", "__weakref__", "_awaited", "_began", "_deadline",
-                 "_error", "_has_step_clock", "_has_steps", "_has_workflows",
+                 "_error", "_has_steps",
                  "_is_guest", "_is_in_function", "_is_last", "_is_over",
                  "_must_leave", "_overlaps", "_read_last_at", "_reason",
                  "_saved", "_saving", "_send", "_started", "_steps_of",
@@ -142,9 +142,8 @@ class Run:
         self.context: dict[str, Any] = task.get("context") or {}
         #: The data of the signal that began this step, or None.
         self.signal_data: Any = task.get("step", {}).get("signal")
+        # False in a plain call, and in a function with collect.
         self._has_steps = frame.get("steps") is True
-        self._has_workflows = "workflows" in frame
-        self._has_step_clock = "step_clock" in frame
         self._must_leave = "leave" in frame  # it begins no new step
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.

@@ -46,7 +46,7 @@ def _arguments(run: Run, handler: Handler) -> Arguments:
 
 
 def _is_replay(run: Run) -> bool:
-    return run._has_workflows and bool(
+    return run._has_steps and bool(
         run.task.get("workflow", {}).get("steps"))
 
 

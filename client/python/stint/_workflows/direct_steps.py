@@ -56,9 +56,6 @@ class PlainWorkflow(Workflow):
         assert error is not None
         raise error
 
-    def _check_worker(self) -> None:
-        pass
-
     def start_over(self, args: Sequence[Any],
                    vars: Mapping[str, Any]) -> NoReturn:
         raise _needs_worker("start_over", "start over").error

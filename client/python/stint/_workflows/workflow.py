@@ -102,7 +102,7 @@ class Workflow:
         self.replay = Replay(run, _is_in_step)
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
-        self._is_fresh = run._has_workflows and self.journal.is_loaded
+        self._is_fresh = run._has_steps and self.journal.is_loaded
         self._generated: GeneratedValues | None = None
         if self._is_fresh and arguments_generate(run):
             self.generated.arguments()
@@ -204,7 +204,7 @@ class Workflow:
                 else:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
-                    if not (journal.is_loaded and self.run._has_workflows):
+                    if not journal.is_loaded:
                         await self._load(manner)
                     if stored := journal.steps.get(name):
                         self._check_stored(kind, stored)
@@ -493,19 +493,7 @@ class Workflow:
         finally:
             branches.waiting.discard(task)
 
-    def _too_old(self) -> Trouble:
-        return Trouble(outcome.unrun(RuntimeError(
-            "%s is a workflow, and needs a newer worker" % self.run.function)),
-            is_final=False)
-
-    def _check_worker(self) -> None:
-        """For what the first workers with workflows do not know."""
-        if not self.run._has_step_clock:
-            raise self._too_old()
-
     async def _load(self, manner: Manner) -> None:
-        if not self.run._has_workflows:
-            raise self._too_old()
         while not self.journal.is_loaded:
             with self._lock:
                 is_mine, self._is_loading = not self._is_loading, True
@@ -595,7 +583,6 @@ class Workflow:
         else:
             self._overlaps.note_action()
             try:
-                self._check_worker()
                 self._next = next_arguments(self.run, args, vars)
                 if (self._open and self._open.rest() and self.run._main
                         and self.run._main() is asyncio.current_task()):
@@ -843,7 +830,6 @@ class Workflow:
                 and name.partition("#")[0] not in self.journal.steps):
             detail = LONG_AGO
         if wait.widened or wait.is_any or wait.own:
-            self._check_worker()
             detail += " any=%s#" % (wait.widened or wait.listed)
         if self._stored_waits is not None:
             self._stored_waits.check(wait, name)

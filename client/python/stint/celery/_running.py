@@ -266,7 +266,7 @@ class Delivery:
 
     def _send_step(self, **members: Any) -> None:
         run = self.run
-        if run._has_step_clock and not run.is_cancelled():
+        if run._has_steps and not run.is_cancelled():
             run._send(run, {"type": "step", "n": 0, "name": "handlers",
                             **members})
 

@@ -58,7 +58,7 @@ class Journal {
     isCancelQuiet = false; // A step learns of the cancel only from run.signal or run.isCancelled.
     nCancelLooks = 0; // how often steps have taken the signal, or have found the run cancelled
     /** Is told that the run's timeout begins anew, with so many ms or else the task's, and returns
-     * when it ends. Workers of earlier releases have no such clock.
+     * when it ends. A direct call has no such clock.
      * @type {((ms?: number) => number) | undefined} */
     restartClock;
     #runId;

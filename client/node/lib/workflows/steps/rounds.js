@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Steps with one name are told apart by their count. So if a deployment changes a condition in a loop, a
 // step may get what another round has stored. In a loop around waitAny, that would drop or repeat the
-// work for a signal, and this refuses it. Programs of earlier releases may move their steps past a waitFor.
+// work for a signal, and this refuses it. A deployment may move steps past a waitFor.
 'use strict';
 const {StintError} = require('../../base/errors.js');
 const {givenOf} = require('../branches/racing_waits.js');

@@ -151,7 +151,7 @@ class Defaults {
         }
         const texts = [...pairs, ...kind !== 'step' && this.take() || []].flatMap(
             ([owner, defaults]) => piecesOf(defaults).map((one) => `[${jsonWrite(owner)},${one}]`));
-        while (texts.length > 0 && journal.restartClock !== undefined) { // The first workers refuse it.
+        while (texts.length > 0 && journal.restartClock !== undefined) { // A direct call stores nothing.
             let size = 0;
             const n = texts.findIndex((one) => (size += Buffer.byteLength(one) + 1) > RESULT_BYTES_MAX);
             await journal.ask('part', PART + this.#nParts++, '',

@@ -111,8 +111,6 @@ class Waits {
     /** @param {Wait} wait @param {string} name */
     async signal(wait, name) {
         const {steps} = this.#journal, listed = wait.heard;
-        if (listed !== undefined)
-            this.#flow.workerCheck();
         if (steps.size > 0 && !steps.has(name)) // The other branches come to their stored waits first.
             await (this.#hasDated ? this.#turns.beforeOpen() : this.#turns.next());
         this.stored?.check(wait, name);

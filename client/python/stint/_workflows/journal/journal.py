@@ -252,7 +252,7 @@ class Journal:
                            else self._retry_due)) and is_new:
             self.check()
             raise Leaves
-        if not run._has_step_clock:
+        if not run._has_steps:
             return False
         run._until = now + (timeout_ms / 1000 if timeout_ms else run._timeout_s)
         self.open[name] = math.inf if op == "begin_call" else run._until
@@ -281,7 +281,7 @@ class Journal:
         """Begins the timeout anew after a stored step, which sends no frame.
         Most replays are so quick that they need not tell the worker."""
         run, now = self._run, time.monotonic()
-        if run._has_step_clock and not self.open and now >= self._replay_due:
+        if run._has_steps and not self.open and now >= self._replay_due:
             self._replay_due = now + REPLAY_TICK_S
             run._restart_clock()
             self.abandon(name)
@@ -306,7 +306,7 @@ class Journal:
             del self.asked[n]
         if answer is None:
             raise Cancelled(run._reason or "stopped")
-        if run._has_step_clock and not self.open:
+        if run._has_steps and not self.open:
             run._restart_clock()
         if "code" in answer:
             raise Trouble(Error(answer["error"], answer["code"]),

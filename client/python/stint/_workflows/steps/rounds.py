@@ -2,7 +2,7 @@
 """Steps with one name are told apart by their count. So if a deployment changes
 a condition in a loop, a step may get what another round has stored. In a loop
 around wait_any, that would drop or repeat the work for a signal, and this
-refuses it. Programs of earlier releases may move their steps past a wait_for.
+refuses it. A deployment may move steps past a wait_for.
 """
 from __future__ import annotations
 

@@ -45,7 +45,7 @@ def may_be_cancelled() -> bool:
 
 def try_of(flow: Workflow, name: str, rules: Rules) -> tuple[int, bool]:
     run = flow.run
-    if not run._has_step_clock:  # Such a worker counts only for the task.
+    if not run._has_steps:  # A plain call counts nothing.
         return run._attempt, run._is_last
     n_failed = flow.journal.steps.get(name, {}).get("attempts", 0)
     retries = (run.task.get("retry_failed", 0) if rules.retries is None
@@ -258,7 +258,7 @@ async def _fail(flow: Workflow, manner: Manner, name: str, took: str,
     step = await flow.journal.ask(
         manner, "fail", name,
         took + (" never" if frame.get("retry") == "never"
-                else detail_of(rules, e) if flow.run._has_step_clock
+                else detail_of(rules, e) if flow.run._has_steps
                 else ""),
         json.dumps(value, ensure_ascii=False, separators=(",", ":")))
     if step["status"] == "RETRYING":

@@ -56,7 +56,7 @@ class GeneratedValues:
         parts = parts_written(
             self._run, "the value of step " + owner if owner
             else "the arguments", new.values())
-        if parts and self._run._has_step_clock:  # The first workers refuse it.
+        if parts and self._run._has_steps:  # A plain call stores nothing.
             with self._lock:
                 self._new += (_json.dumps([owner, one]) for one in parts)
         return dropped_parts.restored(value, known)

@@ -69,7 +69,7 @@ class Waiting:
 
     @cached_property
     def _has_dated(self) -> bool:
-        return self._run._has_step_clock and any(
+        return self._run._has_steps and any(
             step.get("status") == "WAITING" and step.get("until")
             for step in self._journal.steps.values())
 
