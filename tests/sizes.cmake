@@ -65,7 +65,7 @@ list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
   "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"
-  "system/test_(sentinel|subproject|symbols|tutorial_.*|versions)")
+  "system/test_(sentinel|subproject|symbols|tutorial_.*|upgrade.*|versions)")
 
 # tests/run --long runs these again with the sanitizer for threads.
 set(threads_tests "unit/test_(confine|thread)" "script/test_(async|async_threads|embed)")

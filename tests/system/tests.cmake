@@ -82,3 +82,6 @@ system_test(system/test_memory_soak_many test_memory_soak
 foreach(name test_outgrow test_move_redis)
   system_test(system/${name}_many ${name} ENV RATE=200 TASKS=600)
 endforeach()
+
+# A rolling upgrade on a server without functions.
+system_test(system/test_upgrade_scripts test_upgrade ENV FUNCTIONS=no)
