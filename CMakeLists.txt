@@ -191,7 +191,7 @@ if(NOT stint_alone)
   return()
 endif()
 
-# ---- The HTTP face: of public headers, for the program ------------------------
+# ---- The HTTP face, for the program -------------------------------------------
 
 pkg_check_modules(libevent_openssl IMPORTED_TARGET libevent_openssl)
 pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
@@ -236,7 +236,7 @@ add_library(stinthttp OBJECT
   core/text/json_build.c
   ${PROJECT_BINARY_DIR}/broker/assets.c
   ${PROJECT_BINARY_DIR}/broker/openapi.c)
-target_include_directories(stinthttp PUBLIC client/include core broker)
+target_include_directories(stinthttp PUBLIC client/include core broker client/lib)
 target_link_libraries(stinthttp
   PUBLIC m PkgConfig::libevent PkgConfig::jansson ${crypt_LIBRARY}
          PkgConfig::seal PkgConfig::zlib

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# The library exports what client/stint.sym says, no more and no less. After an
-# intended change:
+# The library exports what client/stint.sym says, and besides that only the
+# functions stint_private_*, which are for the program. After an intended change:
 #   STINT=build/plain/stint tests/system/test_symbols.sh --write
 . "$(dirname "$0")/lib.sh"
 
 library=$(dirname "$STINT")/libstint.so
 root=$here/../..
 list=$root/client/stint.sym
-nm -D --defined-only "$library" | awk '{ print $3 }' | LC_ALL=C sort \
-    >"$tmp/exported"
+nm -D --defined-only "$library" | awk '$3 !~ /^stint_private_/ { print $3 }' |
+    LC_ALL=C sort >"$tmp/exported"
 [ -s "$tmp/exported" ] || fail "nm shows nothing of $library"
 if [ "${1:-}" = --write ]; then
     cp "$tmp/exported" "$list"
