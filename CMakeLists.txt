@@ -154,7 +154,7 @@ if(NOT STINT_SANITIZE)
 endif()
 # The soname does not follow the version. It changes only when the ABI breaks,
 # because every program that is linked against the library asks for this name.
-set(stint_soversion 0.1)
+set(stint_soversion 0.4)
 set_target_properties(stint PROPERTIES
   VERSION ${PROJECT_VERSION} SOVERSION ${stint_soversion})
 

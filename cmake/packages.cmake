@@ -27,7 +27,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${PROJECT_BINARY_DIR})
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "") # else it precedes each package's
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
-# The library's package is named by its SONAME, libstint.so.0.1.
+# The library's package is named by its SONAME, libstint.so.0.4.
 set(stint_library_package libstint${stint_soversion})
 # What belongs to this very build of the library.
 set(stint_revision ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})

@@ -5,38 +5,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include <stint/stint.h>
-
 #include "err.h"
-
-/* The options that the first release took as all zeros, with the size that they
- * had then. No caller's struct is smaller. */
-#define FIRST(name, last)                                                      \
-    {#name, offsetof(struct name, last) + sizeof(((struct name *)0)->last)}
-static const struct {
-    const char *name;
-    size_t size;
-} first[] = {
-    FIRST(stint_options, spool_max_bytes),
-    FIRST(stint_list_options, limit),
-    FIRST(stint_search_options, cursor),
-    FIRST(stint_command_options, limit),
-    FIRST(stint_repair_options, arg),
-    FIRST(stint_events_options, ended),
-    FIRST(stint_worker_options, announce),
-    FIRST(stint_function_options, settings),
-};
-
-static int is_all_zeros(const unsigned char *from, const char *name)
-{
-    size_t size = 0, at = 0;
-    for (size_t i = 0; i < sizeof(first) / sizeof(*first); i++)
-        if (strcmp(first[i].name, name) == 0)
-            size = first[i].size;
-    while (at < size && from[at] == 0)
-        at++;
-    return size > 0 && at == size;
-}
 
 static size_t size_of(const void *sized)
 {
@@ -67,7 +36,7 @@ int sized_check(const void *from, const char *name, struct stint_err *err)
 int sized_read(void *to, const void *from, const char *name,
                struct stint_err *err)
 {
-    if (from == NULL || (size_of(from) == 0 && is_all_zeros(from, name)))
+    if (from == NULL)
         return 0;
     if (sized_check(from, name, err))
         return -1;

@@ -65,7 +65,8 @@ struct field {
     const char *needs_text;
     const char *rule; /* its key in the state record; NULL: it is in the JSON */
     const char *announce;
-    bool is_shown; /* a status has it among its options */
+    bool is_as_given; /* its default is stored like any other value */
+    bool is_shown;    /* a status has it among its options */
     bool is_editable, is_copied, is_harmless;
     bool follows_cronline; /* it has another default with a cronline */
 };
@@ -96,5 +97,10 @@ static inline bool task_field_has_needs(const struct field *d,
             return true;
     return d->needs == NULL;
 }
+
+/* Returns true if the task with this record does not name a number whose default
+ * would be stored. Its status shows the default all the same. */
+bool task_option_is_unset(const struct field *d, const char *record,
+                          size_t len);
 
 #endif

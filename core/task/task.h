@@ -26,7 +26,7 @@ struct stint_task {
      * time. */
     char start[24];
     char stop[24]; /* the same, or "" for none */
-    /* "key=value key=value…" for all that differs from the defaults, or "".
+    /* "key=value key=value…" for the options that scripts read, or "".
      * schema/record.toml has the keys. It is owned. */
     char *rules;
     /* Its parents as "ID" or "GROUP/ID", with blanks between. It is owned, or

@@ -136,6 +136,9 @@ static int options_add_rules(json_t *o, const struct task_state *st,
     json_error_t why;
     char *text = task_options_write(o, st, record, strlen(record));
     json_t *all = text != NULL ? json_read(text, strlen(text), 0, &why) : NULL;
+    for (size_t i = 0; i < FIELDS_N; i++)
+        if (task_option_is_unset(&option_table[i], record, strlen(record)))
+            json_object_del(all, option_table[i].name);
     int bad = all == NULL || options_merge(o, all) ||
               json_object_set_new(o, "broadcast", json_boolean(st->cast)) ||
               time_set(o, "start_time", st->begin_ms) ||

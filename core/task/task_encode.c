@@ -105,12 +105,14 @@ static void rule_add(struct rules *r, const struct task_fields *f,
         return;
     }
     int64_t value = number_of(f, d), usual = number_of(&task_defaults, d);
+    bool is_stored =
+        d->is_as_given ? f->is_named[d - option_table] : value != usual;
     if (f->immediate && member_of(f, d) == &f->priority)
         half_step_add(r, d->rule, value);
-    else if (d->kind == FIELD_FACTOR && value != usual)
+    else if (is_stored && d->kind == FIELD_FACTOR)
         factor_add(r, d->rule, value);
-    else
-        rules_add_count(r, d->rule, value, usual);
+    else if (is_stored)
+        rules_add_count(r, d->rule, value, INT64_MIN);
 }
 
 void rules_add_options(struct rules *r, const struct task_fields *f)

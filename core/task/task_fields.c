@@ -403,6 +403,8 @@ static int field_take(struct task_fields *f, const json_t *object,
                    JSON_DEPTH_MAX);
     } else if (!task_field_has_needs(d, object)) {
         errors_add(errors, d->name, "%s", d->needs_text);
+    } else {
+        f->is_named[d - option_table] = true;
     }
     return 0;
 }
@@ -511,9 +513,9 @@ static int put_text(json_t *object, const char *name, const char *s)
     return s == NULL ? 0 : put(object, name, json_string(s));
 }
 
-static int put_flag(json_t *object, const char *name, int on)
+static int put_flag(json_t *object, const char *name, int on, int usual)
 {
-    return on ? put(object, name, json_true()) : 0;
+    return on == usual ? 0 : put(object, name, json_boolean(on));
 }
 
 static int put_count(json_t *object, const char *name, int64_t n, int64_t usual)
@@ -550,15 +552,6 @@ static int put_tree(json_t *object, const char *name, const char *text,
     return put(object, name, v);
 }
 
-/* The usual value of timeout_s stands for the function's timeout. A program
- * that means this very value adds less than half a millisecond to it. */
-static int put_timeout(json_t *object, const char *name, double d, double usual)
-{
-    return d > usual && d < usual + 0.0005
-               ? put(object, name, json_integer((json_int_t)usual))
-               : put_number(object, name, d, usual);
-}
-
 /* A member that still has its value from STINT_TASK_OPTIONS_INIT counts as not
  * given. */
 static int put_member(json_t *object, const struct field *d,
@@ -574,18 +567,19 @@ static int put_member(json_t *object, const struct field *d,
     case FORM_JSON:
     case FORM_LIST: return put_tree(object, d->name, *text, errors);
     case FORM_NUMBER:
-        return (d->kind == FIELD_TIMEOUT ? put_timeout : put_number)(
-            object, d->name, *(const double *)at, *(const double *)usual);
+        return put_number(object, d->name, *(const double *)at,
+                          *(const double *)usual);
     case FORM_COUNT:
         return d->public_size == sizeof(int)
                    ? put_count(object, d->name, *(const int *)at,
                                *(const int *)usual)
                    : put_count(object, d->name, *(const int64_t *)at,
                                *(const int64_t *)usual);
-    case FORM_FLAG: return put_flag(object, d->name, *(const int *)at);
+    case FORM_FLAG:
+        return put_flag(object, d->name, *(const int *)at, *(const int *)usual);
     case FORM_KEY:
         return *text != NULL && **text == '\0'
-                   ? put_flag(object, d->name, 1)
+                   ? put(object, d->name, json_true())
                    : put_text(object, d->name, *text);
     }
     return -1;

@@ -22,6 +22,7 @@ struct task_time {
 struct task_fields {
     const char *flat_args; /* instead of args, see text/json_flat.h; or NULL */
     int64_t seal;          /* the id of the key that encrypts it; 0: none */
+    bool is_named[FIELDS_N]; /* indexed like option_table */
     /* begin generated: options */
     const char *function;
     json_t *args;
@@ -85,7 +86,7 @@ void task_cronline_defaults_set(struct task_fields *f, const json_t *given);
 int task_fields_read(struct task_fields *f, json_t *object,
                      struct stint_errors *errors);
 
-/* An object of what differs from the defaults; args and vars are parsed, and
+/* An object of the members that are set; args and vars are parsed, and
  * are left out and reported when they are not JSON. NULL: out of memory. */
 json_t *task_fields_from_options(const struct stint_task_options *o,
                                  struct stint_errors *errors);

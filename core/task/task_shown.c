@@ -132,6 +132,12 @@ static int option_add(struct buf *to, const struct field *d, const json_t *task,
                : buf_printf(to, "%d", st->priority);
 }
 
+bool task_option_is_unset(const struct field *d, const char *record, size_t len)
+{
+    size_t n;
+    return d->is_as_given && rule_find(record, len, d->rule, &n) == NULL;
+}
+
 char *task_options_write(const json_t *task, const struct task_state *st,
                          const char *record, size_t len)
 {

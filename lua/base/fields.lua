@@ -92,4 +92,10 @@ fields.DECLARED = {
     'result_ttl', 'discard_results', 'max_crashes'
 }
 
+-- The stored default of each field that a task has even if it names only that default.
+fields.DEFAULTS = {
+    period = '60000', retry_failed = '0', retry_backoff = '1',
+    retry_max_delay = '3600000', result_ttl = '86400000', max_crashes = '3'
+}
+
 return fields

@@ -72,9 +72,9 @@ local function skip_value(text, at)
     return at
 end
 
--- Returns the value of the object's own member `name` if it is a string, with its escapes and
--- without its quotes. Returns nil if there is no such member near the end of the object.
-function json.string_member(object, name)
+-- Finds the object's own member `name` near the end of the object. Returns its value as JSON, and
+-- the positions of the member's first and last byte. Returns nil if there is no such member.
+local function find_member(object, name)
     local text, wanted = reverse(sub(object, -REACH)), reverse(name)
     local value = match(text, '^%s*}%s*()')
     while value do
@@ -84,10 +84,31 @@ function json.string_member(object, name)
         if not after_key then
             return nil
         elseif sub(text, key + 1, after_key - 2) == wanted then
-            return match(reverse(sub(text, value, after_value - 1)), '^"(.*)"$')
+            return reverse(sub(text, value, after_value - 1)), #object - after_key + 2,
+                #object - value + 1
         end
         value = match(text, '^%s*,%s*()', after_key)
     end
+end
+
+-- Returns the value of the object's own member `name` if it is a string, with its escapes and
+-- without its quotes. Returns nil if there is no such member near the end of the object.
+function json.string_member(object, name)
+    return match(find_member(object, name) or '', '^"(.*)"$')
+end
+
+-- Returns the object without its own member `name`, if that stands near the end and its JSON fits
+-- `pattern`. Otherwise it returns the object as it is.
+function json.without_member(object, name, pattern)
+    local value, first, last = find_member(object, name)
+    if not value or not find(value, pattern) then
+        return object
+    elseif sub(object, first - 1, first - 1) == ',' then
+        first = first - 1
+    elseif sub(object, last + 1, last + 1) == ',' then
+        last = last + 1
+    end
+    return sub(object, 1, first - 1) .. sub(object, last + 1)
 end
 
 return json

@@ -68,20 +68,28 @@ end
 -- Handles a declaration that changes nothing about the task. If the new payload is encrypted with
 -- a newer key than the stored one, this stores that payload, so that the old key can be retired.
 -- A host that still encrypts with an older key does not move the task back. This function also
--- updates r.meaning, the client's digest of the declared JSON.
+-- updates r.meaning, the client's digest of the declared JSON, and which defaults the task names.
 function declarations.keep(base, id, r, task, new, now)
     local has_newer_key = key_of(new.task) > key_of(task)
+    local names_others = (not ENDED[r.status] or r.status == 'STOPPED')
+        and (declared.differs(r, new, declared.EDITABLE)
+             or declared.differs(r, new, declared.OTHERS) or task ~= new.task
+             and declared.without_defaults(task) == declared.without_defaults(new.task))
     new.meaning = new.meaning or r.meaning
     local is_claimed = new.owner and owners.claim(r, new)
-    if not has_newer_key and new.meaning == r.meaning and not is_claimed then
+    if not has_newer_key and not names_others and new.meaning == r.meaning and not is_claimed then
         return
     end
     local w = hooks.writer(base, 'queue_task')
     r.meaning = new.meaning
+    if names_others then
+        declared.copy(r, new, declared.EDITABLE)
+        declared.copy(r, new, declared.OTHERS)
+    end
     if has_newer_key and r.status == 'QUEUED' then
         declared.change_waiting(w, id, r, task, new, now)
     else
-        if has_newer_key then
+        if has_newer_key or names_others and key_of(new.task) == key_of(task) then
             declared.store_task(w, id, r, new.task)
         end
         moves.save(w, id, r)
@@ -141,11 +149,12 @@ function declarations.replace(base, id, task, new, now, now_us)
     -- it was changed since, and the client's comparison does not count.
     local is_same_json = (task == new.task or new.same == (r.edit_mark or '0'))
         or new.meaning and new.meaning == r.meaning
+        or declared.without_defaults(task) == declared.without_defaults(new.task)
     new.has_other_work = new.has_other_work and not is_same_json
     local is_same = is_same_json and not new.is_restarted
         and r.limits == new.limits and r.declared_disabled == new.declared_disabled
-        and not declared.differs(r, new, declared.EDITABLE)
-        and not declared.differs(r, new, declared.OTHERS)
+        and not declared.means_other(r, new, declared.EDITABLE)
+        and not declared.means_other(r, new, declared.OTHERS)
     local restarts = is_same and declarations.restarts(r.status, new, now)
     local is_kept = is_same and not restarts
     local note = restarts and 'restarted'

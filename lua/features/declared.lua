@@ -26,6 +26,7 @@
 --   has_outdated_state  the task got other arguments, so its saved state has to go
 local bounds = require 'base.bounds'
 local fields = require 'base.fields'
+local json = require 'base.json'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -81,6 +82,27 @@ function declared.cronline(r, task)
     return cronline and format('%s,%s', cronline, zone or 'UTC') or task
 end
 
+-- Returns a field of the record, or nil if it only names the default.
+function declared.unusual(r, name)
+    return r[name] ~= fields.DEFAULTS[name] and r[name] or nil
+end
+
+-- Returns the payload without the options that only name their default.
+function declared.without_defaults(task)
+    return json.without_member(json.without_member(task, 'timezone', '^"UTC"$'), 'timeout',
+                               '^60%.?0*$')
+end
+
+-- Like differs, but a field that names its default equals one that is absent.
+function declared.means_other(r, new, names)
+    for _, name in ipairs(names) do
+        if declared.unusual(r, name) ~= declared.unusual(new, name) then
+            return true
+        end
+    end
+    return false
+end
+
 -- Returns true if the two records differ in one of the fields in `names`.
 function declared.differs(r, new, names)
     for _, name in ipairs(names) do
@@ -117,7 +139,7 @@ function declared.next_due(r, task, new, now)
     elseif declared.cronline(r, task) ~= declared.cronline(new, new.task) then
         return tonumber(r.start_time) > now and new.next or tonumber(new.next_match or now)
     elseif (r.status == 'QUEUED' or r.status == 'STOPPED') and r.start > 0 and not r.has_cronline
-        and declared.differs(r, new, {'period', 'prevent_drift'}) then
+        and declared.means_other(r, new, {'period', 'prevent_drift'}) then
         return series.next_run({start = r.start, start_time = r.start_time, period = new.period,
                                 prevent_drift = new.prevent_drift}, now)
     end
@@ -328,13 +350,14 @@ function declared.describe(r, content)
     local rules = {content, r.declared_start or '', r.declared_disabled or '', r.limits or '',
                    r.broadcast or ''}
     for _, name in ipairs(DESCRIBED) do
-        rules[#rules + 1] = name == 'stop_time' and r.declared_stop or r[name] or ''
+        rules[#rules + 1] = name == 'stop_time' and r.declared_stop or declared.unusual(r, name)
+            or ''
     end
     -- Add the rules that DESCRIBED does not list, but only those that the task has. So when a
     -- later version adds an option, the digests of tasks that do not use it stay the same.
     for _, names in ipairs({declared.EDITABLE, declared.OTHERS}) do
         for _, name in ipairs(names) do
-            if r[name] and not IS_DESCRIBED[name] then
+            if declared.unusual(r, name) and not IS_DESCRIBED[name] then
                 rules[#rules + 1] = format('%s=%s', name, r[name])
             end
         end
@@ -352,11 +375,21 @@ end
 -- Returns the digest, a number, that prune keeps when it deletes a declared task. By this number,
 -- queue_task recognizes the same declaration, and does not run it again. If the payload is too
 -- long to hash, the digest covers only the payload's length and ends, and not the rules.
-function declared.digest(r, task)
+local function digest_of(r, task)
     if #task > declared.HASHED_MAX then
         return payloads.digest_of(task)
     end
     return payloads.digest_of(declared.describe(r, redis.sha1hex(task)))
+end
+
+function declared.digest(r, task)
+    return digest_of(r, declared.without_defaults(task))
+end
+
+-- Returns true if a deleted task whose id was kept with `digest` had the declaration `new`. Stored
+-- digests may cover a payload that names defaults.
+function declared.has_digest(new, digest)
+    return digest == declared.digest(new, new.task) or digest == digest_of(new, new.task)
 end
 
 return declared

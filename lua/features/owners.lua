@@ -141,7 +141,8 @@ end
 -- Returns a digest of the options that decide when the runs of a schedule are due.
 local function rhythm_of(r, task)
     return sub(redis.sha1hex(table.concat({
-        declared.cronline(r, task) or '', r.period or '', r.prevent_drift or '', r.repeats or '',
+        declared.cronline(r, task) or '', declared.unusual(r, 'period') or '',
+        r.prevent_drift or '', r.repeats or '',
         r.declared_start or '', r.declared_stop or r.stop_time or ''}, ' ')), 1, 8)
 end
 

@@ -31,7 +31,7 @@ function encode.rules(task, parents)
         if name == 'priority' and task.immediate then -- It stands half a step above its priority.
             value = (value or 0) + 0.5
         end
-        if value and value ~= option.default then
+        if value and (value ~= option.default or option.is_as_given) then
             for _, one in ipairs(type(value) == 'table' and value or {value}) do
                 rules[#rules + 1] = (option.rule or option.announce) .. '='
                     .. rule_value(option, one)

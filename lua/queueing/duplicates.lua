@@ -55,7 +55,7 @@ function duplicates.apply_declaration(q)
         return declarations.replace(q.base, id, stored, new, q.now, q.now_us)
     end
     local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, id)
-    if ending and digest == declared.digest(new, new.task)
+    if ending and declared.has_digest(new, digest)
         and not declarations.restarts(ending, new, q.now) then
         -- This same declaration has already run, and its task was deleted since.
         return {q.reply[1], '0', 'KEPT', declarations.note_on(ending, new), id}

@@ -37,6 +37,35 @@ TEST(test_the_same_again_writes_nothing)
     assert_string_equal(rules_field("a", "disabled"), "1");
 }
 
+static const char *declare_json(const char *rules, const char *json)
+{
+    return ASK("queue_task", "0", "a", "f", "+0", "",
+               rules_text("%s declare=+0", rules), json);
+}
+
+#define DEFAULTS "period=60000 retry=0 backoff=1 cap=3600000 crashes=3"
+
+TEST(test_naming_a_default_is_no_change)
+{
+    assert_string_equal(declare_json("", "{}"), CREATED);
+    assert_string_equal(
+        declare_json("ttl=86400000 " DEFAULTS, "{\"timeout\":60}"), UNCHANGED);
+    assert_string_equal(rules_field("a", "crashes"), "3");
+    REDIS("f {\"timeout\":60}", "HGET {stint:main}:task a");
+    assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
+    ASSERT_NO_WRITE(assert_string_equal(declare_json("", "{}"), UNCHANGED));
+    assert_string_equal(declare_json("ttl=5 " DEFAULTS, "{\"timeout\":60}"),
+                        CHANGED);
+    assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
+    rules_now += 2000;
+    (void)ASK("prune", "99", "99");
+    REDIS("0", "HEXISTS {stint:main}:task a");
+    assert_string_equal(declare_json("ttl=5", "{}"), UNCHANGED);
+    assert_string_equal(declare_json("ttl=5", "{\"vars\":{\"timeout\":60}}"),
+                        CREATED);
+    assert_string_equal(declare_json("ttl=5", "{\"vars\":{}}"), CHANGED);
+}
+
 TEST(test_a_declaration_enables_what_it_has_disabled)
 {
     declare("+0", "disabled=1", 1);

@@ -650,6 +650,10 @@ int sim_worker_defers(struct sim_life *life, sim_event_fn fn, void *arg);
 void sim_worker_end(struct sim *s); /* frees all of the seed */
 
 /* sim_draw.c */
+/* Works like stint_task_new, but leaves the options unset that have their
+ * default. */
+stint_task *sim_task_new(const struct stint_task_options *options,
+                         struct stint_errors *errors, struct stint_err *err);
 void sim_draw_plan(struct sim *s);
 /* What it is queued as next. */
 const struct sim_kind *sim_task_kind(const struct sim *s,

@@ -37,6 +37,36 @@ static void draw_time(char text[static 24], int64_t ms)
              (ms < 0 ? -ms : ms) / 1000, (int)((ms < 0 ? -ms : ms) % 1000));
 }
 
+/* The model reads a task's options, so these have the defaults in them. */
+static struct stint_task_options options_with_defaults(void)
+{
+    struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
+    o.period_s = 60;
+    o.retry_failed = 0;
+    o.retry_backoff = 1;
+    o.retry_max_delay_s = 3600;
+    o.result_ttl_s = 86400;
+    o.discard_results = 0;
+    return o;
+}
+
+#define UNSET_DEFAULT(member)                                                  \
+    if (!(o.member < usual.member || o.member > usual.member))                 \
+    o.member = STINT_UNSET
+
+stint_task *sim_task_new(const struct stint_task_options *options,
+                         struct stint_errors *errors, struct stint_err *err)
+{
+    struct stint_task_options o = *options, usual = options_with_defaults();
+    UNSET_DEFAULT(period_s);
+    UNSET_DEFAULT(retry_failed);
+    UNSET_DEFAULT(retry_backoff);
+    UNSET_DEFAULT(retry_max_delay_s);
+    UNSET_DEFAULT(result_ttl_s);
+    UNSET_DEFAULT(discard_results);
+    return stint_task_new(&o, errors, err);
+}
+
 static void draw_rules(uint64_t *dice, struct stint_task_options *o)
 {
     if (dice_chance(dice, 400))
@@ -103,7 +133,8 @@ static void draw_cron(const struct draw *d, struct sim_kind *k, int per_mille)
         return;
     k->cronline = lines[dice_random(dice, 7)];
     k->timezone = dice_chance(dice, 500) ? zones[dice_random(dice, 4)] : NULL;
-    k->options.repeats = dice_chance(dice, 300) ? -1 : dice_between(dice, 1, 2);
+    k->options.repeats =
+        dice_chance(dice, 300) ? STINT_UNSET : dice_between(dice, 1, 2);
     k->options.prevent_drift = 0;
     dice = draw_dice(d, FEATURE_MISSED_AT);
     if (dice != NULL && !k->options.broadcast)
@@ -196,7 +227,7 @@ static void draw_kind(const struct draw *d, struct sim_task *t,
     static const char *const functions[] = {"alpha", "alpha", "beta", "gamma"};
     uint64_t *dice = d->random;
     int64_t start_ms = 0;
-    k->options = (struct stint_task_options)STINT_TASK_OPTIONS_INIT;
+    k->options = options_with_defaults();
     k->function =
         dice_chance(dice, 30) ? SIM_NOBODY : functions[dice_random(dice, 4)];
     if (dice_chance(dice, is_lone(d->s) ? 100 : 500)) {

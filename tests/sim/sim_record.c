@@ -419,8 +419,8 @@ int sim_is_too_late(const struct sim_task *t, int64_t now_ms)
 const char *sim_lost_status(const struct sim_task *t)
 {
     int64_t crashes = t->options.max_crashes, n = t->n_lost;
-    if (crashes == 3)
-        n += t->n_calm / 10 - t->n_calm;
+    if (crashes == STINT_UNSET)
+        return n + t->n_calm / 10 - t->n_calm >= 3 ? "FAILED" : "QUEUED";
     return crashes >= 0 && n >= crashes ? "FAILED" : "QUEUED";
 }
 

@@ -26,7 +26,7 @@ for file in package.json client/node/package.json client/python/pyproject.toml \
         "$(grep -oP '^\s*["_]*version["_]*\s*[:=] "\K[^"]*' "$root/$file")"
 done
 [ -z "$commit" ] || exits "the library lacks the commit" 1 grep -q "$commit" "${STINT%/*}/libstint.so"
-contains "the soname is that of 0.1.0" '[libstint.so.0.1]' "$(readelf -d "${STINT%/*}/libstint.so")"
+contains "the soname" '[libstint.so.0.4]' "$(readelf -d "${STINT%/*}/libstint.so")"
 
 # ---- The build -------------------------------------------------------------------
 

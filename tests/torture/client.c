@@ -345,7 +345,8 @@ static void queuer_batch(struct queuer *q, int size, int64_t now_ms)
         struct spec s;
         spec_make(&s, q->seed, q->slot, q->next, now_ms, q->level);
         history_add(&q->history, HISTORY_SPEC, OUTCOME_NONE, s.id, 0, 0,
-                    s.start_ms, s.stop_ms, s.o.retry_failed,
+                    s.start_ms, s.stop_ms,
+                    s.o.retry_failed == STINT_UNSET ? 0 : s.o.retry_failed,
                     s.o.repeats < 0 ? 1 : s.o.repeats);
         q->now_ms[q->next] = now_ms;
         some[n] = q->next++;

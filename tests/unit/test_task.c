@@ -80,7 +80,7 @@ TEST(test_ranges)
 TEST(test_rules)
 {
     assert_rules("", "");
-    assert_rules("\"timeout\":5,\"period\":60,\"repeats\":1", "");
+    assert_rules("\"timeout\":5,\"period\":60,\"repeats\":1", "period=60000");
     assert_rules("\"repeats\":0", "repeats=0");
     assert_rules("\"period\":0.5", "period=500");
     assert_rules("\"prevent_drift\":true", "drift=1");
@@ -124,7 +124,7 @@ TEST(test_timeout_of_60)
     stint_task *t = stint_task_new(&o, NULL, NULL);
     assert_string_equal(t->text, "f {}");
     stint_task_free(t);
-    o.timeout_s = 60.0001;
+    o.timeout_s = 60;
     t = stint_task_new(&o, NULL, NULL);
     assert_string_equal(t->text, "f {\"timeout\":60}");
     stint_task_free(t);

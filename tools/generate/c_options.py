@@ -57,6 +57,7 @@ def words(texts: tuple[str, ...]) -> str:
 def row(o: Option) -> str:
     flags = {'is_shown': o.is_shown, 'is_editable': o.editable,
              'is_copied': o.copied, 'is_harmless': o.harmless,
+             'is_as_given': o.is_as_given,
              'follows_cronline': o.default_with_cronline is not None}
     usual = '' if o.default is None else json.dumps(json.dumps(o.default))
     members = {

@@ -2,6 +2,7 @@
 """The Lua module that names the fields of a state record."""
 from collections.abc import Iterable
 
+import options
 import prose
 import record
 from source import Source
@@ -12,6 +13,10 @@ def table(name: str, comment: str, entries: Iterable[str]) -> str:
     body = ', '.join(entry.replace(' ', '\xa0') for entry in entries)
     return (prose.lines(comment, 88, '-- ') + f'fields.{name} = {{\n'
             + prose.lines(body, 88, '    ') + '}\n')
+
+
+def stored_default(o: options.Option) -> int:
+    return int(o.default * (1000 if o.kind == 'seconds' else 1))
 
 
 def write(source: Source) -> str:
@@ -40,4 +45,9 @@ def write(source: Source) -> str:
         table('DECLARED', 'The names of the fields that only a new declaration '
               'sets anew.',
               (f"'{f.name}'" for f in fields if f.changed_by == 'declaration')),
+        table('DEFAULTS', 'The stored default of each field that a task has '
+              'even if it names only that default.',
+              (f"{o.field} = '{stored_default(o)}'"
+               for o in options.load(source)
+               if o.is_as_given and o.default is not None)),
         'return fields\n'])

@@ -19,7 +19,8 @@ FIELD = '''\
  * @property {number} most
  * @property {any} usual The default.
  * @property {string[]} choices A record stores the index of the word.
- * @property {string} rule Its key in a state record, or ''. */
+ * @property {string} rule Its key in a state record, or ''.
+ * @property {boolean} isAsGiven Its default is stored like any other value. */
 '''
 
 
@@ -27,7 +28,7 @@ def row(o: Option) -> str:
     # All rows have all members, so that V8 gives them one shape.
     members = {'kind': o.kind.upper(), 'error': o.error, 'least': o.least,
                'most': o.most, 'usual': o.default, 'choices': o.choices,
-               'rule': o.rule}
+               'rule': o.rule, 'isAsGiven': o.is_as_given}
     text = ', '.join(f'{k}: {json.dumps(v)}' for k, v in members.items())
     return f'    {o.name}: {{{text}}},\n'
 

@@ -49,6 +49,7 @@ class Entry:
     needs_error: str = ''
     field: str = ''
     announce: str = ''
+    implied: bool = False
     editable: bool = False
     copied: bool = True
     harmless: bool = False
@@ -61,6 +62,12 @@ class Option(Entry):
     type: Kind
     rule: str  # the key of its field in a record, or ''
     is_shown: bool  # the status has it as an option, not as a field of its own
+
+    @property
+    def is_as_given(self) -> bool:
+        """Its default is stored like any other value, if a task names it."""
+        return (bool(self.rule) and self.type.form in ('number', 'count')
+                and not self.implied)
 
 
 def default_of(entry: Entry, kind: Kind) -> Any:

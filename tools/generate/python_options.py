@@ -19,6 +19,7 @@ class Field(NamedTuple):
     default: Any = None
     choices: tuple[str, ...] = ()  # a record stores the index of the word
     rule: str | None = None  # its key in a state record
+    is_as_given: bool = False  # its default is stored like any other value
 '''
 OPTIONS = '''\
 """The options of a task, for type checkers and editors. options.py checks their
@@ -43,7 +44,7 @@ class Options(TypedDict, total=False):
 def row(o: Option) -> str:
     given = {'least': o.least or None, 'most': o.most or None,
              'default': o.default, 'choices': o.choices or None,
-             'rule': o.rule or None}
+             'rule': o.rule or None, 'is_as_given': o.is_as_given or None}
     rest = ''.join(f', {name}={value!r}' for name, value in given.items()
                    if value is not None)
     return f'    {o.name!r}: Field({o.kind.upper()!r}, {o.error!r}{rest}),\n'

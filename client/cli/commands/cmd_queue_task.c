@@ -90,14 +90,7 @@ static void *member_of(struct queue_options *q, const struct field *d)
 static double number_of(const struct field *d, const char *text)
 {
     double number;
-    if (!number_parse(text, &number) || !(number >= d->min))
-        return NAN;
-    /* The library takes the default timeout for "not given", so change it a
-     * little. */
-    double usual = no_options.task.timeout_s;
-    return d->kind == FIELD_TIMEOUT && number >= usual && number <= usual
-               ? usual + 0.0001
-               : number;
+    return number_parse(text, &number) && number >= d->min ? number : NAN;
 }
 
 /* Does the same for a count, with INT64_MIN in place of NAN. A huge count
@@ -294,7 +287,7 @@ static json_t *options_members(struct queue_options *q,
         const char *text = list ? list : q->numbers[i];
         if (d->form == FORM_TEXT || d->form == FORM_JSON || d->form == FORM_KEY)
             text = *(const char **)member_of(q, d);
-        if (d->form == FORM_FLAG && *(int *)member_of(q, d))
+        if (d->form == FORM_FLAG && *(int *)member_of(q, d) > 0)
             member_set(members, d->name, json_true());
         else if (text)
             option_add(members, d, text, errors);

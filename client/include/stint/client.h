@@ -51,9 +51,14 @@ STINT_API void stint_close(stint *s);
 
 /* ---- Queueing ------------------------------------------------------------ */
 
+/* The value of a number in struct stint_task_options that is not set. */
+#define STINT_UNSET (-2147483647 - 1)
+
 /* The options of a task, as `stint queue-task` has them. Initialize it with
- * STINT_TASK_OPTIONS_INIT, which sets the defaults. A NULL member also means
- * its default.
+ * STINT_TASK_OPTIONS_INIT, which leaves all options unset. An unset string is
+ * NULL, and an unset duration, count or factor is STINT_UNSET, as is
+ * discard_results. Any other value of these counts as given, also the
+ * default.
  *
  * A time is a string: "now", a distance from Redis's clock such as "+45s" or
  * "-2h", a date in RFC 3339, or the seconds since the epoch. */
@@ -75,11 +80,10 @@ struct stint_task_options {
     const char *start_time;
     /* The task does not start after this time. */
     const char *stop_time;
-    /* How long a run may take. With the default, 60, the function's own timeout
-     * applies if it has one. To insist on 60 s, pass 60.0001. */
+    /* How long a run may take. Default: the function's timeout, or 60. */
     double timeout_s;
-    /* The number of successful runs; 0 means without end. The default, -1,
-     * means 1, or 0 with a cronline. */
+    /* The number of successful runs; 0 means without end. Default: 1, or 0
+     * with a cronline. */
     int64_t repeats;
     /* The time between the starts of two runs. Default: 60. */
     double period_s;
@@ -87,7 +91,7 @@ struct stint_task_options {
     int prevent_drift;
     /* How many failures in a row are retried; -1 means without end. */
     int64_t retry_failed;
-    /* The wait before the first retry. The default, -1, means the period. */
+    /* The wait before the first retry. Default: the period. */
     double retry_delay_s;
     /* The factor by which each further delay grows. Default: 1. */
     double retry_backoff;
@@ -140,8 +144,8 @@ struct stint_task_options {
      * is queued until this one has ended. With "", Stint makes the key from
      * function, args and vars. */
     const char *unique;
-    /* If it is not 0, the task owns its key for this long, whether it has ended
-     * or not. */
+    /* If it is above 0, the task owns its key for this long, whether it has
+     * ended or not. */
     double unique_for_s;
     /* What happens if another task owns the key: "keep" (the default) leaves
      * that task as it is, "refuse" fails with EXISTS, and "replace" gives it
@@ -165,9 +169,10 @@ struct stint_task_options {
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
-    {sizeof(struct stint_task_options), 0, 0, 0, 0, 0, 0, 0, 0, 60, -1, 60, 0, \
-     0, -1, 1, 3600, 0, 0, 0, 86400, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     0, 0, 0, 0, 0, 0, 0, 0, 0}
+    {sizeof(struct stint_task_options), 0, 0, 0, 0, 0, 0, 0, 0, STINT_UNSET, \
+     STINT_UNSET, STINT_UNSET, 0, STINT_UNSET, STINT_UNSET, STINT_UNSET, \
+     STINT_UNSET, 0, 0, 0, STINT_UNSET, STINT_UNSET, 0, 0, STINT_UNSET, 0, 0, \
+     0, STINT_UNSET, 0, 0, 0, 0, 0, 0, STINT_UNSET, 0, 0, 0, 0, 0, 0, 0}
 /* clang-format on */
 
 /* A task whose options are checked, and which is ready to be queued. */

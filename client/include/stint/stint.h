@@ -23,8 +23,7 @@
  * later library:
  *
  * - A struct that begins with `size` may get more members at its end.
- *   Initialize it with its INIT macro. Without its size it is INVALID. Only
- *   the options that 0.1.0 took as all zeros still mean the defaults then.
+ *   Initialize it with its INIT macro. Without its size it is INVALID.
  * - stint_status, stint_stats, stint_worker_status and stint_graph_node may
  *   also get more members. The library makes them. Use them through their
  *   pointer, and neither copy them nor take their size.

@@ -74,7 +74,7 @@ function ruleValue({kind, choices}, value) {
     }
 }
 
-// Writes KEY=VALUE for each rule that differs from its default.
+// Writes KEY=VALUE for each rule that is stored.
 function rulesWrite(given) {
     const rules = [];
     let f = given;
@@ -84,7 +84,7 @@ function rulesWrite(given) {
         f = {...f, immediate: false, priority: (f.priority ?? 0) + 0.5};
     for (const name of Object.keys(f)) {
         const field = FIELDS[name];
-        if (field.rule && f[name] !== field.usual)
+        if (field.rule && (f[name] !== field.usual || field.isAsGiven))
             rules.push(`${field.rule}=${ruleValue(field, f[name])}`);
     }
     for (const [name, key] of ANNOUNCED)

@@ -53,6 +53,7 @@ class Field(NamedTuple):
     default: Any = None
     choices: tuple[str, ...] = ()  # a record stores the index of the word
     rule: str | None = None  # its key in a state record
+    is_as_given: bool = False  # its default is stored like any other value
 
 
 FIELDS = {
@@ -66,20 +67,20 @@ FIELDS = {
     'stop_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch', least=631152000),
     'timeout': Field('TIMEOUT', 'must be a number of seconds > 0, at most ten years', most=315576000),
     'repeats': Field('COUNT', 'must be a whole number >= 0 (0: without end)', most=1000000000000000, default=1, rule='repeats'),
-    'period': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=60, rule='period'),
+    'period': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=60, rule='period', is_as_given=True),
     'prevent_drift': Field('FLAG', 'must be true or false', default=False, rule='drift'),
-    'retry_failed': Field('COUNT', 'must be a whole number >= -1 (-1: without end)', least=-1, most=1000000000000000, default=0, rule='retry'),
-    'retry_delay': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, rule='delay'),
-    'retry_backoff': Field('FACTOR', 'must be a number from 1 to 100', least=1, most=100, default=1, rule='backoff'),
-    'retry_max_delay': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=3600, rule='cap'),
+    'retry_failed': Field('COUNT', 'must be a whole number >= -1 (-1: without end)', least=-1, most=1000000000000000, default=0, rule='retry', is_as_given=True),
+    'retry_delay': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, rule='delay', is_as_given=True),
+    'retry_backoff': Field('FACTOR', 'must be a number from 1 to 100', least=1, most=100, default=1, rule='backoff', is_as_given=True),
+    'retry_max_delay': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=3600, rule='cap', is_as_given=True),
     'immediate': Field('FLAG', 'must be true or false', default=False, rule='level'),
     'priority': Field('COUNT', 'must be a whole number from -100 to 100', least=-100, most=100, default=0, rule='level'),
     'disabled': Field('FLAG', 'must be true or false', default=False, rule='disabled'),
-    'result_ttl': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=86400, rule='ttl'),
+    'result_ttl': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=86400, rule='ttl', is_as_given=True),
     'discard_results': Field('FLAG', 'must be true or false', default=False, rule='discard'),
     'cronline': Field('CRON', 'must be five fields: minute hour day month weekday'),
     'timezone': Field('ZONE', 'must be the name of a time zone, such as Europe/Rome'),
-    'max_crashes': Field('COUNT', 'must be a whole number >= 1 (-1: without end)', least=-1, most=1000000000000000, default=3, rule='crashes'),
+    'max_crashes': Field('COUNT', 'must be a whole number >= 1 (-1: without end)', least=-1, most=1000000000000000, default=3, rule='crashes', is_as_given=True),
     'depends_on': Field('IDS', 'must be an array of up to 1000 ids, ID or GROUP/ID', default=[]),
     'on_dependency': Field('CHOICE', 'must be fail or run', default='fail', choices=('fail', 'run'), rule='anyway'),
     'broadcast': Field('FLAG', 'must be true or false', default=False, rule='cast'),

@@ -182,7 +182,7 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
 
 def _option(name: str, st: State, task: dict[str, Any]) -> Any:
     """Returns the option as it was given, or its default."""
-    kind, _, _, _, usual, choices, rule = FIELDS[name]
+    kind, _, _, _, usual, choices, rule, *_ = FIELDS[name]
     if rule is None:
         return task.get(name, copy.copy(usual))
     if rule not in st.rules:

@@ -79,7 +79,7 @@ def _rule_value(field: Field, value: Any) -> str:
 
 
 def _rules(f: Options) -> str:
-    """Writes KEY=VALUE for each rule that differs from its default."""
+    """Writes KEY=VALUE for each rule that is stored."""
     if "cronline" in f:  # the script is told only that there is one
         f = {**CRONLINE_DEFAULTS, **f, "cronline": "1"}
     if f.get("immediate"):  # half a step above its priority
@@ -87,7 +87,7 @@ def _rules(f: Options) -> str:
     rules = []
     for name, value in f.items():
         field = FIELDS[name]
-        if field.rule and value != field.default:
+        if field.rule and (value != field.default or field.is_as_given):
             rules.append("%s=%s" % (field.rule, _rule_value(field, value)))
     for name in ANNOUNCED:
         if name in f:
