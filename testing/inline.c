@@ -96,7 +96,7 @@ static void inline_start(struct executor *base, struct run *run)
     stint_run_show(&r->pub, run, r->due_ms);
     if (run->collection != NULL)
         collection_show(run->collection, &r->pub);
-    capture_init(&r->capture);
+    capture_init(&r->capture, run->may_clear);
     *e->end = r;
     e->end = &r->next;
 }

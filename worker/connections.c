@@ -11,11 +11,15 @@
 #include <string.h>
 
 #include "err.h"
+#include "redis/cluster/slots.h"
 #include "redis/info.h"
 #include "stint_worker.h"
 
 #define WAIT_MARGIN_MS 10000 /* how long a reply may take beyond its blocking */
 #define LOAD_AGAIN_S   1
+#define POLICY_CAP     32
+#define POLICY_MS      2000 /* how long a node may take to tell its policy */
+#define NAMES_TRIED    (16 * SLOTS_N)
 
 /* ---- Before it starts ---------------------------------------------------- */
 
@@ -26,8 +30,61 @@ static void on_probe(const struct redisReply *reply,
         *(struct stint_err *)arg = *err;
 }
 
+/* Returns 1 if INFO shows a policy under which Redis evicts tasks. */
+static int policy_evicts(const struct redisReply *info,
+                         char policy[static POLICY_CAP])
+{
+    return info != NULL && info->type == REDIS_REPLY_STRING &&
+           info_text(info->str, "maxmemory_policy", policy, POLICY_CAP) &&
+           strncmp(policy, "allkeys-", strlen("allkeys-")) == 0;
+}
+
+static void on_policy(const struct redisReply *reply,
+                      const struct stint_err *err, void *arg)
+{
+    char policy[POLICY_CAP];
+    (void)err;
+    if (policy_evicts(reply, policy))
+        err_set(arg, STINT_INVALID,
+                "Redis has maxmemory-policy %s, so it deletes tasks when it is "
+                "full. Set it to noeviction, or accept the loss with "
+                "eviction=accept in the URL",
+                policy);
+}
+
+/* Writes the name of a group whose keys would be in a node of the cluster.
+ * Returns 0 if there is no such node. */
+static int node_group(const struct script_caller *c, int node, char *group,
+                      size_t cap)
+{
+    const struct slots *map = store_map(c->store);
+    if (map == NULL || node >= map->n_nodes)
+        return 0;
+    for (int i = 0; i < NAMES_TRIED; i++) {
+        snprintf(group, cap, "%d", i);
+        if (map->owner[script_slot_of(c, group)] == node)
+            break;
+    }
+    return 1;
+}
+
+/* Asks each primary, because a part of a group may be in any of them. A node
+ * that does not answer passes. */
+static int eviction_check(struct script_caller *c, struct stint_err *err)
+{
+    struct stint_err why = {0};
+    char group[16];
+    store_hurry(c->store, POLICY_MS);
+    if (store_map(c->store) == NULL)
+        script_ask_info(c, NULL, "memory", on_policy, &why);
+    for (int node = 0; node_group(c, node, group, sizeof(group)); node++)
+        script_ask_info(c, group, "memory", on_policy, &why);
+    c->store->ops->wait(c->store);
+    return why.code != STINT_OK ? err_set(err, why.code, "%s", why.text) : 0;
+}
+
 /* Reports a wrong URL, a wrong password or a newer Stint at once. Otherwise the
- * worker would keep trying for ever. */
+ * worker would keep trying for ever. Also refuses a Redis that evicts tasks. */
 static int redis_probe(stint_worker *sw, struct stint_err *err)
 {
     const struct conf *conf = &sw->conf;
@@ -39,10 +96,11 @@ static int redis_probe(stint_worker *sw, struct stint_err *err)
     script_caller_init(&caller, s, conf->name_space);
     script_load(&caller, NULL, on_probe, &why);
     s->ops->wait(s);
+    int rc = *conf->eviction ? 0 : eviction_check(&caller, err);
     s->ops->close(s);
     sw->was_refused = why.code != STINT_OK;
     return why.code == STINT_PROTOCOL ? err_set(err, why.code, "%s", why.text)
-                                      : 0;
+                                      : rc;
 }
 
 int connections_check(stint_worker *sw, struct stint_err *err)
@@ -68,12 +126,12 @@ static void on_info(const struct redisReply *reply, const struct stint_err *err,
                     void *arg)
 {
     stint_worker *sw = arg;
-    char policy[32];
+    char policy[POLICY_CAP];
     (void)err;
     if (reply == NULL || reply->type != REDIS_REPLY_STRING || sw->has_warned)
         return;
-    if (info_text(reply->str, "maxmemory_policy", policy, sizeof(policy)) &&
-        strncmp(policy, "allkeys-", strlen("allkeys-")) == 0) {
+    /* The policy has changed since the worker started. */
+    if (!*sw->conf.eviction && policy_evicts(reply, policy)) {
         log_warn(&sw->log, log_event("settings"),
                  log_text("maxmemory-policy", policy),
                  log_text("text", "Redis will throw tasks away when its "

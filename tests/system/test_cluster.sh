@@ -23,6 +23,11 @@ cat >"$tmp/worker.json" <<END
  "echo": {"exec": ["sh", "-c", "echo '\"{args.0}\"' >&\$STINT_RESULT_FD"]},
  "nap": {"exec": ["sleep", "{args.0}"]}}}
 END
+node "$third" CONFIG SET maxmemory-policy allkeys-lru >/dev/null
+exits "a worker refuses a cluster with one node that evicts" 2 "$STINT" worker \
+    --config "$tmp/worker.json" --group "${groups[$fleet]}" --drain
+contains "and says why" allkeys-lru "$errout"
+node "$third" CONFIG SET maxmemory-policy noeviction >/dev/null
 # tasks N PREFIX MS GROUP...: a line each, in turn for the groups
 tasks() {
     local n=$1 prefix=$2 ms=$3

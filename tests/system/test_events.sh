@@ -46,6 +46,14 @@ equal "none twice" "" "$(sort "$tmp/followed" | uniq -d)"
 kill -INT "$follower" 2>/dev/null
 kill -TERM "$follower" 2>/dev/null
 ended "$follower" 3
+# One read looks at 10,000 entries, so the next begins at one of another task.
+"$STINT" group long --events 20000 >/dev/null 2>&1
+redis-cli -s "$tmp/s" EVAL 'for i = 1, 10500 do
+    redis.call("XADD", KEYS[1], "*", "verb", "queue_task", "n", 1, "tasks", "QUEUED - 0 yes t" .. i)
+end' 1 '{stint:long}:events' >/dev/null
+exits "a task after many others" 0 "$STINT" queue-task yes --group long --id late
+exits "has events" 0 "$STINT" events --group long --id late
+contains "and lacks none" "QUEUED" "$out"
 exits "off" 0 "$STINT" group main --events 0
 equal "they are gone" 0 "$(redis-cli -s "$tmp/s" EXISTS '{stint:main}:events')"
 exits "a cursor that is none" 2 "$STINT" events --after x-1

@@ -13,6 +13,7 @@ cat >"$tmp/worker.json" <<'END'
   "percent": {"exec": ["sh", "-c",
     "for i in 10 40 70; do echo \"!clear!$i%\"; sh shown $i% $1; done; $0",
     "echo !clear!100%", "{args.0}"]},
+  "quote": {"exec": ["echo", "{args}"]},
   "seen": {"exec": ["sh", "shown", "RUNNING", "out"]},
   "bad": {"exec": ["sh", "-c",
     "echo begun; sleep 0.5; echo broken >&2; exit 3"]},
@@ -52,6 +53,9 @@ line 4" "$(cat "$tmp/out")"
 equal "nothing on stderr" "" "$(cat "$tmp/follow.log")"
 
 # What was cleared is printed anew.
+exits "without sync_output" 0 "$STINT" queue-task quote --args '["a!clear!b"]' --id quote --wait
+exits "the output is whole" 0 "$STINT" task-status quote --output
+contains "and !clear! is text" 'a!clear!b' "${out##*output}"
 queue percent --id percent --args '["out"]' --sync-output 0.1
 exits "follow what is cleared" 0 "$STINT" task-status percent --output --follow
 contains "first" "10%" "$out"

@@ -46,6 +46,13 @@ forget "$ended_pid"
 # Nothing to do, twice in a row: it ends by itself.
 exits "--max-empty-runs" 0 "$STINT" worker --config "$tmp/worker.json" \
     --group images --heartbeat 0.2 --max-empty-runs 2
+cat >"$tmp/slow.json" <<END
+{"tasks": {"echo": {"child": ["sh", "-c", "sleep 1.5; exec $CHILD_HELPER"]}}}
+END
+"$STINT" queue-task echo --namespace loads --id loaded >/dev/null 2>&1
+exits "but not while a child is loading" 0 "$STINT" worker --config "$tmp/slow.json" \
+    --namespace loads --concurrency 1 --heartbeat 0.4 --max-empty-runs 2
+equal "so its task has run" COMPLETED "$(field status loaded --namespace loads)"
 
 # More groups than one call tells of. Nobody serves the newest two; the reaper
 # brings news from one to the other.

@@ -7,11 +7,16 @@
 doc_start install.md
 doc_clients
 cat >tasks.py <<'END'
+import os, redis
 from stint import task
 
 @task
 def add(a, b):
     return a + b
+
+@task
+def ping():
+    return redis.from_url(os.environ["STINT_URL"]).ping()
 END
 cat >app.cjs <<'END'
 require('stint').task('add', () => 0).delay(1, 2).then((job) => job.result()).then(console.log);
@@ -47,6 +52,7 @@ clients_start
 stint worker --python tasks --concurrency 1 >worker.log 2>&1 </dev/null &
 pids+=($!)
 clients_end "waits for a worker that starts after it" 0 3
+exits "other clients of Redis can use the URL of a run" 0 stint queue-task ping --wait
 STINT_EMBEDDED=no clients_start
 clients_end "keeps away with STINT_EMBEDDED=no" 1 STINT_URL
 doc_stop

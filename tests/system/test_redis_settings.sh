@@ -9,11 +9,17 @@
 write_worker
 # ---- 23, 39
 start_redis "$tmp/r/s" --maxmemory-policy allkeys-random
-worker warned --drain
+for how in --drain --supervise; do
+    exits "39: a worker refuses a Redis that evicts" 2 "$STINT" worker \
+        --config "$tmp/worker.json" "$how"
+    contains "39: and names the policy" "maxmemory-policy allkeys-random" "$errout"
+    contains "39: and the way out" "eviction=accept" "$errout"
+done
+worker warned --drain --url "$STINT_URL?eviction=accept"
 ended "$worker_pid" 20
-contains "39: an eviction policy is named" \
-    "maxmemory-policy=allkeys-random" "$(cat "$tmp/warned.log")"
-contains "23: no append-only file, too" appendonly=no \
+equal "39: it starts if the URL accepts that" 0 "$ended_status"
+grep -q allkeys "$tmp/warned.log" && fail "it warns of what was accepted"
+contains "23: a missing append-only file is named" appendonly=no \
     "$(cat "$tmp/warned.log")"
 redis_kill
 redis_up --maxmemory-policy noeviction

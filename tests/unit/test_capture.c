@@ -45,7 +45,7 @@ TEST(test_split)
 {
     struct capture c;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     assert_output(&c, "");
     add(&c, PIPE_OUT, "a\xE2\x82");
     assert_output(&c, "a"); /* held back */
@@ -70,7 +70,7 @@ TEST(test_hopeless)
 {
     struct capture c;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     add(&c, PIPE_OUT, "\xE0\x80");
     assert_output(&c, WRONG WRONG);
     add(&c, PIPE_OUT, "\xED\xA0\xC0\xF5");
@@ -85,7 +85,7 @@ TEST(test_news)
     struct capture c;
     struct buf text;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     buf_init(&text, OUTPUT_BYTES_MAX);
     assert_int_equal(capture_news(&c, &text), 0);
     add(&c, PIPE_OUT, "one");
@@ -115,7 +115,7 @@ TEST(test_clear)
     const char *marker = "!clear!";
     struct capture c;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     add(&c, PIPE_OUT, "old!!clear!new!clea");
     assert_output(&c, "new!clea");
     add(&c, PIPE_ERR, "r!"); /* of another stream: no marker */
@@ -144,7 +144,7 @@ TEST(test_cut)
     struct capture c;
     char *text, *at;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     for (int i = 0; i < 10000; i++) {
         char line[16];
 
@@ -178,7 +178,7 @@ TEST(test_cut_at)
     struct capture c;
     char *text;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     add_many(&c, "12345678", OUTPUT_BYTES_MAX / 8);
     text = output(&c);
     assert_int_equal(strlen(text), OUTPUT_BYTES_MAX);
@@ -201,7 +201,7 @@ TEST(test_cut_characters)
     struct capture c;
     char *text;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     add_many(&c, "\xE2\x82\xAC", 30000);
     add(&c, PIPE_OUT, "xy");
     text = output(&c);
@@ -221,7 +221,7 @@ TEST(test_big_pieces)
     char *zeros = calloc(1, len), *text;
     struct capture c;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     capture_add(&c, PIPE_OUT, zeros, len);
     text = output(&c);
     assert_true(strlen(text) <= OUTPUT_BYTES_MAX);
@@ -278,8 +278,8 @@ TEST(test_any_pieces)
         struct capture whole, parts;
         char *expected, *live;
 
-        capture_init(&whole);
-        capture_init(&parts);
+        capture_init(&whole, 1);
+        capture_init(&parts, 1);
         capture_add(&whole, PIPE_OUT, data, len);
         capture_end(&whole);
         expected = output(&whole);
@@ -307,7 +307,7 @@ TEST(test_stderr)
     struct capture c;
     struct buf text;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     buf_init(&text, 10000);
     capture_stderr(&c, 2000, &text);
     assert_int_equal(text.len, 0);
@@ -351,7 +351,7 @@ static void assert_result(const char *text, const char *expected,
     struct run_result r;
     struct capture c;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     add(&c, PIPE_RESULT, text);
     r = judge(&c, 0, error);
     assert_string_equal(error, why);
@@ -397,7 +397,7 @@ TEST(test_result_pieces)
     char error[ERROR_BYTES_MAX + 1];
     struct capture c;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     add(&c, PIPE_RESULT, "[1,");
     add(&c, PIPE_RESULT, "2]\n");
     assert_memory_equal(judge(&c, 0, error).result, "[1,2]", 5);
@@ -415,7 +415,7 @@ TEST(test_judge)
     struct run_result r;
     struct capture c;
 
-    capture_init(&c);
+    capture_init(&c, 1);
     add(&c, PIPE_RESULT, "[1");
     r = judge(&c, 3 << 8, error);
     assert_int_equal(r.outcome, RUN_FAILED);
@@ -432,7 +432,7 @@ TEST(test_judge)
     assert_string_equal(r.stderr_tail, "why");
     capture_close(&c);
 
-    capture_init(&c);
+    capture_init(&c, 1);
     r = judge(&c, 255 << 8, error);
     capture_add_evidence(&c, 255 << 8, &r);
     assert_int_equal(r.has_exit, 1);

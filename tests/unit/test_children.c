@@ -156,11 +156,11 @@ TEST(progress_is_news)
     assert_int_equal(f.e->ops->news(f.e, &j.run, &news), 1);
     assert_true(news.has_progress && news.percent == 41.5);
     assert_string_equal(news.text, "halfway");
-    assert_string_equal(text.data, "step one\n");
+    assert_string_equal(text.data, "gone!clear!step one\n");
     assert_int_equal(f.e->ops->news(f.e, &j.run, &news), 0);
     unlink(gate.path);
     loop_all(&f);
-    assert_string_equal(j.output, "step one\n");
+    assert_string_equal(j.output, "gone!clear!step one\n");
     job_free(&j);
     buf_close(&text);
     teardown(&f);

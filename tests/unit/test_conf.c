@@ -217,6 +217,14 @@ TEST(test_write)
                      0);
     assert_int_equal(conf_write_url(&c, &b), 0);
     assert_string_equal(b.data, "redis+sentinel://u@h:26379/m/0");
+    buf_clear(&b);
+    assert_int_equal(conf_parse_url(&c,
+                                    "rediss://h?namespace=stint&eviction=accept"
+                                    "&ssl_cert_reqs=required",
+                                    &err),
+                     0);
+    assert_int_equal(conf_write_url(&c, &b), 0);
+    assert_string_equal(b.data, "rediss://h:6379/0");
     buf_close(&b);
 }
 

@@ -128,6 +128,7 @@ static void run_init(struct run *run, struct program *p, char **argv)
     run->json = TASK;
     run->json_len = strlen(TASK);
     run->how = p;
+    run->may_clear = 1;
 }
 
 static void run_start(struct fixture *f, struct run *run)

@@ -122,6 +122,7 @@ static void run_start(struct fixture *f, struct run *run,
     run->json = TASK;
     run->json_len = strlen(TASK);
     run->how = fn;
+    run->may_clear = 1;
     f->n_open++;
     f->e->ops->start(f->e, run);
     assert_int_equal(f->n_done, n);

@@ -298,6 +298,7 @@ static void url_compare(const json_t *v, const struct conf *c)
                  {own, "tls_name", c->tls_name},
                  {own, "tls_verify", c->tls_verify},
                  {own, "tls_fingerprint", c->tls_fingerprint},
+                 {own, "eviction", c->eviction},
                  {own, "server_durability", c->server_durability}};
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         const char *wanted = text_of(texts[i].in, texts[i].key);

@@ -21,7 +21,9 @@ int64_t empty_tick(struct worker *w, int64_t now_ms)
     struct worker_empty *e = &w->empty;
     if (e->max == 0)
         return INT64_MAX;
-    if (w->held.n > 0 || w->record.n_runs != e->n_runs || e->mono_ms == 0) {
+    if (w->held.n > 0 || w->record.n_runs != e->n_runs || e->mono_ms == 0 ||
+        e->was_loading || w->rooms.n_starting > 0) {
+        e->was_loading = w->rooms.n_starting > 0;
         e->n_runs = w->record.n_runs;
         e->n = 0;
         e->mono_ms = now_ms + w->times.heartbeat_ms;

@@ -147,6 +147,7 @@ static void held_read_options(struct held *h)
     if (timeout_ms > 0)
         h->run.timeout_ms = timeout_ms;
     h->live_ms = seconds_of(task, "sync_output");
+    h->run.may_clear = h->live_ms > 0;
     if (h->live_ms > 0 && h->live_ms < SYNC_MS_MIN)
         h->live_ms = SYNC_MS_MIN;
     held_take_trace(h, json_string_value(json_object_get(task, "traceparent")));

@@ -76,9 +76,10 @@ static void ring_write(const struct ring *r, struct buf *to)
 
 /* ---- Adding -------------------------------------------------------------- */
 
-void capture_init(struct capture *c)
+void capture_init(struct capture *c, int may_clear)
 {
     memset(c, 0, sizeof(*c));
+    c->may_clear = may_clear;
     buf_init(&c->head, HALF);
     buf_init(&c->result, RESULT_BYTES_MAX + RESULT_SPACE);
     buf_init(&c->tail, STDERR_SHOWN);
@@ -93,7 +94,7 @@ void capture_close(struct capture *c)
     buf_close(&c->tail);
     free(c->rest.data);
     free(c->errors.data);
-    capture_init(c);
+    capture_init(c, c->may_clear);
 }
 
 /* Returns the end of the last marker in data, or 0 if there is none. It
@@ -182,7 +183,7 @@ static void slice_add(struct capture *c, struct stream *s, struct buf *clean,
 static void stream_add(struct capture *c, struct stream *s, const char *data,
                        size_t len)
 {
-    size_t from = marker_find(s, data, len);
+    size_t from = c->may_clear ? marker_find(s, data, len) : 0;
     struct buf clean;
 
     if (from > 0) {

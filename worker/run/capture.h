@@ -13,8 +13,9 @@
  *     the last lines
  *
  * N is the exact number of missing bytes. A line is cut in two only if it is
- * longer than a quarter of the limit. "!clear!" on either stream drops all
- * output before it. Memory is bounded, whatever the child writes. */
+ * longer than a quarter of the limit. With may_clear, "!clear!" on either
+ * stream drops all output before it. Memory is bounded, whatever the child
+ * writes. */
 #ifndef STINT_WORKER_CAPTURE_H
 #define STINT_WORKER_CAPTURE_H
 
@@ -44,6 +45,7 @@ struct capture {
     struct buf head;                     /* the output's first half */
     struct ring rest;      /* the last half of what came after that */
     uint64_t output_bytes; /* all that came since the last "!clear!" */
+    int may_clear;         /* "!clear!" is a command, and not text */
     int is_new;            /* something came since capture_news */
     struct ring errors;    /* the last bytes of stderr, as they came */
     struct buf result;
@@ -53,7 +55,7 @@ struct capture {
 
 struct run_result;
 
-void capture_init(struct capture *c);
+void capture_init(struct capture *c, int may_clear);
 void capture_close(struct capture *c);
 
 /* Adds what was read from PIPE_OUT, PIPE_ERR or PIPE_RESULT. */

@@ -31,7 +31,7 @@ static void member_init(struct member *m, struct collection *c, struct run *run)
     m->id = text_copy(run->id, strlen(run->id));
     snprintf(m->name, sizeof(m->name), "%s@%" PRIu64, run->id, run->fence);
     m->line_at = c->lines.len;
-    capture_init(&m->log);
+    capture_init(&m->log, run->may_clear);
     check(buf_add(&c->lines, run->json, run->json_len) == 0);
     check(buf_add_str(&c->lines, "\n") == 0);
 }
@@ -39,7 +39,7 @@ static void member_init(struct member *m, struct collection *c, struct run *run)
 struct collection *collection_new(struct run *const *runs, int n)
 {
     const struct run *longest = runs[0];
-    int is_echoed = 1, is_secret = 0;
+    int is_echoed = 1, is_secret = 0, may_clear = 1;
     struct collection *c = calloc(1, sizeof(*c));
     check(c != NULL);
     c->members = calloc((size_t)n, sizeof(*c->members));
@@ -54,6 +54,7 @@ struct collection *collection_new(struct run *const *runs, int n)
     for (int i = 0; i < n; i++) {
         member_init(&c->members[i], c, runs[i]);
         is_echoed &= runs[i]->is_echoed;
+        may_clear &= runs[i]->may_clear;
         is_secret |= runs[i]->is_secret;
         if (runs[i]->timeout_ms > longest->timeout_ms)
             longest = runs[i];
@@ -71,6 +72,7 @@ struct collection *collection_new(struct run *const *runs, int n)
                           .settings = runs[0]->settings,
                           .is_secret = is_secret,
                           .is_echoed = is_echoed,
+                          .may_clear = may_clear,
                           .collection = c};
     return c;
 }
@@ -221,7 +223,7 @@ int member_output(struct member *m, const char *shared, size_t len,
     if (len == 0)
         return is_new;
     struct capture both;
-    capture_init(&both);
+    capture_init(&both, 0);
     if (to->len > 0)
         capture_add(&both, PIPE_OUT, to->data, to->len);
     shared_add(&both, shared, len, m->collection->n);

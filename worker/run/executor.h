@@ -164,6 +164,7 @@ struct run {
     int is_cast;   /* It is a run of a broadcast, and waits for no slot. */
     int is_secret; /* Its task is encrypted. */
     int is_echoed; /* Its output is also copied to the worker's output. */
+    int may_clear; /* Its task has sync_output, so "!clear!" counts. */
     /* The executor gives it back as "unrun" if it cannot begin in WAIT_MS. */
     int may_go_back;
     int is_recalled; /* It is cancelled because the worker shuts down. */
@@ -196,6 +197,7 @@ struct room_query {
     int is_down;
     int is_unloaded; /* None of its processes has said hello yet. */
     int is_loading;  /* No process is ready, and their start takes long. */
+    int is_starting; /* No process is ready, and none has failed to start. */
     int is_stalled;  /* Retired processes have long kept it from taking runs. */
     int shares;      /* Its runs can share a process. */
     int is_closed;   /* Its only process is being cleared, and takes no runs. */

@@ -120,7 +120,7 @@ static int run_is_cancelled(struct stint_run *pub)
 static struct notes *notes_open(struct slot *r)
 {
     if (!r->notes.is_used)
-        capture_init(&r->notes.capture);
+        capture_init(&r->notes.capture, r->run->may_clear);
     r->notes.is_used = 1;
     return &r->notes;
 }

@@ -432,6 +432,7 @@ struct worker_rooms {
     int narrowest; /* The least room above 0, or 0 if no function has room. */
     int n_full;    /* functions that have no room, but are not down */
     int n_down;
+    int n_starting; /* functions whose processes are all still loading */
     int ready; /* The least `ready` of all functions, also if is_tight is 0. */
     /* The next assign names the functions with at least this room. */
     int least;
@@ -450,6 +451,7 @@ struct worker_empty {
     int n;
     int64_t mono_ms; /* when to look next */
     int64_t n_runs;  /* record.n_runs at the last look */
+    int was_loading; /* A child was loading at the last tick. */
 };
 
 enum worker_phase {

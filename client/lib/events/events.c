@@ -68,10 +68,10 @@ static struct redisReply *events_call(struct reading *g, const char *base,
 }
 
 /* Adds the entries of a reply to the page, and sets *at to the last event that
- * Redis has looked at. Returns 0 if there was none, 1 if there was one, or
- * -1. */
+ * Redis has looked at. Of the cursor's own entry, it leaves out the events up to
+ * number `behind`. Returns 0 if there was none, 1 if there was one, or -1. */
 static int reply_take(struct reading *g, const char *base,
-                      const struct redisReply *r, int64_t *behind,
+                      const struct redisReply *r, int64_t behind,
                       struct event_place *at, struct stint_err *err)
 {
     size_t len;
@@ -85,12 +85,13 @@ static int reply_take(struct reading *g, const char *base,
         if (event_entry_read(&entry, reply_str(r, i, &len)))
             continue;
         memcpy(entry.base, at->base, sizeof(entry.base));
+        int is_own = entry.ms == g->after.ms && entry.seq == g->after.seq;
         if (event_page_add(&g->page, &entry, reply_str(r, i + 1, &len),
-                           reply_str(r, i + 2, &len), *behind, &last))
+                           reply_str(r, i + 2, &len), is_own ? behind : -1,
+                           &last))
             return err_set(err, STINT_NOMEM, "out of memory");
         if (entry.ms == at->ms && entry.seq == at->seq)
             at->n = last;
-        *behind = -1;
     }
     return 1;
 }
@@ -115,7 +116,8 @@ static int base_read(struct reading *g, const char *base, struct stint_err *err)
         if (r == NULL)
             return -1;
         before = at;
-        found = reply_take(g, base, r, &behind, &at, err);
+        found = reply_take(g, base, r, behind, &at, err);
+        behind = -1;
         now_us = reply_i64(r, 0);
         client_reply_free(r);
         at = found > 0 ? at : before;
@@ -156,14 +158,13 @@ static int base_newest(struct reading *g, const char *base,
 {
     struct event_page *p = &g->page;
     struct event_place at;
-    int64_t behind = -1;
     char from[48];
     snprintf(from, sizeof(from), "<%llu",
              p->n == p->want ? (unsigned long long)p->rows[0].at.ms : 0);
     struct redisReply *r = events_call(g, base, from, (int64_t)p->want, err);
     if (r == NULL)
         return -1;
-    int found = reply_take(g, base, r, &behind, &at, err);
+    int found = reply_take(g, base, r, -1, &at, err);
     event_page_sort(p);
     end_note(g, p->n > 0 ? &p->rows[p->n - 1].at : NULL, reply_i64(r, 0));
     client_reply_free(r);

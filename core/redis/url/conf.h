@@ -62,6 +62,8 @@ struct conf {
     char
         server_durability[8]; /* "0" to "3", as the operator states it, or "" */
 
+    char eviction[8]; /* "accept": a worker starts under allkeys-*; or "" */
+
     char name_space[STINT_NAME_LEN + 1]; /* "": the URL says none */
 };
 
@@ -128,7 +130,9 @@ const char *conf_name_space(const struct conf *c, const char *given);
  * environment says there; but without passwords, which files are to have. -1:
  * out of memory, or of the buffer. */
 int conf_write_url(const struct conf *c, struct buf *b);
-/* Its part behind the ?. separator: '?', or '&' if something stands there. */
+/* Its part behind the ?. That lacks what has its default value, and what only a
+ * worker reads, because other clients of Redis refuse such parameters.
+ * separator: '?', or '&' if something stands there. */
 int conf_write_query(const struct conf *c, char separator, struct buf *b);
 int conf_write_text(const char *text, struct buf *b); /* %-encoded */
 

@@ -13,6 +13,7 @@
  *   tls_verify              (STINT_TLS_VERIFY) full, ca or none
  *   tls_fingerprint         (STINT_TLS_FINGERPRINT) of the server's certificate
  *   server_durability       (STINT_SERVER_DURABILITY) for a Redis without CONFIG
+ *   eviction                "accept": a worker starts although Redis evicts
  *
  * The ssl_ parameters of other clients, which services print, are read too. */
 #include <ctype.h>
@@ -55,6 +56,7 @@ static const struct query {
     QUERY(tls_verify, "STINT_TLS_VERIFY", USE_TLS),
     QUERY(tls_fingerprint, "STINT_TLS_FINGERPRINT", USE_TLS),
     QUERY(server_durability, "STINT_SERVER_DURABILITY", USE_ALWAYS),
+    QUERY(eviction, NULL, USE_ALWAYS),
 #undef QUERY
 };
 #define N_QUERIES (sizeof(queries) / sizeof(queries[0]))
@@ -273,6 +275,8 @@ static int query_check(struct conf *c, struct stint_err *err)
                                   !strchr("0123", *c->server_durability)))
         return err_set(err, STINT_INVALID,
                        "server_durability must be 0, 1, 2 or 3");
+    if (*c->eviction && strcmp(c->eviction, "accept") != 0)
+        return err_set(err, STINT_INVALID, "eviction must be accept");
     return 0;
 }
 
@@ -297,12 +301,23 @@ int conf_read_query(struct conf *c, const char *at, int with_db,
     return query_check(c, err);
 }
 
+static int query_is_needed(const struct conf *c, const char *text)
+{
+    if (text == c->name_space)
+        return strcmp(text, "stint") != 0;
+    /* The environment may have a weaker one, which the URL overrides. */
+    if (text == c->tls_verify)
+        return conf_verifies(c) != CONF_VERIFY_FULL ||
+               getenv("STINT_TLS_VERIFY") != NULL;
+    return text != c->sentinel_password && text != c->eviction;
+}
+
 int conf_write_query(const struct conf *c, char separator, struct buf *b)
 {
     for (size_t i = 0; i < N_QUERIES; i++) {
         const struct query *q = &queries[i];
         const char *text = (const char *)c + q->at;
-        if (*text == '\0' || text == c->sentinel_password)
+        if (*text == '\0' || !query_is_needed(c, text))
             continue;
         if (buf_printf(b, "%c%s=", separator, q->name) < 0 ||
             conf_write_text(text, b) < 0)

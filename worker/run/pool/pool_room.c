@@ -88,6 +88,7 @@ void pool_room(struct pool *pool, struct room_query *q)
     q->n_taken = pool->n_held + pool->n_waiting;
     q->is_unloaded = !pool->has_loaded;
     q->is_loading = pool->noted_ms != 0 && pool->room.n_live == 0;
+    q->is_starting = q->fault == NULL && pool->room.n_live == 0;
     q->is_stalled = pool->room.is_stalled;
     q->shares = shares && pool->how->concurrency > 1;
     q->is_closed = pool->clearing != NULL && pool->room.n_live == 1;

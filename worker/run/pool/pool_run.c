@@ -39,7 +39,7 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->run = run;
     e->came_ms = now_ms;
     e->line = (struct echo_line){0};
-    capture_init(&e->output);
+    capture_init(&e->output, run->may_clear);
     e->progress = (struct run_progress){0};
     e->error[0] = '\0';
     memset(e->name, 0, sizeof(e->name)); /* place_find reads beyond its end */
@@ -188,7 +188,7 @@ int pool_run_begin(struct pool_run *e, int64_t now_ms)
         resident_send_soon(&place->resident, frame);
         return 0;
     }
-    resident_listen(&place->resident);
+    resident_listen(&place->resident, e->run->may_clear);
     place->resident.also = e->is_concurrent ? &e->output : NULL;
     resident_send(&place->resident, frame);
     return 0;

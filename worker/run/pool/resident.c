@@ -32,10 +32,11 @@ static void fd_close(int *fd)
     *fd = -1;
 }
 
-void resident_listen(struct resident *r)
+void resident_listen(struct resident *r, int may_clear)
 {
     resident_ignore(r);
     r->listens = 1;
+    r->may_clear = may_clear;
 }
 
 void resident_ignore(struct resident *r)
@@ -48,7 +49,7 @@ void resident_ignore(struct resident *r)
 struct capture *resident_capture(struct resident *r)
 {
     if (!r->has_capture)
-        capture_init(&r->capture);
+        capture_init(&r->capture, r->may_clear);
     r->has_capture = 1;
     return &r->capture;
 }
@@ -367,7 +368,7 @@ void resident_open(struct resident *r)
     watch_add(&r->on_socket);
     r->has_events = r->is_up = 1;
     r->is_hushed = 0;
-    resident_listen(r);
+    resident_listen(r, 0);
     if (!resident_is_attached(r))
         children_add(r->home->children, &r->kid);
 }

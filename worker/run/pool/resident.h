@@ -70,6 +70,7 @@ struct resident {
     struct rusage usage;
     /* Its output is kept in `capture`. Otherwise it goes to the log. */
     int listens;
+    int may_clear;   /* as in struct capture */
     int has_capture; /* `capture` is in use. */
     struct capture capture;
     size_t frame_len;     /* the length of the text that on_frame gets */
@@ -111,7 +112,7 @@ int resident_has_ended(const struct resident *r);
 void resident_open(struct resident *r);
 void resident_release(struct resident *r);
 /* Captures its output from now on. */
-void resident_listen(struct resident *r);
+void resident_listen(struct resident *r, int may_clear);
 /* Returns the capture, which is empty if nothing has come. */
 struct capture *resident_capture(struct resident *r);
 /* Drops the capture, and logs later output. */

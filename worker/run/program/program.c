@@ -385,7 +385,7 @@ static struct slot *slot_new(struct programs *p, struct run *run)
         at->slot = s;
         at->fd = -1;
     }
-    capture_init(&s->capture);
+    capture_init(&s->capture, run->may_clear);
     s->has_steps = ((const struct program *)run->how)->has_steps;
     program_steps_init(&s->steps);
     snprintf(s->run_entry, sizeof(s->run_entry), "STINT_RUN_ID=%s@%" PRIu64,

@@ -26,7 +26,8 @@ const QUERIES = {
     tls_name: ['rediss://', 'STINT_TLS_NAME'],
     tls_verify: ['rediss://', 'STINT_TLS_VERIFY'],
     tls_fingerprint: ['rediss://', 'STINT_TLS_FINGERPRINT'],
-    server_durability: [null, 'STINT_SERVER_DURABILITY']};
+    server_durability: [null, 'STINT_SERVER_DURABILITY'],
+    eviction: [null, null]};
 
 // What other clients call them.
 const SYNONYMS = new Map([
@@ -212,6 +213,7 @@ function check({user, password, own}) {
          'of these with commas between them'],
         [!/^[0-3]$/.test(own.server_durability ?? '0'),
          'server_durability must be 0, 1, 2 or 3'],
+        [(own.eviction ?? 'accept') !== 'accept', 'eviction must be accept'],
     ].find(([isWrong]) => isWrong);
     if (wrong !== undefined)
         refuse(wrong[1]);

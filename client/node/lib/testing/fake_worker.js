@@ -100,7 +100,8 @@ class Held {
 
     /** @param {string} text */
     #log(text) {
-        this.#output = Buffer.from((this.#output + text).split('!clear!').at(-1))
+        const all = this.#output + text;
+        this.#output = Buffer.from(this.#payload.sync_output ? all.split('!clear!').at(-1) : all)
             .subarray(-OUTPUT_BYTES_MAX).toString();
     }
 

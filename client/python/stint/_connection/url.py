@@ -31,6 +31,7 @@ _QUERIES: dict[str, tuple[str, str | None]] = {
     "tls_verify": ("rediss://", "STINT_TLS_VERIFY"),
     "tls_fingerprint": ("rediss://", "STINT_TLS_FINGERPRINT"),
     "server_durability": ("", "STINT_SERVER_DURABILITY"),
+    "eviction": ("", None),
 }
 # What other clients call them.
 _SYNONYMS = {"ssl_ca_certs": "tls_ca", "ssl_ca_path": "tls_ca",
@@ -256,7 +257,9 @@ class Url:
                  "tls_fingerprint must be the 64 hex digits of a SHA-256, or "
                  "up to 8 of these with commas between them"),
                 (own.get("server_durability", "0") not in ("0", "1", "2", "3"),
-                 "server_durability must be 0, 1, 2 or 3")):
+                 "server_durability must be 0, 1, 2 or 3"),
+                (own.get("eviction", "accept") != "accept",
+                 "eviction must be accept")):
             if is_wrong:
                 _refuse(text)
 

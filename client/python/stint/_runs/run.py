@@ -345,8 +345,8 @@ class Run:
             return await to_own_thread(self._save, frame)
 
     def log(self, text: str) -> None:
-        """Adds a line to the run's output. If the text contains `!clear!`, all
-        earlier output is dropped."""
+        """Adds a line to the run's output. If the task has `sync_output`,
+        `!clear!` in the text drops all earlier output."""
         self._send(self, {"type": "output", "text": "%s\n" % text})
 
     def _hang_up(self) -> None:

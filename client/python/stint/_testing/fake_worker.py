@@ -78,6 +78,7 @@ class Held:
         if state or signal:
             task["step"] = {**_object(state), **_object(signal)}
         self._timeout_s: float = task["timeout"]  # of what is due last
+        self._may_clear = bool(task.get("sync_output"))
         self._payload = _object(text, function)
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
@@ -110,8 +111,10 @@ class Held:
             '{"sealed":"%s"}' % keys.seal("", self.run.id, text))
 
     def _log(self, text: str) -> None:
-        self._output = clean((self._output + text).rpartition("!clear!")[2],
-                             OUTPUT_BYTES_MAX, end=True)
+        text = self._output + text
+        if self._may_clear:
+            text = text.rpartition("!clear!")[2]
+        self._output = clean(text, OUTPUT_BYTES_MAX, end=True)
 
     def _hear(self, run: Run, frame: dict[str, Any]) -> None:
         if self._is_over:
