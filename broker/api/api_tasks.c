@@ -312,7 +312,7 @@ int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
         return 0;
     const json_t *data = json_object_get(call_body(c), "data");
     char *text =
-        json_dumps(data ? data : json_null(), JSON_COMPACT | JSON_ENCODE_ANY);
+        json_dumps(data ? data : json_true(), JSON_COMPACT | JSON_ENCODE_ANY);
     if (!text) {
         *err = (struct stint_err){STINT_NOMEM, "out of memory"};
         return -1;

@@ -40,8 +40,12 @@ int step_value_check(enum step_value kind, const char *json, size_t len,
     json_t *v = value_read(kind, json, len, err);
     if (v == NULL)
         return -1;
-    int is_deep = json_is_deeper(v, JSON_DEPTH_MAX);
+    int is_deep = json_is_deeper(v, JSON_DEPTH_MAX), is_null = json_is_null(v);
     json_decref(v);
+    if (is_null && kind == STEP_SIGNAL)
+        return err_set(err, STINT_INVALID,
+                       "the signal's data must not be null, which tells a run "
+                       "that no signal came");
     if (is_deep)
         return err_set(err, STINT_INVALID, "%s is nested deeper than %d",
                        kinds[kind].name, JSON_DEPTH_MAX);

@@ -44,8 +44,8 @@ static char *data_encode(const char *id, const char *data,
     struct keyring keys;
     if (data != NULL && step_value_check(STEP_SIGNAL, data, strlen(data), err))
         return NULL;
-    if (data == NULL || data[strspn(data, " \t\r\n")] == 'n')
-        data = "true"; /* to a run, null means that no signal came */
+    if (data == NULL)
+        data = "true";
     if (task_keys_load(&keys, err))
         return NULL;
     char *text = step_value_encode(&keys, STEP_SIGNAL, id, data, strlen(data));

@@ -49,7 +49,8 @@ local MEMBERS = {
     skip_lone_children = {read_flag, 'true or false', action = 'requeue', with = 'filter'},
     name = {syntax.text_of, 'a string', action = 'signal'},
     key = {read_name, 'a string or an integer', action = 'signal'},
-    data = {function(json) return json end, action = 'signal'},
+    data = {function(json) return json end, 'JSON other than null, which tells a run that no signal came',
+            action = 'signal'},
 }
 
 -- Returns what is wrong with one member, or else stores its value in `order`.
@@ -58,7 +59,7 @@ local function read_member(order, given, name)
     if not member then
         return name == 'dependents' and 'needs a client: ' .. CLIENT or 'unknown member'
     elseif not json then -- Only a null that narrows nothing may stand for no value.
-        return name ~= 'cursor' and name ~= 'data' and 'must be ' .. member[2]
+        return name ~= 'cursor' and 'must be ' .. member[2]
     elseif member.action and member.action ~= order.name_of_action then
         return 'applies only to the action ' .. member.action
     elseif member.with and not given[member.with] then

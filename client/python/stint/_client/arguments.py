@@ -105,8 +105,9 @@ def _read(call: str, given: Iterable[tuple[str, Any]],
                 value = _READERS[kinds[name]](value)
         except _Wrong as why:
             raise Refused({spelled: str(why)}) from None
-        # `act` must see a filter without a value, to refuse it.
-        if value is None and name not in required and kinds[name] != "most" \
+        # A filter without a value and a signal's None must be seen, to be refused.
+        if value is None and name not in (*required, "data") \
+                and kinds[name] != "most" \
                 and (call != "act" or name not in FILTER or name == "ids"):
             continue
         name = "since" if name == "from" else name  # `from` is a keyword

@@ -796,14 +796,15 @@ class Client:
                     raise why.as_error()
         return once
 
-    def signal_task(self, id: TaskId, data: Any = None, *,
+    def signal_task(self, id: TaskId, data: Any = True, *,
                     name: str | None = None, key: TaskId | None = None,
                     group: str | None = None) -> str:
         """Sends a signal to a task. A workflow takes it with `wait_for(name)`,
         and a task that runs in steps takes signals without a `name`. Returns
         "WOKEN" if the task was waiting for it, "KEPT" if the task keeps it for
         its next wait, or "AGAIN" if the task has already had a signal with this
-        `key`."""
+        `key`. `data` must not be None, which a wait returns after its
+        timeout."""
         id = _id(id)
         if name == "":
             raise Refused({"name": "must not be empty"})

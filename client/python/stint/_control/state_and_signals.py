@@ -30,8 +30,10 @@ def state_copy(state: Any) -> Any:
 
 
 def signal_encode(id: str, data: Any) -> str:
-    """Returns the text for Redis. To a run, None means that no signal came."""
-    text = '{"signal":%s}' % _text(
-        "the signal's data", True if data is None else data, SIGNAL_BYTES_MAX)
+    """Returns the text for Redis. Raises Error."""
+    if data is None:
+        raise Error("the signal's data must not be None, which tells a run "
+                    "that no signal came", "INVALID")
+    text = '{"signal":%s}' % _text("the signal's data", data, SIGNAL_BYTES_MAX)
     keys = keys_load()
     return '{"sealed":"%s"}' % keys.seal("", id, text) if keys else text
