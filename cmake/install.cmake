@@ -20,7 +20,7 @@ install(EXPORT stint-targets NAMESPACE stint::
         DESTINATION ${stint_cmake_dir} COMPONENT dev)
 configure_package_config_file(cmake/stint-config.cmake.in stint-config.cmake
   INSTALL_DESTINATION ${stint_cmake_dir} NO_SET_AND_CHECK_MACRO)
-# A project that asks for an earlier release, such as 0.1, gets this one.
+# A project that asks for an earlier minor version gets this one.
 write_basic_package_version_file(stint-config-version.cmake
   COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/stint-config.cmake

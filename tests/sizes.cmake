@@ -7,16 +7,16 @@
 # and together they must fit into eight minutes on two cores, with their build.
 set(quick_system
   attach audit batch breaker broadcast broker_auth broker_life broker_limits changes
-  children cli control cron declare doctor durability earlier_programs embedded errors
+  children cli control cron declare doctor durability corner_cases embedded errors
   events expire exports files fleet follow fsck golden guard guides hand_over http_doc
   idle keys_doc languages limit log missed orphans pause poison recover redis_restart
   requeue rest schedules shutdown spool stop summary symbols tables testing_doc turns webhooks
   why workflow_steering)
 set(quick_python
-  aio calling child client control earlier_programs gather package queueing readme seal
+  aio calling child client control corner_cases gather package queueing readme seal
   threads vectors workflow_threads workflow_timeouts workflow_worker)
 set(quick_node
-  client context earlier_programs gather job json readme reply_order schedules seal
+  client context corner_cases gather job json readme reply_order schedules seal
   vectors worker workflow_worker)
 list(TRANSFORM quick_system PREPEND system/test_)
 list(TRANSFORM quick_python PREPEND python/test_)

@@ -245,8 +245,8 @@ static int groups_check(struct look *l, json_t *counts, struct stint_err *err)
     return 0;
 }
 
-/* Converts the notes of an older broker, which keeps the alerts of schedules
- * separately, as GROUP/ID: TROUBLE. */
+/* Converts notes that an older broker has stored, with the alerts of schedules
+ * apart, as GROUP/ID: TROUBLE. */
 static void schedules_adopt(struct look *l)
 {
     const char *place;

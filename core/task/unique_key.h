@@ -13,7 +13,7 @@ int unique_key_make(char key[static 41], const char *function, json_t *args,
                     json_t *vars);
 
 /* Makes the key of a task. Here 10.0 counts as 10, because Node.js cannot tell
- * them apart. `former` gets the key as older clients make it, with
+ * them apart. `former` gets the key as older data has it, with
  * unique_key_make. The two keys are usually equal. Returns -1 without
  * memory. */
 int unique_keys_make(char key[static 41], char former[static 41],

@@ -146,7 +146,7 @@ function unique.read_key(base, text, n_parts, now)
         return key, rest, 'id', 'is in another part of the group than its unique '
             .. 'key: leave it out'
     end
-    -- former=KEY names the key that older clients make of the task. It holds while a task owns it.
+    -- former=KEY names the key that the task may have in older data. It holds while a task owns it.
     local former = find(rest, 'former=', 1, true) and match(' ' .. rest, ' former=(%x+)')
     if former then
         return unique.owner_of(base, former, now) and former or key,

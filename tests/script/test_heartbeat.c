@@ -156,7 +156,7 @@ TEST(test_above_maxmemory)
 
 /* A list gives back what the worker should know of, and nothing that it was
  * assigned since it heard of Redis: such a list comes from a connection that is
- * dead. An older worker, which does not say, gives back all. */
+ * dead. A list without that time gives back all. */
 TEST(test_list_is_older_than_assign)
 {
     static const struct {

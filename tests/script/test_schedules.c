@@ -147,7 +147,6 @@ TEST(test_runs_count_like_ended_tasks_also_if_they_are_retried)
     REDIS("0", "HEXISTS {stint:main}:ended FAILED");
 }
 
-/* Workers of an older version refuse a record with a longer field. */
 TEST(test_twenty_runs_are_noted_in_few_bytes)
 {
     rules_queue("a", HOURLY);

@@ -42,7 +42,7 @@ TEST(test_counts_the_same_error_within_the_window)
     assert_string_equal(rules_report("b", DOWN), "AGAIN");
     run("c", "FAILED #bb @f");
     run("d", "FAILED #aa @g");
-    run("e", "FAILED @f"); /* of an older worker */
+    run("e", "FAILED @f"); /* without a digest */
     rules_now += 400;
     run("f", DOWN);
     run("g", WELL);

@@ -205,7 +205,7 @@ def is_named(call, name, door):
 
 
 def only_warns(call, door):
-    """test_earlier_programs of the system and of Node.js try these."""
+    """test_corner_cases of the system and of Node.js try these."""
     if door == "node":
         return call.name not in ("act", "command", "events", "schedules",
                                  "pause_limit", "resume_limit", "search",
@@ -307,7 +307,7 @@ class Doors(unittest.TestCase):
         id = by_node(CALLS["queue_task"],
                      ["f", [10, {"a": 0}], {"unique": True}], {})
         self.assertEqual(by_all([10.0, {"a": -0.0}]), {id})
-        # The SHA-1 of ["f",[20.0],{}], which older clients make.
+        # The SHA-1 of ["f",[20.0],{}], as older data has it.
         old = client.queue_task("f", [20.0],
                                 unique="2b37d0d3f2f08cf8bff8a12617261c2689c7d68b")
         self.assertEqual(by_all([20.0]), {old})

@@ -221,7 +221,6 @@ exits "fsck finds it" 1 "$STINT" fsck
 contains "and names it" "a count of the limits cannot be read" "$out$errout"
 "$STINT" fsck --repair >/dev/null 2>&1
 fsck_clean
-# This is all that the reaper of an earlier version does.
 for _ in $(seq 35); do echo 'FCALL stint_sample 1 {stint:many} 1 0'; done | R >/dev/null
 equal "samples alone make a new count" 730 "$(limit tasks_waiting customer --group many)"
 S group many --purge --yes

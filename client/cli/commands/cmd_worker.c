@@ -428,11 +428,10 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     g.child.name = o.name;
     g.child.queues = &g.groups;
     g.child.logs_output = g.log_output == NULL;
-    g.child.node = nodes.n > 0 ? nodes.at[nodes.n - 1] : NULL;
+    g.child.node = nodes.n > 0 ? nodes.at[0] : NULL;
     if (status < 0 && nodes.n > 1)
-        message("warning: only the last --node counts: let %s import the "
-                "other modules",
-                g.child.node);
+        status = usage_fail(c, "--node is given twice: let one module import "
+                               "the others");
     if (status < 0)
         status = directory_take(c, g.directory, &o, directory);
     if (status < 0)

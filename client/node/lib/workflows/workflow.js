@@ -69,7 +69,7 @@ function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) 
         ...cause === undefined && errorClass && {cause: causeOfTask(errorClass, error, onMiss)}});
 }
 
-/** The first release with workflows gave the failure of a run.step to the handler at once.
+/** Tells whether the first release with workflows has stored this failure. The handler got it at once.
  * @param {import('./journal/journal.js').Step | undefined} step */
 function isOfFirstRelease(step) {
     return step?.kind === 'step' && step.status === 'FAILED' && step.cause === undefined &&

@@ -47,7 +47,7 @@ def _is_held(link: Link, group: str, key: str) -> bool:
 def key_of(link: Link | None, group: str, function: str, spelled: Arguments,
            shortest: Arguments) -> str | bool:
     """Returns the option `unique` for a call. Clients that do not know the
-    function make the key of a call as it is spelled, and older ones tell 10.0
+    function make the key of a call as it is spelled, and older data tells 10.0
     from 10. If a task holds such a key, this call is its duplicate.
     Without a link, it does not look for one."""
     try:

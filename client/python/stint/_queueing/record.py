@@ -233,7 +233,7 @@ class Task:
         if not isinstance(key, str):
             key = unique_key(self.function, args, vars, keys)
             self.rules = _rules({**self.form.options, "unique": key})
-            if ".0" in args or ".0" in vars:  # Older clients make another key.
+            if ".0" in args or ".0" in vars:  # Older data has another key.
                 former = unique_key(self.function, args, vars, keys,
                                     as_spelled=True)
                 self.rules += "" if former == key else " former=" + former

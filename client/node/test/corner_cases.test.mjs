@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Programs that worked with an earlier release, and have to go on working.
+// The order of calls, and odd values, filters and options.
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import test from 'node:test';

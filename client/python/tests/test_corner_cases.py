@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Programs that worked with an earlier release, and have to go on working."""
+"""The names of exceptions, the order of calls, odd values and plain JSON."""
 import asyncio
 import os
 import pickle

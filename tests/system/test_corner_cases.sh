@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Commands and requests that worked with an earlier release, and have to go on
-# working.
+# Commands and requests with odd values, filters and limits.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/broker.sh"
 cd "$tmp" || fail "no directory"
@@ -52,13 +51,6 @@ contains "warns" "event=open_files" "$errout"
 exits "and has run the task" 0 "$STINT" task-status old --output
 contains "with a value in braces" "{x}" "$out"
 
-if command -v node >/dev/null; then
-    mkdir node_modules
-    ln -s "$here/../../client/node" node_modules/stint
-    echo "import {task} from 'stint'; task('last', () => 1);" >last.mjs
-    exits "a task for it" 0 "$STINT" queue-task last --id last
-    exits "--node twice" 0 "$STINT" worker --node no.mjs --node last.mjs --drain
-    contains "warns" "only the last --node counts" "$errout"
-    equal "and serves the last" COMPLETED "$(field status last)"
-fi
+exits "--node twice" 2 "$STINT" worker --node one.mjs --node other.mjs --drain
+contains "is refused" "--node is given twice" "$errout"
 passed
