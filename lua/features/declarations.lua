@@ -97,7 +97,7 @@ function declarations.keep(base, id, r, task, new, now)
     writer.flush(w, now)
 end
 
--- Gives the task the new definition. Returns an error reply, or nil. A synchronization does not
+-- Gives the task the new definition. A synchronization does not
 -- start a schedule that an operator has stopped.
 local function change(base, id, r, task, new, now, now_us)
     local w = hooks.writer(base, 'queue_task')
@@ -115,10 +115,7 @@ local function change(base, id, r, task, new, now, now_us)
     if r.status == 'STOPPED' and new.owner then
         declared.change_stopped(w, id, r, task, new, now)
     elseif ENDED[r.status] then
-        local refusal = declared.change_ended(w, id, r, new, now, now_us)
-        if refusal then
-            return refusal
-        end
+        declared.change_ended(w, id, r, new, now, now_us)
     elseif r.status == 'RUNNING' then
         declared.change_running(w, id, r, task, new, now)
     else
@@ -162,10 +159,7 @@ function declarations.replace(base, id, task, new, now, now_us)
             and declarations.note_on('STOPPED', new) or 'id'
     if not new.is_dry then
         local apply = is_kept and declarations.keep or change
-        local refusal = apply(base, id, r, task, new, now, now_us)
-        if refusal then
-            return refusal
-        end
+        apply(base, id, r, task, new, now, now_us)
         owners.note_declaration(base, new)
     end
     return {num(now_us), '0', is_kept and 'KEPT' or 'REPLACED', note, id}

@@ -283,8 +283,7 @@ function declared.first_due(new)
     return math.max(new.next, not new.is_restarted and new.next_match or 0)
 end
 
--- Changes an ended task, and queues it again. Returns an error reply from
--- dependencies.end_life, or a false value.
+-- Changes an ended task, and queues it again.
 function declared.change_ended(w, id, r, new, now, now_us)
     local ended = r.status
     series.reopen(w, id, r)
@@ -292,7 +291,9 @@ function declared.change_ended(w, id, r, new, now, now_us)
     declared.take_over(w, id, r, new)
     r.times_run, r.late = r.repeats == '0' and r.times_run or nil, nil
     moves.requeue(w, id, r, declared.first_due(new), new.task)
-    return r.has_children and dependencies.end_life(w, id, ended, now, now_us)
+    if r.has_children then
+        dependencies.end_life(w, id, ended, now, now_us)
+    end
 end
 
 -- Changes a STOPPED task, which stays STOPPED. Its next run moves as that of a waiting task does,

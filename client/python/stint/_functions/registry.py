@@ -142,7 +142,7 @@ handlers = registry.handlers
 
 
 def check_environment() -> None:
-    """Raises Error for a variable that could repeat a step if it were ignored."""
+    """Refuses a variable that could repeat a step if it were ignored."""
     if os.environ.get("STINT_STEP_OPTIONS"):
         raise Error("STINT_STEP_OPTIONS is not supported: unset it, and call "
                     "stint.configure(step_options=False) in place of its "
