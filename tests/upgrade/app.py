@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The application of system/test_upgrade.sh, as in app.mjs. Each run notes its id
-and its release. Run as a program, it queues rounds of tasks and waits for them."""
+"""The application of system/test_upgrade.sh, as in app.mjs. Each run notes
+its id and its release. As a program, it queues rounds of tasks and waits."""
 import itertools
 import os
 import sqlite3
@@ -54,7 +54,8 @@ def py_tick():
 
 
 def round_of(client, id):
-    jobs = {f"{id}-plain{i}": py_plain.delay(f"{id}-plain{i}") for i in range(5)}
+    ids = [f"{id}-plain{i}" for i in range(5)]
+    jobs = {one: py_plain.delay(one) for one in ids}
     jobs[id + "-flaky"] = py_flaky.delay(id + "-flaky")
     for name, options in {
         "later": {"start_time": "+0.1s", "priority": 3},

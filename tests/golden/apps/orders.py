@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""An application with an outbox in SQLite. `orders.py ID...` commits a row for each id."""
+"""An application with an outbox in SQLite.
+`orders.py ID...` commits a row for each id."""
 import os
 import sqlite3
 import sys
