@@ -27,7 +27,8 @@
                                              hours, days by name take 400 */
 #define TEN_YEARS_S         315576000.0   /* `timeout` and `sync_output` */
 #define LONG_S              1e10          /* `period`, `retry_delay`,
-                                             `retry_max_delay`, `result_ttl`: in
+                                             `retry_max_delay`, `result_ttl`,
+                                             `failed_ttl`: in
                                              ms still far below 2^52 */
 #define COUNT_MAX           1e15          /* `repeats`, `retry_failed`,
                                              `max_crashes` */
@@ -110,9 +111,13 @@
 #define SEARCH_TEXT_MAX     200           /* bytes of a string to search for:
                                              Redis looks, too */
 #define EVENTS_MAX          10000         /* events that one call shows */
+#define RETAINED_MAX        1000000       /* failed tasks that a group keeps,
+                                             and as many other finished ones */
 
 /* ---- Within --------------------------------------------------------------- */
 
+/* From this share of RETAINED_MAX on, failed tasks are a trouble. */
+#define FAILED_WARN_PERCENT 80
 #define PAYLOAD_BYTES_MAX   (1024 * 1024) /* a task with all that it has */
 /* A larger payload is compressed before it is sealed. */
 #define SEAL_PLAIN_BYTES    2048

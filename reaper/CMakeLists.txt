@@ -3,7 +3,7 @@
 target_sources(stintreaper PRIVATE
   duties.c
   reaper.c
-  reaper_list.c
+  reaper_failed.c reaper_list.c
   reaper_memory.c
   reaper_settings.c
   shard.c)

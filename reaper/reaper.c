@@ -20,8 +20,6 @@
 #include "redis/lua_scripts.h"
 #include "redis/part.h"
 
-/* The most ended tasks that a group keeps in all its parts. */
-#define RETAINED_MAX 1000000
 #define MESSAGES_MAX 100 /* messages under way at once */
 
 /* The first four are in the order in which wake tells when they are due. */
@@ -289,6 +287,8 @@ static void reaper_on_duty(const struct redisReply *reply,
     if (g->doing == SCRIPT_EXPIRE || g->doing == SCRIPT_RECOVER ||
         g->doing == SCRIPT_PRUNE)
         r->n_reaped += moved;
+    if (g->doing == SCRIPT_PRUNE)
+        reaper_warn_of_failed(g, reply_i64(reply, PRUNE_REPLY_FAILED), now_ms);
     if (g->doing == SCRIPT_FIRE && moved == 0)
         g->fire_mono_ms = now_ms + FIRE_AGAIN_MS;
     if (g->doing == SCRIPT_RECOVER && moved == 0)
@@ -659,7 +659,8 @@ static void reaper_on_wake(const struct redisReply *reply,
     int64_t held_ms = reaper_holds_until(g, now_ms) - now_ms;
     if (g->due & DUTY_RECOVER && held_ms > 0 && held_ms < wait_ms)
         wait_ms = held_ms;
-    if (reply_i64(reply, WAKE_REPLY_RETAINED) > reaper_retains(g))
+    if (reaper_is_crowded(g, reply_i64(reply, WAKE_REPLY_RETAINED),
+                          reaper_retains(g), now_ms))
         g->due |= DUTY_PRUNE;
     if (reply_i64(reply, WAKE_REPLY_MESSAGES) > 0)
         g->due |= DUTY_DELIVER;

@@ -42,6 +42,8 @@ struct reaper_group {
     char sampled[48];       /* what it had said at the last sample */
     int has_settings;       /* It is an open part of a group in parts. */
     char settings[112];     /* as the verb wake last returned them */
+    int64_t crowd_mono_ms;  /* when to count its failed tasks again */
+    int64_t warn_mono_ms;   /* when the log may warn of them again */
     int64_t sweep;          /* the last sweep of a shard that has come here */
     /* Where that sweep goes on, or -1 if it is done here. */
     int64_t sweep_rank;
@@ -60,6 +62,13 @@ void reaper_copy_settings(struct reaper_group *g);
 /* reaper_memory.c. Does what is due about memory, and returns the next deadline. */
 int64_t reaper_memory_tick(struct reaper *r, int64_t now_ms);
 void reaper_memory_close(struct reaper *r);
+
+/* reaper_failed.c. Returns 1 if prune has to look at a part that keeps `n` tasks
+ * of a kind, and may keep `most`. */
+int reaper_is_crowded(struct reaper_group *g, int64_t n, int64_t most,
+                      int64_t now_ms);
+/* Takes the count of failed tasks from a reply of prune, or 0 if it has none. */
+void reaper_warn_of_failed(struct reaper_group *g, int64_t n, int64_t now_ms);
 
 /* reaper_list.c. Returns the group, or NULL if the reaper does not look after
  * it. */

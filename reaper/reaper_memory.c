@@ -16,13 +16,13 @@
 #define WARN_AGAIN_MS 600000
 
 /* What the log was last told of a shard. */
-enum told { TOLD_NOTHING, TOLD_SHORTENED, TOLD_STUCK };
+enum told { TOLD_NOTHING, TOLD_SHORTENED, TOLD_STUCK, TOLD_FAILED };
 
 struct watched {
     struct shard shard;
     enum told told;
     /* The log does not repeat each warning before this time. */
-    int64_t warn_mono_ms[TOLD_STUCK + 1];
+    int64_t warn_mono_ms[TOLD_FAILED + 1];
 };
 
 struct reaper_memory {
@@ -100,10 +100,11 @@ static void memory_find_shards(struct reaper *r)
 
 static enum told memory_state(const struct shard *s, int64_t now_ms)
 {
-    return s->limits->share == 0          ? TOLD_NOTHING
-           : s->is_stuck                  ? TOLD_STUCK
-           : shard_kept_ms(s, now_ms) > 0 ? TOLD_SHORTENED
-                                          : TOLD_NOTHING;
+    return s->limits->share == 0              ? TOLD_NOTHING
+           : s->stuck == SHARD_FULL_OF_FAILED ? TOLD_FAILED
+           : s->stuck == SHARD_STUCK          ? TOLD_STUCK
+           : shard_kept_ms(s, now_ms) > 0     ? TOLD_SHORTENED
+                                              : TOLD_NOTHING;
 }
 
 static void memory_log(struct watched *w, int64_t now_ms)
@@ -113,7 +114,10 @@ static void memory_log(struct watched *w, int64_t now_ms)
         "Redis is short of memory, so finished tasks and their results are "
         "kept only for kept_s seconds",
         "Redis is short of memory, and deleting finished tasks does not help: "
-        "unfinished tasks, needed results or other data fill it"};
+        "unfinished tasks, needed results or other data fill it",
+        "failed tasks fill Redis, and it will refuse new tasks when it is "
+        "full: "
+        "requeue or delete them"};
     const struct shard *s = &w->shard;
     enum told state = memory_state(s, now_ms);
     int64_t kept_ms = shard_kept_ms(s, now_ms);
@@ -158,7 +162,7 @@ static void memory_tell(struct reaper *r, int64_t now_ms)
         args_add_i64(&a, s->used_bytes);
         args_add_i64(&a, s->limit_bytes);
         args_add_i64(&a, shard_kept_ms(s, now_ms));
-        args_add_i64(&a, s->is_stuck);
+        args_add_i64(&a, s->stuck);
         n++;
     }
     if (n > 0 || m->has_shortages) {

@@ -2,8 +2,8 @@
 /* While a shard uses more than its share, sweeps go through its ended tasks
  * (lua/features/trimming.lua). Each sweep measures the tasks that it leaves,
  * and that decides what the next sweep deletes. It deletes the completed tasks
- * that ended in the oldest quarter of their time span, or else such failed
- * tasks. So the first sweep deletes nothing. A sweep stands still while the
+ * that ended in the oldest quarter of their time span, or else cuts the output
+ * of such failed runs. So the first sweep deletes nothing. A sweep stands still while the
  * shard is below its share.
  *
  * Under a policy volatile-*, Redis makes room by evicting keys that expire. So
@@ -20,10 +20,12 @@
 
 #include "redis/info.h"
 
-/* Each kind of ended task may always keep this percentage of the limit. If it
+/* Each kind may always keep this percentage of the limit. If it
  * takes less, other things have filled Redis, and deleting it would gain next
  * to nothing. */
 #define FLOOR_PERCENT 3
+/* Failed tasks count as what fills Redis from this percentage of the limit. */
+#define OWED_PERCENT 25
 /* A sweep deletes one of this many parts of the time span. */
 #define SPAN_PARTS 4
 #define FLIGHT     8         /* groups that take a step at once */
@@ -106,7 +108,7 @@ static void shard_read_info(struct shard *s, const char *info)
     if (s->sweep.only_counts && s->n_evictable <= s->n_own)
         s->rest_mono_ms = 0; /* The cache is gone. */
     if (shard_excess(s) <= 0)
-        s->is_stuck = 0;
+        s->stuck = SHARD_NOT_STUCK;
     /* Early deletion holds a shard just below its share. If it is further
      * below, the shortage is over. */
     if (shard_line(s) == 0 || s->used_bytes < shard_line(s) / 10 * 9)
@@ -157,17 +159,20 @@ static void sweep_follow(struct shard *s, int64_t now_ms)
         s->sweep.only_counts = s->n_evictable > s->n_own;
         s->rest_mono_ms =
             s->sweep.only_counts ? now_ms + s->reaper->period_ms : 0;
-        s->is_stuck = 0;
+        s->stuck = SHARD_NOT_STUCK;
         s->deleted_mono_ms = 0;
         return;
     }
     while (kind < SHARD_NONE && last.bytes[kind] <= floor_bytes)
         kind++;
-    s->is_stuck = kind == SHARD_NONE;
-    if (s->is_stuck || (last.kind != SHARD_NONE && last.n_deleted == 0))
+    s->stuck = kind != SHARD_NONE ? SHARD_NOT_STUCK
+               : last.owed_bytes >= s->limit_bytes / 100 * OWED_PERCENT
+                   ? SHARD_FULL_OF_FAILED
+                   : SHARD_STUCK;
+    if (s->stuck || (last.kind != SHARD_NONE && last.freed_bytes == 0))
         s->rest_mono_ms = now_ms + s->reaper->period_ms / LOOKS_MAX +
                           last.n_calls * REST_MS_PER_CALL;
-    if (s->is_stuck) {
+    if (s->stuck) {
         sweep_begin(s, SHARD_NONE, 0);
         return;
     }
@@ -199,11 +204,12 @@ static void sweep_note(struct shard *s, const struct redisReply *reply)
             /* Redis's clock has gone back. */
             s->ended_by_ms[kind] = 0;
     }
+    sweep->owed_bytes += reply_i64(reply, TRIM_REPLY_OWED);
+    sweep->freed_bytes += reply_i64(reply, TRIM_REPLY_FREED);
+    sweep->spare_bytes -= reply_i64(reply, TRIM_REPLY_FREED);
     int64_t n = reply_i64(reply, TRIM_REPLY_DELETED);
     if (n == 0)
         return;
-    sweep->n_deleted += n;
-    sweep->spare_bytes -= reply_i64(reply, TRIM_REPLY_FREED);
     s->reaper->n_reaped += n;
     int64_t age_ms = s->redis_ms - reply_i64(reply, TRIM_REPLY_NEWEST);
     int64_t before_ms = shard_kept_ms(s, s->step_mono_ms);

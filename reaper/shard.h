@@ -8,8 +8,13 @@
 
 #define SHARD_NAME_CAP 272 /* HOST:PORT */
 
-/* The kinds of ended tasks, in the order in which they are deleted. */
+/* What gives way, in this order: completed tasks, and then the output of failed
+ * runs. */
 enum shard_kind { SHARD_COMPLETED, SHARD_FAILED, SHARD_NONE };
+
+/* Why deleting and cutting gains nothing. The verb fleet_memory has these
+ * numbers. */
+enum shard_stuck { SHARD_NOT_STUCK, SHARD_STUCK, SHARD_FULL_OF_FAILED };
 
 /* What `stint memory` sets. */
 struct shard_limits {
@@ -22,10 +27,11 @@ struct shard_limits {
 struct shard_sweep {
     /* Each sweep has another number. 0 means that none has begun. */
     int64_t number;
-    enum shard_kind kind; /* what it deletes */
+    enum shard_kind kind; /* what it deletes or cuts */
     int64_t spare_bytes;  /* how much of that it may still delete */
     int turn;             /* The groups before this index are done. */
-    int64_t n_calls, n_deleted;
+    int64_t n_calls, freed_bytes;
+    int64_t owed_bytes; /* the size of the failed tasks that it has passed */
     int only_counts;    /* It passes no task, and only finds n_expiring. */
     int64_t n_expiring; /* how many keys of its groups may expire */
     /* For each kind, the size of the tasks that the sweep has kept, and the
@@ -58,7 +64,7 @@ struct shard {
     int64_t kept_ms;      /* the age of the youngest deleted task */
     /* When that was deleted, or 0 if none was lately. */
     int64_t deleted_mono_ms;
-    int is_stuck; /* Deleting ended tasks gains nothing. */
+    enum shard_stuck stuck;
     /* The log does not warn of a refused call again before this time. */
     int64_t refused_mono_ms;
 };

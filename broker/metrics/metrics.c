@@ -41,6 +41,8 @@ static int64_t scheduled_of(const struct snapshot_group *g)
     X("tasks_assigned", g->stats.assigned, "Tasks a worker has prefetched.")   \
     X("tasks_running", g->stats.running, "Tasks that run.")                    \
     X("tasks_retained", g->stats.retained, "Finished tasks that are kept.")    \
+    X("tasks_failed_kept", g->stats.failed_kept,                               \
+      "Of the retained tasks: failed.")                                        \
     X("group_workers", g->stats.workers, "Live workers of the group.")         \
     X("group_paused", g->stats.paused != 0, "1: nothing of it is handed out.")
 

@@ -18,7 +18,7 @@ const KINDS = {
     retry_failed: 'number', retry_delay: 'number', retry_backoff: 'number',
     retry_max_delay: 'number', priority: 'number', result_ttl: 'number',
     max_crashes: 'number', depends_on: 'words', sync_output: 'number', tags: 'words',
-    limits: 'words', unique_for: 'number', context: 'json',
+    limits: 'words', unique_for: 'number', context: 'json', failed_ttl: 'number',
     // end generated: kinds
 };
 
@@ -93,7 +93,9 @@ function rest() {
         field('If a task has the key', select('on_duplicate', [['', 'keep that task'],
             ['refuse', 'refuse this one'], ['replace', 'replace that task']], '')),
         field('Keep the result, s', num('result_ttl', {min: 0,
-            placeholder: '86400'}))));
+            placeholder: '86400'})),
+        field('Keep a failure, s', num('failed_ttl', {min: 0,
+            placeholder: '1209600'}))));
 }
 
 export function page(ctx) {

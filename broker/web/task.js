@@ -69,7 +69,7 @@ const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'ou
 const SECONDS = new Set([
     // begin generated: seconds
     'timeout', 'period', 'retry_delay', 'retry_max_delay', 'result_ttl', 'sync_output',
-    'unique_for',
+    'unique_for', 'failed_ttl',
     // end generated: seconds
 ]);
 

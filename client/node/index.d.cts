@@ -544,8 +544,8 @@ export interface TaskOptions extends OfGroup {
     priority?: number;
     /** The task does not start until it is enabled. */
     disabled?: boolean;
-    /** How many seconds the task is kept after it has ended. With the default of one day,
-     * a task that has failed is kept for 14 days. Default: 86400. */
+    /** How many seconds the task is kept after it has ended, unless it has failed: see
+     * `failed_ttl`. Default: 86400. */
     result_ttl?: number;
     /** Stint keeps no result, error or output of the task, and no history of its earlier
      * runs. */
@@ -611,6 +611,9 @@ export interface TaskOptions extends OfGroup {
     /** Values that travel with the task, such as a tenant, as a JSON object of up to 8
      * KiB. The run gets them beside its arguments. */
     context?: Record<string, unknown>;
+    /** How many seconds the task is kept after it has failed. Without this option, it is
+     * kept for 14 days, or for its `result_ttl` if that is longer. Default: 1209600. */
+    failed_ttl?: number;
     // end generated: options
 }
 
@@ -763,8 +766,8 @@ export interface TaskStatus {
     priority: number;
     /** The task does not start until it is enabled. */
     disabled: boolean;
-    /** How many seconds the task is kept after it has ended. With the default of one day,
-     * a task that has failed is kept for 14 days. Default: 86400. */
+    /** How many seconds the task is kept after it has ended, unless it has failed: see
+     * `failed_ttl`. Default: 86400. */
     result_ttl: number;
     /** Stint keeps no result, error or output of the task, and no history of its earlier
      * runs. */
@@ -827,6 +830,9 @@ export interface TaskStatus {
     caller: string | null;
     /** The task goes on if the workflow that has called it is stopped. */
     detached: boolean;
+    /** How many seconds the task is kept after it has failed. Without this option, it is
+     * kept for 14 days, or for its `result_ttl` if that is longer. Default: 1209600. */
+    failed_ttl: number;
     // end generated: status
 }
 

@@ -145,7 +145,7 @@ enum {
     STATS_REPLY_PAUSED = 18,
     STATS_REPLY_EVENTS = 19,
     STATS_REPLY_PARTS = 20,
-    STATS_REPLY_DORMANT = 21,
+    STATS_REPLY_COUNTED = 21,
     STATS_REPLY_BREAKERS = 22,
     STATS_REPLY_FAILED_RUNS = 23,
     STATS_REPLY_DUE_HELD = 24,
@@ -172,6 +172,13 @@ enum {
     WAKE_REPLY_SETTINGS = 10,
 };
 
+/* The positions in the reply of prune. */
+enum {
+    PRUNE_REPLY_HANDLED = 1,
+    PRUNE_REPLY_MORE = 2,
+    PRUNE_REPLY_FAILED = 3,
+};
+
 /* The positions in the reply of trim. */
 enum {
     TRIM_REPLY_DELETED = 1,
@@ -184,6 +191,7 @@ enum {
     TRIM_REPLY_FAILED_OLDEST = 8,
     TRIM_REPLY_ASKED = 9,
     TRIM_REPLY_EXPIRING = 10,
+    TRIM_REPLY_OWED = 11,
 };
 /* end generated: positions */
 

@@ -456,6 +456,18 @@ const struct field option_table[FIELDS_N] = {
      .kind = FIELD_OBJECT,
      .form = FORM_JSON,
      .text = "must be a JSON object"},
+    {.name = "failed_ttl",
+     PLACES(failed_ttl_ms, failed_ttl_s),
+     .flag = "failed-ttl",
+     .kind = FIELD_SECONDS,
+     .form = FORM_NUMBER,
+     .max = 10000000000,
+     .text = "must be a number of seconds >= 0",
+     .usual = "1209600",
+     .rule = "fttl",
+     .is_shown = true,
+     .is_copied = true,
+     .is_as_given = true},
 };
 
 const struct field *const task_rule_order[] = {
@@ -479,6 +491,7 @@ const struct field *const task_rule_order[] = {
     &option_table[34], /* on_failure */
     &option_table[39], /* caller */
     &option_table[40], /* detached */
+    &option_table[42], /* failed_ttl */
     &option_table[35], /* limits */
     &option_table[36], /* unique */
     &option_table[37], /* unique_for */
@@ -521,6 +534,7 @@ const struct task_fields task_defaults = {
     .sync_output_ms = 0,
     .unique_for_ms = 0,
     .detached = 0,
+    .failed_ttl_ms = 1209600000,
     .durability = {1, 0}};
 
 void task_cronline_defaults_set(struct task_fields *f, const json_t *given)
@@ -574,6 +588,7 @@ _Static_assert(PUBLIC_IS(on_duplicate, const char *), "on_duplicate must be cons
 _Static_assert(PUBLIC_IS(caller, const char *), "caller must be const char *");
 _Static_assert(PUBLIC_IS(detached, int), "detached must be int");
 _Static_assert(PUBLIC_IS(context, const char *), "context must be const char *");
+_Static_assert(PUBLIC_IS(failed_ttl_s, double), "failed_ttl_s must be double");
 
 /* schema/limits.toml must agree with core/bounds.h. */
 _Static_assert((int64_t)WORD_BYTES_MAX == 128, "WORD_BYTES_MAX");

@@ -35,7 +35,7 @@ enum field_kind {
     FIELD_CALLER,
     FIELD_UNIQUE,
 };
-enum { FIELDS_N = 42 };
+enum { FIELDS_N = 43 };
 /* end generated: kinds */
 
 /* How a C program, the command line and a CSV file give a value. */

@@ -66,6 +66,7 @@ struct task_fields {
     const char *caller;
     int64_t detached;
     json_t *context;
+    int64_t failed_ttl_ms;
     /* end generated: options */
 };
 

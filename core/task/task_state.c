@@ -140,6 +140,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("onward", FLAG, onward),
     STATE_FIELD("past", NUMBER, times_past),
     STATE_FIELD("late", FLAG, late),
+    STATE_FIELD("latestop", NUMBER, late_stop_ms),
     STATE_FIELD("slot", NUMBER, slot_ms),
     STATE_FIELD("keeps", NUMBER, keeps),
     STATE_FIELD("batch", TEXT, is_member),

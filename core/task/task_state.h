@@ -158,8 +158,12 @@ struct task_state {
     /* How many of the failures belong to earlier runs of the series. These use
      * up no retry. */
     int64_t times_past;
-    /* The task was requeued after its `stop_time`, and runs once. */
+    /* The task was requeued after its `stop_time`. It runs at least once, and
+     * does not repeat. */
     int late;
+    /* The time that stands for the `stop_time` of such a task once its first
+     * run is over. */
+    int64_t late_stop_ms;
     /* The task has a slot in each of its limits. The value is its place in the
      * queue, in ms since the epoch: when it got the slots or, if none of the
      * limits has `running`, when it was due. */

@@ -22,15 +22,16 @@ static const char synonyms[] =
     "attempts=retryfailed autoretryfor=retryon "
     "defaultretrydelay=retrydelay backoff=retrybackoff "
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
-    "removeoncomplete=resultttl removeonfail=resultttl "
-    "ignoreresult=discardresults ratelimit=limits limiter=limits "
-    "concurrency=limits ratelimit=limit deduplication=unique "
-    "concurrency=running max=rate duration=per since=from app=celery "
-    "a=celery c=concurrency hostname=name n=name l=loglevel "
-    "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus "
-    "promote=runnow beat=schedules inspect=workers flower=broker "
-    "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask "
-    "remove=deletetask retry=requeue cancel=stop revoke=stop ";
+    "removeoncomplete=resultttl failurettl=failedttl "
+    "removeonfail=failedttl ignoreresult=discardresults ratelimit=limits "
+    "limiter=limits concurrency=limits ratelimit=limit "
+    "deduplication=unique concurrency=running max=rate duration=per "
+    "since=from app=celery a=celery c=concurrency hostname=name n=name "
+    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss "
+    "result=taskstatus promote=runnow beat=schedules inspect=workers "
+    "flower=broker add=queuetask enqueue=queuetask call=queuetask "
+    "revoke=stoptask remove=deletetask retry=requeue cancel=stop "
+    "revoke=stop ";
 /* end generated: synonyms */
 /* clang-format on */
 

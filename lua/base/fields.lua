@@ -7,59 +7,60 @@ local fields = {}
 -- The keys, in the order in which a record holds them.
 fields.KEYS = {
     'begin', 'expire', 'queued', 'repeats', 'period', 'drift', 'retry', 'delay',
-    'backoff', 'cap', 'level', 'disabled', 'ttl', 'missed', 'planned', 'trial', 'from',
-    'till', 'off', 'moved', 'edited', 'redo', 'meaning', 'prior', 'outdated', 'origin',
-    'doomed', 'lenient', 'apart', 'unshared', 'asked', 'turn', 'many', 'discard',
-    'crashes', 'cron', 'anyway', 'cast', 'seal', 'run', 'failed', 'lost', 'away',
-    'calm', 'parked', 'parents', 'wait', 'kids', 'stopping', 'live', 'stuck', 'inside',
-    'shown', 'parts', 'open', 'ran', 'bad', 'saved', 'sent', 'heard', 'woken', 'awaits',
-    'steps', 'gen', 'unsched', 'bytes', 'stepkey', 'at', 'until', 'broke', 'retryat',
-    'hurried', 'replay', 'waking', 'unmet', 'met', 'round', 'reround', 'redone',
-    'joins', 'forks', 'listens', 'life', 'cuts', 'cut', 'named', 'kept', 'caller',
-    'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted',
-    'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps',
-    'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
-    'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'continued', 'skip',
-    'dropped', 'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials',
-    'woke', 'wasat', 'unsent', 'refused'
+    'backoff', 'cap', 'level', 'disabled', 'ttl', 'fttl', 'missed', 'planned', 'trial',
+    'from', 'till', 'off', 'moved', 'edited', 'redo', 'meaning', 'prior', 'outdated',
+    'origin', 'doomed', 'lenient', 'apart', 'unshared', 'asked', 'turn', 'many',
+    'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run', 'failed', 'lost',
+    'away', 'calm', 'parked', 'parents', 'wait', 'kids', 'stopping', 'live', 'stuck',
+    'inside', 'shown', 'parts', 'open', 'ran', 'bad', 'saved', 'sent', 'heard', 'woken',
+    'awaits', 'steps', 'gen', 'unsched', 'bytes', 'stepkey', 'at', 'until', 'broke',
+    'retryat', 'hurried', 'replay', 'waking', 'unmet', 'met', 'round', 'reround',
+    'redone', 'joins', 'forks', 'listens', 'life', 'cuts', 'cut', 'named', 'kept',
+    'caller', 'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of',
+    'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late', 'latestop', 'errors',
+    'brief', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared',
+    'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'recent',
+    'good', 'owed', 'continued', 'skip', 'dropped', 'owner', 'arrives', 'move',
+    'leaves', 'began', 'failing', 'trials', 'woke', 'wasat', 'unsent', 'refused'
 }
 
 -- The names, in the same order.
 fields.NAMES = {
     'start_time', 'stop_time', 'queued_time', 'repeats', 'period', 'prevent_drift',
     'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'priority',
-    'disabled', 'result_ttl', 'missed', 'planned', 'trial', 'declared_start',
-    'declared_stop', 'declared_disabled', 'moved_due', 'edit_mark', 'restart_at',
-    'meaning', 'prior_declaration', 'has_outdated_state', 'origin', 'doomed_until',
-    'batch_requeue_mark', 'runs_alone', 'runs_unshared', 'key_was_missing', 'turn',
-    'has_many_parents', 'discard_results', 'max_crashes', 'has_cronline',
-    'run_if_parent_failed', 'broadcast', 'seal', 'times_run', 'times_failed',
-    'suspect_losses', 'losses', 'blameless_losses', 'parked', 'parents', 'open_parents',
-    'has_children', 'stopping', 'has_live_output', 'run_waits', 'open_step',
-    'keeps_progress', 'copies', 'open_copies', 'copies_run', 'copies_failed',
-    'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'step_count',
-    'generation', 'began_unscheduled', 'journal_bytes', 'journal_key', 'waits_at',
-    'wait_until', 'failed_step', 'retry_at', 'hurried', 'must_replay', 'is_waking',
-    'open_failure', 'kept_failure', 'round', 'requeued_round', 'requeues', 'joins',
-    'has_branches', 'listens', 'life', 'cuts', 'cut_index', 'named_sent', 'named_kept',
-    'caller', 'caller_rest', 'detached', 'called_at', 'is_released', 'copies_lost',
-    'blame', 'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
-    'waiting_since', 'continue_after_failure', 'earlier_failures', 'late', 'limits',
-    'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by',
-    'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at',
-    'batch', 'counted', 'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at',
-    'owed_since', 'continued_since', 'stops_run', 'dropped_due', 'owner',
-    'arrives_from', 'move_generation', 'leaves_for', 'first_failure', 'was_failing',
-    'failed_trials', 'woke', 'former_slot', 'unsent_since', 'refused_rows'
+    'disabled', 'result_ttl', 'failed_ttl', 'missed', 'planned', 'trial',
+    'declared_start', 'declared_stop', 'declared_disabled', 'moved_due', 'edit_mark',
+    'restart_at', 'meaning', 'prior_declaration', 'has_outdated_state', 'origin',
+    'doomed_until', 'batch_requeue_mark', 'runs_alone', 'runs_unshared',
+    'key_was_missing', 'turn', 'has_many_parents', 'discard_results', 'max_crashes',
+    'has_cronline', 'run_if_parent_failed', 'broadcast', 'seal', 'times_run',
+    'times_failed', 'suspect_losses', 'losses', 'blameless_losses', 'parked', 'parents',
+    'open_parents', 'has_children', 'stopping', 'has_live_output', 'run_waits',
+    'open_step', 'keeps_progress', 'copies', 'open_copies', 'copies_run',
+    'copies_failed', 'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits',
+    'step_count', 'generation', 'began_unscheduled', 'journal_bytes', 'journal_key',
+    'waits_at', 'wait_until', 'failed_step', 'retry_at', 'hurried', 'must_replay',
+    'is_waking', 'open_failure', 'kept_failure', 'round', 'requeued_round', 'requeues',
+    'joins', 'has_branches', 'listens', 'life', 'cuts', 'cut_index', 'named_sent',
+    'named_kept', 'caller', 'caller_rest', 'detached', 'called_at', 'is_released',
+    'copies_lost', 'blame', 'next_match', 'copy_of', 'action_mark', 'signal_key',
+    'requeue_mark', 'waiting_since', 'continue_after_failure', 'earlier_failures',
+    'late', 'late_stop', 'whole_errors', 'is_cut', 'limits', 'slot', 'keeps_place',
+    'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
+    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
+    'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
+    'continued_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
+    'move_generation', 'leaves_for', 'first_failure', 'was_failing', 'failed_trials',
+    'woke', 'former_slot', 'unsent_since', 'refused_rows'
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.
 fields.SIMPLE = {
     begin = true, expire = true, queued = true, retry = true, delay = true,
-    backoff = true, cap = true, level = true, ttl = true, turn = true, discard = true,
-    crashes = true, seal = true, parents = true, kids = true, caller = true,
-    callrest = true, detached = true, unique = true, hold = true, since = true,
-    dup = true, batch = true
+    backoff = true, cap = true, level = true, ttl = true, fttl = true, turn = true,
+    discard = true, crashes = true, seal = true, parents = true, kids = true,
+    caller = true, callrest = true, detached = true, unique = true, hold = true,
+    since = true, dup = true, batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.
@@ -67,7 +68,7 @@ fields.RULES = {
     begin = 'start_time', repeats = 'repeats', period = 'period',
     drift = 'prevent_drift', retry = 'retry_failed', delay = 'retry_delay',
     backoff = 'retry_backoff', cap = 'retry_max_delay', level = 'priority',
-    disabled = 'disabled', ttl = 'result_ttl', missed = 'missed',
+    disabled = 'disabled', ttl = 'result_ttl', fttl = 'failed_ttl', missed = 'missed',
     discard = 'discard_results', crashes = 'max_crashes', cron = 'has_cronline',
     anyway = 'run_if_parent_failed', cast = 'broadcast', seal = 'seal',
     detached = 'detached', onward = 'continue_after_failure', hold = 'unique_for',
@@ -77,7 +78,7 @@ fields.RULES = {
 -- The keys of the rules that do not affect whether and where the first run begins.
 fields.HANDED = {
     period = true, drift = true, retry = true, delay = true, backoff = true, cap = true,
-    level = true, ttl = true, discard = true, onward = true
+    level = true, ttl = true, fttl = true, discard = true, onward = true
 }
 
 -- The names of the fields that an edit or a new declaration sets anew.
@@ -89,13 +90,14 @@ fields.EDITABLE = {
 
 -- The names of the fields that only a new declaration sets anew.
 fields.DECLARED = {
-    'result_ttl', 'discard_results', 'max_crashes'
+    'result_ttl', 'failed_ttl', 'discard_results', 'max_crashes'
 }
 
 -- The stored default of each field that a task has even if it names only that default.
 fields.DEFAULTS = {
     period = '60000', retry_failed = '0', retry_backoff = '1',
-    retry_max_delay = '3600000', result_ttl = '86400000', max_crashes = '3'
+    retry_max_delay = '3600000', result_ttl = '86400000', max_crashes = '3',
+    failed_ttl = '1209600000'
 }
 
 return fields

@@ -27,6 +27,7 @@ keys.JOURNAL_OF = ':journal:'       -- ID, hash: the steps of a workflow (featur
 keys.CALLED_OF = ':called:'         -- ID@LIFE, zset: the tasks that a workflow has called
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
 keys.RETRIES = ':retries'           -- zset: id -> due time, of QUEUED tasks whose last run failed
+keys.FAILED = ':failed'             -- zset: id -> end, of failed tasks (task/failures.lua)
 keys.SCHEDULES = ':schedules'       -- zset: the tasks that repeat (features/schedules.lua)
 keys.TAGS = ':tags'                 -- zset: the tasks of each tag (features/tags.lua)
 keys.TAGGED = ':tagged'             -- hash: id -> the tags under which TAGS has the task

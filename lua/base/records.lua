@@ -173,9 +173,13 @@ function records.next_fence(r, now_us)
 end
 
 -- Returns the last time at which a run of the task may begin, or a false value if any
--- time will do.
+-- time will do. A task that was requeued after its stop_time has none until its first run is over.
 function records.deadline(r)
-    return not r.late and r.stop_time and tonumber(r.stop_time)
+    local at = r.stop_time
+    if r.late then
+        at = r.late_stop
+    end
+    return at and tonumber(at)
 end
 
 -- Returns a true value if `text` may be stored as r.action_mark.

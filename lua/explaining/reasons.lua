@@ -115,7 +115,9 @@ local function explain_due_time(e)
     else
         say(e, 'first_run_due', {left = left})
     end
-    if r.late then
+    if r.late and r.late_stop then
+        say(e, 'expires_again', {left = count(r.late_stop) - e.t.now})
+    elseif r.late then
         say(e, 'runs_once')
     elseif r.stop_time and count(r.stop_time) < r.next then
         say(e, 'expires_first', {left = count(r.stop_time) - e.t.now})

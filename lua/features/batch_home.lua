@@ -35,6 +35,7 @@ local format, match = string.format, string.match
 
 local batch_home = {}
 
+local NEEDED_MS = 60000 -- the pause between two looks at an ended batch that is needed
 local OPEN_MS = 7 * DAY -- an open batch that nobody joins for so long is closed as EXPIRED
 local KEPT_MS = DAY     -- how long an ended batch is kept
 local PARTS_MAX = 512   -- in how many parts a batch can have members
@@ -281,14 +282,17 @@ function batch_home.delete(w, now, b)
 end
 
 -- Looks at the batches that are due in :batches. An ended batch is deleted, a batch that was
--- left open is closed, and a closed batch asks its parts for their state again.
-function batch_home.prune(w, now)
+-- left open is closed, and a closed batch asks its parts for their state again. An ended batch stays
+-- while is_needed(w, name, now) returns a true value, because its members stay only with it.
+function batch_home.prune(w, now, is_needed)
     local key, room = w.base .. keys.BATCHES, PRUNE_PARTS
     for _, name in ipairs(redis.call('ZRANGEBYSCORE', key, '-inf', num(now), 'LIMIT',
                                      '0', num(PRUNE_BATCHES))) do
         local b = batch_home.load(w.base, name)
         if not b then
             put(w, 'ZREM', key, name)
+        elseif b.ended and not b.round and now < FORGETTING and is_needed(w, name, now) then
+            look_again(w, name, now + NEEDED_MS)
         elseif b.ended and not b.round then
             batch_home.delete(w, now, b)
         elseif now < FORGETTING then

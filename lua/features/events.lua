@@ -16,6 +16,7 @@ local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local ENDED = require('base.records').ENDED
 local RELAY = require('base.records').RELAY
+local retention = require 'task.retention'
 
 local events = {}
 
@@ -88,8 +89,8 @@ function events.tell(w, id, r, fn)
     if not ids then
         return
     end
-    if not fn and r.result_ttl and ENDED[r.status]
-        and tonumber(r.result_ttl) <= SOON_GONE then
+    if not fn and (r.result_ttl or r.failed_ttl) and ENDED[r.status]
+        and retention.ordinary_score(r) - r.stop <= SOON_GONE then
         local task = redis.pcall('HGET', w.base .. keys.TASK, id)
         ids = type(task) == 'string'
             and events.id_list(w, r.status, r.worker, r.fence, payloads.function_of(task)) or ids

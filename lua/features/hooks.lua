@@ -13,6 +13,7 @@ local payloads = require 'base.payloads'
 local RELAY = require('base.records').RELAY
 local turns = require 'base.turns'
 local writer = require 'base.writer'
+local outcomes = require 'task.outcomes'
 local recent = require 'task.recent'
 local batch_mail = require 'features.batch_mail'
 local batches = require 'features.batches'
@@ -267,7 +268,7 @@ end
 -- it may write are checked beforehand.
 local SETTLE_WRITES = {keys.MESSAGES, keys.ENDINGS, keys.WAITING, keys.QUEUED, keys.FINISHED,
                        keys.LEVELS, keys.WAKE, keys.HELD, keys.SUSPECTS, keys.BROADCAST,
-                       keys.CASTING, keys.EXPIRY}
+                       keys.CASTING, keys.EXPIRY, keys.FAILED}
 
 function hooks.check_types(w)
     if not w.must_settle then
@@ -284,6 +285,9 @@ function hooks.check_types(w)
 end
 
 function hooks.before_write(w, now)
+    if w.cut_runs then
+        outcomes.write(w)
+    end
     if w.gate_entries or w.freed or w.started then
         limits.save(w, now)
     end

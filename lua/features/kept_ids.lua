@@ -28,11 +28,12 @@ local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local list = require('base.writer').list
 local put = require('base.writer').put
+local failures = require 'task.failures'
 local moves = require 'task.moves'
 local retention = require 'task.retention'
-local callers = require 'features.callers'
 local declared = require 'features.declared'
 local events = require 'features.events'
+local needs = require 'features.needs'
 
 local format, sub = string.format, string.sub
 
@@ -46,6 +47,7 @@ local BUCKET_IDS = 64     -- the most ids in an average bucket; Redis packs sets
 local KEPT_STEP = 100     -- how many ids a call keeps; each costs 20 us
 local KEPT_READ = 262144  -- how many bytes of payloads a call reads for digests
 local BUCKETS_STEP = 1024 -- how many buckets a call deletes
+local READERS_MAX = 200   -- how many readers of results a call checks
 local NO_HOURS = {}
 
 -- Decodes the field `ids`. Returns a list of the hours whose ids are still kept, each as a
@@ -213,51 +215,73 @@ function kept_ids.keep_names(w, names, now)
     end
 end
 
--- Keeps an ended schedule until somebody deletes it. Returns false if there is no room for it, or
--- if the caller empties the group.
+-- Keeps an ended schedule until somebody deletes it. Returns false if there is no room for it.
 local function keep_for_good(w, id)
     local key, score = w.base .. keys.FINISHED, retention.FOR_GOOD
-    if w.keeps_nothing or redis.call('ZCOUNT', key, score, score) >= retention.FOR_GOOD_MAX then
+    if redis.call('ZCOUNT', key, score, score) >= retention.FOR_GOOD_MAX then
         return false
     end
     put(w, 'ZADD', key, score, id)
     return true
 end
 
--- Deletes ended tasks whose retention is over. The last `n_ids` of the ids come from :ids,
--- and the others from :finished. `n_ids` may be nil. Returns how many ids it has dealt with.
--- Five kinds of tasks stay:
--- - A schedule that is kept for good (task/retention.lua). It counts as dealt with.
--- - A task that its caller may still need (features/callers.lua). It counts as dealt with.
--- - A task whose children have not all been told of its end.
--- - A failure that is kept longer (task/retention.lua), unless :finished `is_full`. It
---   counts as dealt with.
--- - A task whose id the call has no budget left to keep. w.has_more is set then.
-function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
+-- Holds the task if something needs it, and returns true then.
+local function hold_if_needed(w, id, r, now)
+    local need, key = needs.of(w, id, r, now), w.base .. keys.FINISHED
+    if not need then
+        return false
+    end
+    -- Another part answers a first question within moments, so the first pause is the shortest.
+    local is_first = need == 'ASKED' and not r.caller
+        and not retention.is_held(tonumber(redis.call('ZSCORE', key, id) or 0))
+    local at = need == 'MORE' and now or retention.next_question(is_first and now or r.stop, now)
+    put(w, 'ZADD', key, retention.held_score(at), id)
+    return true
+end
+
+-- Gives an ended task a new score if it has to stay (task/retention.lua), and returns true then.
+local function keep_longer(w, id, r, now, reason)
+    if not reason and retention.is_owed(r, now) then
+        put(w, 'ZADD', w.base .. keys.FINISHED, retention.spared_score(r), id)
+        failures.index(w, id, r) -- An older version may have stored the task.
+        return true
+    end
+    return retention.is_for_good(r) and keep_for_good(w, id)
+        or reason ~= 'unneeded' and hold_if_needed(w, id, r, now)
+end
+
+-- Deletes ended tasks. The last `n_ids` of the ids come from :ids, and the others from :finished.
+-- `n_ids` may be nil. Returns how many ids it has dealt with, and how many of these stay.
+--
+-- These tasks stay, and count as dealt with, unless w.keeps_nothing is set:
+-- - a failed task whose own time is not over, unless the caller has a `reason`
+-- - a schedule that is kept for good
+-- - a task that something needs, unless the reason is "unneeded": the caller has checked that
+--
+-- These stay for a later call:
+-- - a task whose children have not all been told of its end
+-- - a task for which the call has no budget left. w.has_more is set then
+function kept_ids.prune_ids(w, ids, now, n_ids, reason)
     local base = w.base
     local verb = events.tell_as(w, 'prune')
-    local n_tasks, n = #ids - (n_ids or 0), 0
+    local n_tasks, n, n_kept = #ids - (n_ids or 0), 0, 0
     local event = n_tasks > 0 and events.id_list(w, 'GONE', '-', '0')
     local states = reads.fetch(base .. keys.STATE, ids)
     -- Make the writer remove the ids from :finished after all other writes. If an error stops the
     -- script earlier, the next prune still finds the tasks there.
     list(w, 'ZREM', base .. keys.FINISHED).pass = writer.LAST_PASS
     for i, id in ipairs(ids) do
+        if reason ~= 'unneeded' and (w.readers_checked or 0) >= READERS_MAX then
+            w.has_more = true
+            break
+        end
         local r = states[i] and records.decode(states[i])
         local has_ended = not r or ENDED[r.status]
         local stays = r and r.has_children
             and redis.call('ZSCORE', base .. keys.ENDINGS, id)
-        if r and i <= n_tasks and not is_full and retention.is_long(r)
-            and now < r.stop + retention.FAILURES then
-            put(w, 'ZADD', base .. keys.FINISHED, retention.score(r.stop), id)
-            stays, n = true, n + 1
-        elseif r and ENDED[r.status] and retention.is_for_good(r) and keep_for_good(w, id) then
-            stays, n = true, n + 1
-        elseif r and r.caller and has_ended and not w.keeps_nothing
-            and callers.must_keep(w, id, r, now) then
-            put(w, 'ZADD', base .. keys.FINISHED,
-                retention.held_score(retention.next_question(r, now)), id)
-            stays, n = true, n + 1
+        if r and has_ended and not stays and i <= n_tasks and not w.keeps_nothing
+            and keep_longer(w, id, r, now, reason) then
+            stays, n, n_kept = true, n + 1, n_kept + 1
         end
         if not stays and has_ended and r and now < r.stop + HOUR then
             local task = read_task(w, ids, i)
@@ -285,7 +309,7 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
         write_hours(w)
     end
     events.tell_as(w, verb)
-    return n
+    return n, n_kept
 end
 
 -- Removes one expired hour from the list. Returns true if there is more to do.

@@ -1,9 +1,12 @@
--- Says whether something still needs an ended task. Whatever deletes ended tasks before their time
--- asks here: features/trimming.lua, and delete_task in a bulk deletion. A task is needed
+-- Says whether something still needs an ended task. Whatever deletes ended tasks asks here, except
+-- delete_task for a single task. A task is needed
 -- - by a task that depends on it, until that task has ended;
 -- - by the workflow that has called it, until that workflow has completed (features/callers.lua);
 -- - by its batch, until the batch and the tasks that wait for it have ended;
 -- - by a client that has waited for it, until that client has been woken (features/watch.lua).
+--
+-- A dependent task that has failed may be requeued, so it counts as not ended until its own time is
+-- over. But it does not keep a user from deleting tasks, nor from setting a group's retention.
 --
 -- The tasks that may read a result are its *readers*. They are listed in :children:ID, and those of
 -- a batch in :after:NAME. A reader that is known to have ended has the score DONE there. A reader
@@ -22,7 +25,9 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
+local failures = require 'task.failures'
 local kind_of = require('task.kind').of
+local retention = require 'task.retention'
 local batch_home = require 'features.batch_home'
 local batches = require 'features.batches'
 local callers = require 'features.callers'
@@ -35,11 +40,22 @@ local needs = {}
 
 local TOLD, DONE = dependencies.TOLD, dependencies.DONE
 local READERS_STEP = 100 -- how many readers of one task a call checks
+local BY_USER = 'user'   -- the word of the message "wanted" if a user deletes the task
 local UNWANTED = ' unwanted' -- follows a batch's counts in :batched, until they next change
 
 -- Takes a record as text, or a false value for a task that is gone.
 local function is_alive(text)
     return text and not ENDED[match(text, '^%u+')]
+end
+
+-- `word` is that of the message "wanted".
+local function may_read(text, word, now)
+    return is_alive(text) or text and word ~= BY_USER and failures.counts_text(text)
+        and retention.is_owed(records.decode(text), now)
+end
+
+local function word_of(w)
+    return (w.verb == 'delete_task' or w.is_by_user) and BY_USER or '-'
 end
 
 local function ref_of(w, id)
@@ -48,10 +64,10 @@ end
 
 -- Checks the readers in the set `key`, which belongs to the task or batch `id`. It adds their
 -- number to w.readers_checked.
-local function by_readers(w, key, id, now)
+local function by_readers(w, key, id, now, word)
     local refs = redis.call('ZRANGEBYSCORE', key, TOLD, TOLD, 'LIMIT', '0', num(READERS_STEP))
     local own, near, far = ref_of(w, ''), {}, {}
-    w.readers_checked = (w.readers_checked or 0) + #refs
+    w.readers_checked = (w.readers_checked or 0) + #refs + 1
     for _, ref in ipairs(refs) do
         if find(ref, own, 1, true) == 1 then
             near[#near + 1] = sub(ref, #own + 1)
@@ -61,7 +77,7 @@ local function by_readers(w, key, id, now)
     end
     local ended, need = {}, far[1] and 'ASKED' or #refs == READERS_STEP and near[1] and 'MORE'
     for i, text in ipairs(reads.fetch(w.base .. keys.STATE, near)) do
-        if is_alive(text) then
+        if may_read(text, word, now) then
             need = 'NEEDED'
         else
             ended[#ended + 1] = ref_of(w, near[i])
@@ -74,7 +90,7 @@ local function by_readers(w, key, id, now)
         put(w, 'ZADD', key, DONE, ref)
     end
     for _, ref in ipairs(need == 'ASKED' and far or {}) do
-        dependencies.post(w, now, 'wanted', ref, ref_of(w, id), '-')
+        dependencies.post(w, now, 'wanted', ref, ref_of(w, id), word)
     end
     return need
 end
@@ -85,14 +101,14 @@ local function by_children(w, id, now)
         or redis.call('ZSCORE', w.base .. keys.ENDINGS, id) then
         return 'NEEDED' -- Some of them have not heard of its end yet.
     end
-    return by_readers(w, key, id, now)
+    return by_readers(w, key, id, now, word_of(w))
 end
 
 -- Runs in the home of the batches.
-local function by_home(w, name, now)
+local function by_home(w, name, now, word)
     local b = batch_home.load(w.base, name)
     return b and (not b.ended and 'NEEDED'
-                  or by_readers(w, w.base .. keys.AFTER_OF .. name, '@' .. name, now))
+                  or by_readers(w, w.base .. keys.AFTER_OF .. name, '@' .. name, now, word))
 end
 
 local function by_batch(w, name, now)
@@ -102,10 +118,10 @@ local function by_batch(w, name, now)
     elseif not counts or find(counts, UNWANTED, 1, true) then
         return nil
     elseif dependencies.own_group(w.base) == batches.HOME then
-        return by_home(w, name, now)
+        return by_home(w, name, now, word_of(w))
     end
     dependencies.post(w, now, 'wanted', format('%s/@%s', batches.HOME, name),
-                      ref_of(w, '@' .. name), '-')
+                      ref_of(w, '@' .. name), word_of(w))
     return 'ASKED'
 end
 
@@ -126,6 +142,11 @@ function needs.of(w, id, r, now)
         end
     end
     return r.has_children and by_children(w, id, now) or nil
+end
+
+-- Returns a true value if a task that has waited for the ended batch has yet to end.
+function needs.of_batch(w, name, now)
+    return by_readers(w, w.base .. keys.AFTER_OF .. name, '@' .. name, now, BY_USER)
 end
 
 -- Returns true if a batch, a workflow or a dependent task needs the QUEUED task. It asks no other
@@ -160,16 +181,16 @@ function needs.must_stay(base, id, r, now)
 end
 
 -- Applies the message "wanted", by which `from` asks the task `id`, or the batch @NAME.
-function needs.answer(w, id, from, _, now)
+function needs.answer(w, id, from, word, now)
     local name = match(id, '^@(.*)')
-    if name and not by_home(w, name, now)
-        or not name and not is_alive(redis.call('HGET', w.base .. keys.STATE, id)) then
+    if name and not by_home(w, name, now, word)
+        or not name and not may_read(redis.call('HGET', w.base .. keys.STATE, id), word, now) then
         dependencies.post(w, now, 'unwanted', from, ref_of(w, id), '-')
     end
 end
 
 -- Applies the message "unwanted", which `from` has sent to the task `id`, or to the batch @NAME.
-function needs.release(w, id, from)
+function needs.release(w, id, from, _, now)
     local name = match(id, '^@(.*)')
     if name and find(from, '/@', 1, true) then
         local counts = redis.call('HGET', w.base .. keys.BATCHED, name)
@@ -181,6 +202,10 @@ function needs.release(w, id, from)
     local key = name and w.base .. keys.AFTER_OF .. name or w.base .. keys.CHILDREN_OF .. id
     if tonumber(redis.call('ZSCORE', key, from) or 0) == tonumber(TOLD) then
         put(w, 'ZADD', key, DONE, from)
+        local score = not name and redis.call('ZSCORE', w.base .. keys.FINISHED, id)
+        if score and retention.is_held(tonumber(score)) then -- Let prune look at it again.
+            put(w, 'ZADD', w.base .. keys.FINISHED, retention.held_score(now), id)
+        end
     end
 end
 

@@ -30,7 +30,7 @@ local function have_all_completed(base)
     return not (n[1] or n[2] or n[3] or n[4])
 end
 
--- Counts the n oldest ended tasks by their scores. Only failures are kept beyond their first day.
+-- Counts the n first ended tasks by their scores. Only failures are spared (task/retention.lua).
 local function guess(call, n)
     local counts = call.counts
     local spared = math.min(n, redis.call('ZCOUNT', call.base .. keys.FINISHED,

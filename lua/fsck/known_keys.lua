@@ -24,7 +24,7 @@ known_keys.GROUP = {
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
     {keys.GATES, 'zset'}, {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
     {keys.SCHEDULES, 'zset'}, {keys.TAGS, 'zset'}, {keys.TAGGED, 'hash'},
-    {keys.TOTALS, 'hash'}, {keys.RETRIES, 'zset'},
+    {keys.TOTALS, 'hash'}, {keys.RETRIES, 'zset'}, {keys.FAILED, 'zset'},
 }
 known_keys.N_WALKED, known_keys.N_HASHES = 12, 3
 

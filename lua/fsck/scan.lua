@@ -43,6 +43,7 @@ local function places_of(f)
     end
     walk.add_places(places, keys.RESTING)
     walk.add_places(places, keys.UNIQUE)
+    walk.add_places(places, keys.FAILED)
     walk.add_places(places, keys.TAGGED)
     walk.add_places(places, keys.TAGS)
     return places

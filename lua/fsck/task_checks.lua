@@ -9,6 +9,7 @@ local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local put = require('base.writer').put
+local failures = require 'task.failures'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local retention = require 'task.retention'
@@ -42,9 +43,7 @@ local function check_placement(f, id, r, task)
     elseif kind == 'Z' and math.floor(found) ~= score
         -- A parked task keeps its score when it loses its slots, and older versions use r.next.
         and not (r.parked and r.limits and found + 0 >= r.next and found + 0 < f.now + 1)
-        and not (retention.is_long(r) and retention.usual(tonumber(found)) == score)
-        and not (ENDED[r.status] and (found == retention.FOR_GOOD
-                                      or r.caller and retention.is_held(tonumber(found)))) then
+        and not (ENDED[r.status] and retention.may_have(r, tonumber(found))) then
         faults.report(f, id .. ': is in ' .. home .. ' at ' .. found .. ' instead of '
                       .. num(score))
         found = false
@@ -119,11 +118,11 @@ local function check_task(f, id, text, r, task)
     end
     if records.deadline(r) and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
         local at = faults.score_in(f, base .. keys.EXPIRY, id)
-        if not at or tonumber(at) ~= tonumber(r.stop_time) then
+        if not at or tonumber(at) ~= records.deadline(r) then
             faults.report(f, id .. ': has a stop_time, but is not in ' .. base
                           .. keys.EXPIRY)
             if w then
-                put(w, 'ZADD', base .. keys.EXPIRY, r.stop_time, id)
+                put(w, 'ZADD', base .. keys.EXPIRY, num(records.deadline(r)), id)
             end
         end
     end
@@ -156,7 +155,12 @@ end
 local function report_missing_payload(f, id, name, key, text, r)
     local w = f.w
     local sentence = id .. ': is in ' .. key .. ', but there is no such task'
-    if name == keys.RUN or name == keys.FINISHED and not text then
+    if name == keys.FAILED then
+        faults.report(f, sentence)
+        if w then
+            put(w, 'ZREM', key, id)
+        end
+    elseif name == keys.RUN or name == keys.FINISHED and not text then
         faults.report(f, sentence, 'ASIDE')
         if w and name == keys.RUN then
             damage.set_aside(w, id .. ' output', f.now, 'this output belongs to no task',
@@ -204,6 +208,16 @@ local function check_member(f, id, name, key, r, task)
         belongs = records.deadline(r) and (r.status == 'QUEUED' or r.status == 'ASSIGNED')
         if not belongs then
             faults.report(f, id .. ': is ' .. r.status .. ', but still in ' .. key)
+        end
+    elseif name == keys.FAILED then
+        belongs = failures.counts(r)
+        if not belongs then
+            faults.report(f, id .. ': is ' .. r.status .. ', but still in ' .. key)
+        elseif tonumber(faults.score_in(f, key, id)) ~= r.stop then
+            faults.report(f, id .. ': is in ' .. key .. ' with another time than its end')
+            if f.w then
+                failures.index(f.w, id, r)
+            end
         end
     elseif find(name, '^:stops:') then
         belongs = r.stopping and not r.broadcast

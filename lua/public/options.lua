@@ -104,6 +104,9 @@ options.BY_NAME = {
     ['detached'] = {kind = 'flag', default = false, usual = 'false', field = 'detached',
         rule = 'detached', error = 'must be true or false'},
     ['context'] = {kind = 'object', usual = 'null', error = 'must be a JSON object'},
+    ['failed_ttl'] = {kind = 'seconds', least = 0, most = 10000000000, default = 1209600,
+        usual = '1209600', field = 'failed_ttl', rule = 'fttl', is_as_given = true,
+        error = 'must be a number of seconds >= 0'},
 }
 
 -- All options.
@@ -114,7 +117,7 @@ options.NAMES = {
     'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency',
     'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch',
     'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller',
-    'detached', 'context'
+    'detached', 'context', 'failed_ttl'
 }
 
 -- The options that become rules of queue_task.
@@ -122,7 +125,7 @@ options.RULE_ORDER = {
     'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff',
     'retry_max_delay', 'priority', 'disabled', 'result_ttl', 'discard_results', 'max_crashes',
     'cronline', 'missed', 'on_dependency', 'broadcast', 'on_failure', 'caller', 'detached',
-    'limits', 'unique', 'unique_for', 'on_duplicate', 'after_batch', 'batch'
+    'failed_ttl', 'limits', 'unique', 'unique_for', 'on_duplicate', 'after_batch', 'batch'
 }
 
 -- The options that the stored JSON has.
@@ -140,8 +143,8 @@ options.STATUS_ORDER = {
     'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone',
     'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability',
     'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique',
-    'unique_for', 'on_duplicate', 'caller', 'detached', 'progress', 'result', 'output', 'state',
-    'unread_signals', 'error', 'error_class', 'runs'
+    'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl', 'progress', 'result',
+    'output', 'state', 'unread_signals', 'error', 'error_class', 'runs'
 }
 
 -- The counts of a status, and their fields in a record.
@@ -151,7 +154,7 @@ options.COUNTS = {times_run = 'times_run', times_failed = 'times_failed'}
 options.STATS_REPLY = {
     'queued', 'parked', 'disabled', 'assigned', 'running', 'due', 'completed', 'failed',
     'timeout', 'stopped', 'expired', 'retained', 'oldest_due', 'workers', 'next_due', 'waiting',
-    'broadcasts', 'paused', 'events', 'parts', 'dormant', 'breakers', 'failed_runs', 'due_held',
+    'broadcasts', 'paused', 'events', 'parts', 'counted', 'breakers', 'failed_runs', 'due_held',
     'idle', 'behind', 'behind_wait', 'outbox_wait', 'outbox_refused', 'relay_due', 'relay_taken'
 }
 
@@ -168,14 +171,15 @@ options.SYNONYMS =
     "attempts=retryfailed autoretryfor=retryon " ..
     "defaultretrydelay=retrydelay backoff=retrybackoff " ..
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " ..
-    "removeoncomplete=resultttl removeonfail=resultttl " ..
-    "ignoreresult=discardresults ratelimit=limits limiter=limits " ..
-    "concurrency=limits ratelimit=limit deduplication=unique " ..
-    "concurrency=running max=rate duration=per since=from app=celery " ..
-    "a=celery c=concurrency hostname=name n=name l=loglevel " ..
-    "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus " ..
-    "promote=runnow beat=schedules inspect=workers flower=broker " ..
-    "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask " ..
-    "remove=deletetask retry=requeue cancel=stop revoke=stop "
+    "removeoncomplete=resultttl failurettl=failedttl " ..
+    "removeonfail=failedttl ignoreresult=discardresults ratelimit=limits " ..
+    "limiter=limits concurrency=limits ratelimit=limit " ..
+    "deduplication=unique concurrency=running max=rate duration=per " ..
+    "since=from app=celery a=celery c=concurrency hostname=name n=name " ..
+    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss " ..
+    "result=taskstatus promote=runnow beat=schedules inspect=workers " ..
+    "flower=broker add=queuetask enqueue=queuetask call=queuetask " ..
+    "revoke=stoptask remove=deletetask retry=requeue cancel=stop " ..
+    "revoke=stop "
 
 return options

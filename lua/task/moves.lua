@@ -6,13 +6,16 @@
 -- each feature does in each hook.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
-local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
+local queued = require 'base.queued'
 local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
+local failures = require 'task.failures'
+local outcomes = require 'task.outcomes'
 local placement = require 'task.placement'
+local retention = require 'task.retention'
 
 local put = writer.put
 
@@ -31,6 +34,7 @@ end
 function moves.leave(w, id, r, task)
     local key, kind = placement.set_of(w.base, r, task)
     put(w, kind .. 'REM', key, id)
+    failures.unindex(w, id, r)
     if r.stop_time and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
         put(w, 'ZREM', w.base .. keys.EXPIRY, id)
     end
@@ -57,6 +61,7 @@ function moves.erase(w, id, r)
     put(w, 'HDEL', base .. keys.STATE, id)
     put(w, 'HDEL', base .. keys.RUN, id)
     if r then
+        failures.unindex(w, id, r)
         w.hooks.on_erase(w, id, r)
     end
 end
@@ -93,6 +98,14 @@ local function end_stopping(w, id, r)
     end
 end
 
+-- Returns how many ms the task had from its start until its stop_time. If it is requeued after its
+-- stop_time, it gets that time again, from the start of its first run.
+local function time_allowed(id, r)
+    local since = math.max(tonumber(r.start_time or 0),
+                           tonumber(r.queued_time or queued.time_in_id(id) or 0))
+    return math.max(tonumber(r.stop_time) - since, 0)
+end
+
 -- Makes a task QUEUED and due at `due`. `turn` orders it among the tasks that are due in the
 -- same ms (base/turns.lua), and may be nil. The payload `task` may be nil unless the task is
 -- parked (task/priorities.lua).
@@ -108,6 +121,9 @@ function moves.requeue(w, id, r, due, task, turn)
     if r.began_unscheduled and r.planned == false then
         r.began_unscheduled = nil
     end
+    if r.late and r.status == 'RUNNING' and r.stop > 0 and not r.late_stop then -- It was reported.
+        r.late_stop = num(r.start + time_allowed(id, r))
+    end
     due = w.hooks.on_requeue(w, id, r, due, task, turn)
     if r.has_live_output or r.keeps_progress then
         keep_or_forget_output(w, id, r)
@@ -122,7 +138,7 @@ function moves.requeue(w, id, r, due, task, turn)
         put(w, 'ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
     end
     if records.deadline(r) then
-        put(w, 'ZADD', w.base .. keys.EXPIRY, r.stop_time, id)
+        put(w, 'ZADD', w.base .. keys.EXPIRY, num(records.deadline(r)), id)
     end
     if r.times_failed ~= r.earlier_failures then
         put(w, 'ZADD', w.base .. keys.RETRIES, num(due), id)
@@ -136,6 +152,7 @@ end
 function moves.add_to_history(w, id, r, status, now, outcome)
     r.is_in_history = true
     if not r.discard_results then
+        outcomes.note_entry(r)
         local entry = status .. ' ' .. r.fence .. ' ' .. r.worker .. ' ' .. num(r.start)
             .. ' ' .. num(now) .. ' ' .. (outcome or '')
         w.runs[#w.runs + 1] = {w.base .. keys.RUN_OF .. (r.copy_of or id), entry,
@@ -161,12 +178,13 @@ function moves.finish(w, id, r, status, now, outcome, next_match)
         moves.forget_output(w, id, r)
     end
     r.status, r.stop = status, now
-    if r.parked or r.zone_was_missing or r.has_live_output or r.keeps_progress then
+    if r.parked or r.zone_was_missing or r.has_live_output or r.keeps_progress or r.is_cut then
         r.parked, r.zone_was_missing, r.has_live_output, r.run_waits = nil, nil, nil, nil
-        r.keeps_progress, r.open_step = nil, nil
+        r.keeps_progress, r.open_step, r.is_cut = nil, nil, nil
     end
     moves.save(w, id, r)
-    put(w, 'ZADD', w.base .. keys.FINISHED, num(now + (r.result_ttl or DAY)), id)
+    put(w, 'ZADD', w.base .. keys.FINISHED, num(retention.ordinary_score(r)), id)
+    failures.index(w, id, r)
     w.counts[status] = (w.counts[status] or 0) + 1
     w.gone[id] = true
     w.hooks.after_end(w, id, r)

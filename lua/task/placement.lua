@@ -1,9 +1,9 @@
 -- Says in which set a task belongs, and with which score. The record decides, and the sets
 -- are indexes of the records. Every task is in exactly one set, and fsck checks that.
 local keys = require 'base.keys'
-local DAY = require('base.numbers').DAY
 local HOUR = require('base.numbers').HOUR
 local payloads = require 'base.payloads'
+local retention = require 'task.retention'
 
 local format = string.format
 
@@ -75,7 +75,7 @@ function placement.score_of(r, task)
     elseif r.status == 'RUNNING' then -- Only a broadcast is in a sorted set while it runs.
         return tonumber(r.fence)
     end
-    return r.stop + (task == '-' and HOUR or tonumber(r.result_ttl or DAY))
+    return task == '-' and r.stop + HOUR or retention.ordinary_score(r)
 end
 
 return placement

@@ -8,6 +8,7 @@ local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
 local put = require('base.writer').put
+local failures = require 'task.failures'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 
@@ -120,8 +121,9 @@ function series.reopen(w, id, r)
         put(w, 'HDEL', w.base .. keys.RUN, id)
     end
     put(w, 'ZREM', w.base .. keys.FINISHED, id)
+    failures.unindex(w, id, r)
     series.reset_failures(r, r.status)
-    r.token, r.woke = '-', nil
+    r.token, r.woke, r.late_stop = '-', nil, nil
 end
 
 local function judge_success(r, now, next_match)

@@ -244,6 +244,10 @@ end
 define('list', {
     LINDEX = function(key, args) return slice(key, span(key, args[1], args[1]))[1] end,
     LRANGE = function(key, args) return slice(key, span(key, args[1], args[2])) end,
+    LSET = function(key, args)
+        key[args[1] + 1] = key[args[1] + 1] and args[2]
+        return OK
+    end,
     LTRIM = function(key, args) return keep(key, span(key, args[1], args[2])) end,
     LPUSH = function(key, args)
         for _, line in ipairs(args) do

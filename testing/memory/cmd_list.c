@@ -42,6 +42,27 @@ void cmd_lrange(struct command *c)
         out_str(c->out, list_at(&o->as.list, first + i));
 }
 
+void cmd_lset(struct command *c)
+{
+    struct object *o;
+    int64_t at;
+    if (command_look(c, 1, KIND_LIST, &o))
+        return;
+    if (o == NULL) {
+        out_error_text(c->out, "ERR no such key");
+        return;
+    }
+    if (command_integer(c, 2, &at))
+        return;
+    at = at < 0 ? at + (int64_t)o->as.list.n : at;
+    if (at < 0 || at >= (int64_t)o->as.list.n) {
+        out_error_text(c->out, "ERR index out of range");
+        return;
+    }
+    list_set(&o->as.list, (size_t)at, c->argv[3].at, c->argv[3].len);
+    out_status(c->out, "OK", 2);
+}
+
 void cmd_ltrim(struct command *c)
 {
     struct object *o;

@@ -44,6 +44,7 @@ enum command_flag { COMMAND_WRITES = 1, COMMAND_OUTSIDE = 2 /* not in Lua */ };
     X(LLEN, llen, 2, 0)                                                        \
     X(LPUSH, lpush, -3, COMMAND_WRITES)                                        \
     X(LRANGE, lrange, 4, 0)                                                    \
+    X(LSET, lset, 4, COMMAND_WRITES)                                           \
     X(LTRIM, ltrim, 4, COMMAND_WRITES)                                         \
     X(PEXPIRE, pexpire, 3, COMMAND_WRITES)                                     \
     X(PING, ping, -1, 0)                                                       \

@@ -31,6 +31,13 @@ const struct str *list_at(const struct list *l, size_t i)
     return l->ring[(l->head + i) & (l->cap - 1)];
 }
 
+void list_set(struct list *l, size_t i, const char *bytes, size_t len)
+{
+    struct str **place = &l->ring[(l->head + i) & (l->cap - 1)];
+    free(*place);
+    *place = str_new(bytes, len);
+}
+
 void list_trim(struct list *l, size_t first, size_t count)
 {
     for (size_t i = 0; i < l->n; i++)

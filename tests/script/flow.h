@@ -126,6 +126,17 @@ static inline void flow_deliver_all(void)
         continue;
 }
 
+/* Queues a member of a batch, or a task that waits for one. */
+static inline void batch_queue(const char *group, const char *id,
+                               const char *rule, const char *json)
+{
+    const char *head = rules_text("0%s", ASK("join_batch", group, "0", rule));
+    rules_group = group;
+    UNCHECKED("heartbeat", "w1", "1000000000000", "0");
+    EXPECT("", "queue_task", head, id, "g", "+0", "", rule, json);
+    flow_deliver_all();
+}
+
 static inline const char *flow_status(const char *group, const char *id)
 {
     rules_group = group;

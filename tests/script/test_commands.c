@@ -38,6 +38,7 @@ static const char *const commands[] = {
     "LPUSH k v",
     "LPUSH k v v v",
     "LRANGE k i i",
+    "LSET k i v",
     "LTRIM k i i",
     "LINDEX k i",
     "LLEN k",

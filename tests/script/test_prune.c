@@ -31,21 +31,6 @@ TEST(test_from_every_state)
     }
 }
 
-TEST(test_old_failures_make_room)
-{
-    rules_now += 123;
-    rules_bring("b", "FAILED", "");
-    rules_now += 1;
-    rules_bring("a", "FAILED", "");
-    rules_bring("short", "FAILED", "ttl=1000");
-    rules_now += 3 * DAY;
-    rules_bring("fresh", "COMPLETED", "");
-    ASK("prune", "100", "3");
-    REDIS("b a fresh", "ZRANGE {stint:main}:finished 0 -1");
-    EXPECT("1 0", "prune", "100", "2");
-    REDIS("a fresh", "ZRANGE {stint:main}:finished 0 -1");
-}
-
 /* Ids of tasks that end 46 minutes and 40 seconds behind a full hour are kept for
  * 73 minutes and 20 seconds. */
 #define KEPT_UNTIL (RULES_START + 2 * HOUR - 2800000)
@@ -138,7 +123,7 @@ TEST(test_how_it_ended_is_known)
     for (int i = 3; i < RULES_STATES; i++)
         rules_bring(rules_states[i], rules_states[i], "ttl=20000");
     rules_now += 20000;
-    EXPECT("5 0", "prune", "100", "1000");
+    EXPECT("5 0", "prune", "100", "0");
     for (int i = 3; i < RULES_STATES; i++) {
         const char *id = rules_states[i];
         EXPECT(rules_text("%s 0 - - 0 0 0 -  ", id), "task_status", "3", id);
@@ -164,8 +149,7 @@ TEST(test_an_end_that_is_to_come)
     rules_now -= 100 * HOUR;
     EXPECT("0 0", "prune", "100", "1000");
     rules_bring("b", "COMPLETED", "ttl=0");
-    EXPECT("1 0", "prune", "100", "0");
-    EXPECT("1 0", "prune", "100", "0");
+    EXPECT("2 0", "prune", "100", "0");
     EXPECT_START("0 EXISTS", "queue_task", "0", "a", "f", "+0", "", "", "{}");
     rules_now += 2 * HOUR;
     rules_queue("a", "");

@@ -703,6 +703,14 @@ static void walk_to_the_end(void)
         walk_round();
     assert_int_equal(walk_count(1), 0);
     rules_now += 15 * DAY;
+    for (int i = 0; i < 3; i++) { /* Other groups are asked what they need. */
+        for (int g = 0; g < 2; g++) {
+            rules_group = g ? "other" : "main";
+            CALL("prune", "100", "100");
+        }
+        walk_round();
+        rules_now += DAY;
+    }
     for (int g = 0; g < 2; g++) {
         rules_group = g ? "other" : "main";
         for (const char *more = "1"; strcmp(more, "1") == 0;)

@@ -42,13 +42,12 @@ TEST(test_from_every_state)
         rules_bring("a", rules_states[i], "");
         rules_now += 999;
         ASSERT_NO_WRITE(ASK("trim", "completed", "0", ALL, ALL, ALL));
-        ASSERT_NO_WRITE(ASK("trim", "failed", "0", ALL, ALL, ALL));
         rules_now += 1;
         ASSERT_NO_WRITE(ASK("trim", "none", "0", ALL, ALL, ALL));
-        ASSERT_NO_WRITE(ASK("trim", is_failed ? "completed" : "failed", "0",
-                            ALL, ALL, ALL));
-        ASK("trim", is_failed ? "failed" : "completed", "0", ALL, ALL, ALL);
-        STATUS_IS("a", i < 3 ? rules_states[i] : "");
+        ASK("trim", "failed", "0", ALL, ALL, ALL);
+        STATUS_IS("a", rules_states[i]);
+        ASK("trim", "completed", "0", ALL, ALL, ALL);
+        STATUS_IS("a", i < 3 || is_failed ? rules_states[i] : "");
         EXPECT_START("0 EXISTS", "queue_task", "0", "a", "f", "+0", "", "",
                      "{\"args\":[1]}");
     }
@@ -73,7 +72,7 @@ TEST(test_the_end_counts_and_not_the_ttl)
     assert_int_equal(n[2], old_end);
     assert_in_range(n[3], 300, 600);
     assert_int_equal(n[4], rules_number("new", "stop"));
-    assert_in_range(n[5], 300, 600);
+    assert_in_range(n[5], 1, 100); /* only its outcome */
     assert_int_equal(n[6], rules_number("bad", "stop"));
     REDIS("new bad", "ZRANGE {stint:main}:finished 0 -1");
 }
@@ -149,16 +148,6 @@ TEST(test_a_workflow_needs_what_it_has_called)
         ENDS("COMPLETED");
         assert_false(stays(group, "k"));
     }
-}
-
-static void batch_queue(const char *group, const char *id, const char *rule,
-                        const char *json)
-{
-    const char *head = rules_text("0%s", ASK("join_batch", group, "0", rule));
-    rules_group = group;
-    UNCHECKED("heartbeat", "w1", "1000000000000", "0");
-    EXPECT("", "queue_task", head, id, "g", "+0", "", rule, json);
-    flow_deliver_all();
 }
 
 #define BY_KIND(verdict, id)                                                   \

@@ -152,7 +152,8 @@ TEST(test_reasons_of_records)
         {"awaits=2",
          "[It waits for a signal; without one it continues in 0.9 s.,MUST,]"},
         {"expire=5 late=1", "[It is due in 0.9 s.,MUST,],[Its stop_time has "
-                            "passed: it runs once.,MUST,]"},
+                            "passed: it runs once, and may be retried for as "
+                            "long as it first had.,MUST,]"},
         {"expire=1000000000300",
          "[It is due in 0.9 s.,MUST,],[Its stop_time comes first: it will "
          "expire in 0.3 s.,MUST,]"},

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Memory is short: sweeps delete every ended task that may give way, as the reaper
- * does. No task goes that another one needs. */
-#include <string.h>
-
+/* Memory is short, or a group keeps too many ended tasks: every task goes that may
+ * give way. sim_retention.c checks that no other one does. */
 #include "links/parents.h"
 #include "sim_client.h"
 
@@ -33,34 +31,29 @@ static void trim_sweep(struct sim_client *c, const char *part, const char *kind)
     }
 }
 
+static void prune_above(struct sim_client *c, const char *part, int64_t keep)
+{
+    struct stint_err err = {0};
+    struct args a;
+    args_init(&a);
+    args_add_i64(&a, dice_between(&c->dice, 1, 20));
+    args_add_i64(&a, keep);
+    client_reply_free(client_call(&c->s, SCRIPT_PRUNE, part, &a, &err));
+    args_close(&a);
+}
+
 void act_trim(struct sim_client *c)
 {
     if (sim_declares(c->sim))
         return; /* the model expects a declared task to stay */
     const char *kind = dice_chance(&c->dice, 700) ? "completed" : "failed";
-    for (int g = 0; g < SIM_GROUPS; g++)
-        if (c->sim->groups >> sim_group_named(g) & 1)
+    int is_crowded = dice_chance(&c->dice, 300);
+    for (int g = 0; g < SIM_GROUPS; g++) {
+        if (!(c->sim->groups >> sim_group_named(g) & 1))
+            continue;
+        if (is_crowded)
+            prune_above(c, sim_groups[g], dice_between(&c->dice, 1, 4));
+        else
             trim_sweep(c, sim_groups[g], kind);
-}
-
-/* Does `t` wait for the task, or has it yet to read the task's result? */
-static int is_reader(const struct sim_task *t, const struct sim_task *of)
-{
-    /* A task that is requeued or made anew may come too late for its parents. */
-    if (!t->exists || t->pruned || t->ended != NULL || t->n_lives > 1 ||
-        t->is_requeued || t->rec.again != 0)
-        return 0;
-    for (int i = 0; i < t->n_parents; i++)
-        if (t->parents[i] == of)
-            return t->group == of->group && of->n_lives == 1;
-    return of->batched.is_member && t->batched.n[0] > 0 &&
-           t->group == of->group;
-}
-
-void sim_trim_check(struct sim *s, const struct sim_task *gone)
-{
-    for (int i = 0; i < s->n_tasks && s->back_at_ms == 0; i++)
-        if (is_reader(&s->tasks[i], gone))
-            sim_fail(s, "%s is deleted, but %s needs it", gone->id,
-                     s->tasks[i].id);
+    }
 }

@@ -813,8 +813,14 @@ void sim_removal_look(struct sim *s); /* after the records were read */
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done);
 void sim_removal_taken(struct sim *s, const struct sim_task *t);
 
-/* act_trim.c: this task was deleted, because nothing is said to need it. */
-void sim_trim_check(struct sim *s, const struct sim_task *gone);
+/* sim_retention.c */
+int sim_counts_as_failed(const struct task_state *rec, const char *text);
+/* Checks that the ended task may go in this call. */
+void sim_retention_check(struct sim *s, const struct sim_call_view *c,
+                         const struct sim_task *gone);
+/* Checks that nothing needs the task that has gone. */
+void sim_retention_check_needs(struct sim *s, const struct sim_task *gone,
+                               int is_by_user);
 
 /* sim_kinds.c. A task that is not QUEUED has the kind "". */
 const char *sim_kind_of(const struct sim *s, const struct sim_task *t);

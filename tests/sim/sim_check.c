@@ -319,8 +319,8 @@ static int check_is_here(struct sim *s, const struct sim_call_view *c,
     else if (t->ended == NULL)
         sim_fail(s, "%s is lost after %s; it was %s", t->id, c->verb,
                  t->rec.status);
-    else if (strcmp(c->verb, "trim") == 0)
-        sim_trim_check(s, t);
+    else
+        sim_retention_check(s, c, t);
     t->pruned = 1;
     return 0;
 }

@@ -46,6 +46,7 @@ static struct stint_task_options options_with_defaults(void)
     o.retry_backoff = 1;
     o.retry_max_delay_s = 3600;
     o.result_ttl_s = 86400;
+    o.failed_ttl_s = 1209600;
     o.discard_results = 0;
     return o;
 }
@@ -63,6 +64,7 @@ stint_task *sim_task_new(const struct stint_task_options *options,
     UNSET_DEFAULT(retry_backoff);
     UNSET_DEFAULT(retry_max_delay_s);
     UNSET_DEFAULT(result_ttl_s);
+    UNSET_DEFAULT(failed_ttl_s);
     UNSET_DEFAULT(discard_results);
     return stint_task_new(&o, errors, err);
 }
@@ -89,6 +91,9 @@ static void draw_rules(uint64_t *dice, struct stint_task_options *o)
     o->discard_results = dice_chance(dice, 100);
     if (dice_chance(dice, 200))
         o->result_ttl_s = (double)dice_between(dice, 0, 20);
+    /* It draws no dice, so that the seeds of rare courses stay what they are. */
+    if (o->result_ttl_s < 15)
+        o->failed_ttl_s = 14 - o->result_ttl_s;
     if (dice_chance(dice, 150))
         o->timeout_s = (double)dice_between(dice, 1, 20) / 10;
 }

@@ -20,7 +20,7 @@ struct index_look {
     char *fault; /* the first that was found, "": none yet */
     size_t base_len;
     uint32_t n_placed; /* tasks that are where they belong */
-    uint32_t n_expiring, n_retrying;
+    uint32_t n_expiring, n_retrying, n_failed;
 };
 
 static const struct object *index_key(const struct index_look *l,
@@ -130,7 +130,7 @@ static void index_more(struct index_look *l, const char *id,
 {
     char key[KEY_MAX], value[24];
     int is_held = sim_is_held(rec), is_queued = rec->status[0] == 'Q';
-    if (rec->expire_ms != 0 && !rec->late &&
+    if ((rec->late ? rec->late_stop_ms : rec->expire_ms) != 0 &&
         (is_queued || rec->status[0] == 'A')) {
         l->n_expiring++;
         if (!index_has(index_key(l, ":expiry", "", key), id))
@@ -139,6 +139,11 @@ static void index_more(struct index_look *l, const char *id,
     if (is_queued && rec->times_failed > rec->times_past) {
         l->n_retrying++;
         if (!index_has(index_key(l, ":retries", "", key), id))
+            index_fail(l, id, text, key);
+    }
+    if (sim_counts_as_failed(rec, text)) {
+        l->n_failed++;
+        if (!index_has(index_key(l, ":failed", "", key), id))
             index_fail(l, id, text, key);
     }
     if (record_get(text, " wait=", value) &&
@@ -247,6 +252,8 @@ void sim_index_find(struct sim *s, const char *base,
                   key);
     if (index_size(index_key(&l, ":retries", "", key)) != l.n_retrying)
         index_say(&l, "%s has tasks that wait for no retry", key);
+    if (index_size(index_key(&l, ":failed", "", key)) != l.n_failed)
+        index_say(&l, "%s has tasks that have not failed", key);
 }
 
 void sim_index_check(struct sim *s, const struct sim_call_view *c,

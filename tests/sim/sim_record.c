@@ -411,7 +411,8 @@ void sim_check_counters(struct sim *s, const struct sim_call_view *c,
 
 int sim_is_too_late(const struct sim_task *t, int64_t now_ms)
 {
-    return t->expire_ms != 0 && t->expire_ms < now_ms && !t->is_late;
+    int64_t stop_ms = t->is_late ? t->rec.late_stop_ms : t->expire_ms;
+    return stop_ms != 0 && stop_ms < now_ms;
 }
 
 /* Too often is what somebody has set; else, three times by its own doing, of which
@@ -520,10 +521,23 @@ static int is_late_parent(const struct sim_call_view *c,
            strcmp(at + strlen(" kids=1"), t->text + (at - text)) == 0;
 }
 
+/* Returns 1 if the record has only gained the flag of cut outcomes. */
+static int is_only_cut(const char *was, const char *text)
+{
+    static const char flag[] = " brief=1";
+    return strstr(text, flag) != NULL && strstr(was, flag) == NULL &&
+           strlen(text) == strlen(was) + strlen(flag);
+}
+
 void sim_record_check(struct sim *s, const struct sim_call_view *c,
                       struct sim_task *t, const char *text, size_t len)
 {
     const struct task_state *before = &t->before;
+    if (strcmp(c->verb, "trim") == 0 && len < sizeof(t->text) &&
+        is_only_cut(t->text, text)) {
+        memcpy(t->text, text, len + 1);
+        return;
+    }
     t->before = t->rec;
     if (len >= sizeof(t->text) || task_state_decode(&t->rec, text, len) < 0)
         sim_fail(s, "the record of %s cannot be read: %s", t->id, text);
@@ -552,6 +566,12 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
         strcmp(t->rec.status, "RUNNING") == 0)
         check_started(s, t);
     check_judged(s, c, t);
+    if (t->is_late && t->of == NULL && strcmp(c->verb, "report") == 0 &&
+        strcmp(t->rec.status, "QUEUED") == 0 &&
+        t->rec.times_failed > before->times_failed && !t->rec.cast &&
+        t->rec.late && t->rec.late_stop_ms == 0)
+        sim_fail(s, "%s is retried after its stop_time without a deadline",
+                 t->id);
     follow_stopped_run(c, t);
     sim_declare_changed(s, t);
     sim_steps_changed(s, t);

@@ -245,7 +245,7 @@ static void change_deleted(struct sim *s, const struct sim_call_view *c,
     if (strcmp(reply_str(c->reply, 1, &len), "OK") != 0)
         return; /* a bulk deletion has left it */
     if (c->argc > 1)
-        sim_trim_check(s, t);
+        sim_retention_check_needs(s, t, 1);
     if (sim_is_held(&t->rec))
         sim_fail(s, "%s was deleted, but is %s", t->id, t->rec.status);
     t->exists = t->acked = 0;

@@ -77,7 +77,7 @@ until_true 20 "and the log" grep -q 'event=memory.* kept_s=[0-9]' reaper.log
 test_redis HIDDEN SET maxmemory 0 >/dev/null
 until_true 20 "with room, the shortage is over" eval '! says uses'
 
-# Other data fill the budget. Failed tasks go last, and a little of each kind stays.
+# Other data fill the budget. Failed tasks stay, and so do a few others.
 test_redis SETRANGE other $((20 * mib)) x >/dev/null
 exits "a budget" 0 "$STINT" memory --budget 20M
 until_true 30 "deleting gains nothing" says 'does not help'
@@ -85,7 +85,7 @@ advice=$("$STINT" doctor | grep -A 1 retention_shortened)
 contains "doctor says so" "deleting more finished tasks does not help" "$advice"
 contains "and leads to the living tasks" "stint list --kind later" "$advice"
 left="$(count_status COMPLETED) $(count_status FAILED)"
-[[ $left =~ ^[23][0-9]\ [23][0-9]$ ]] || fail "3 % of each kind should stay: $left"
+[[ $left =~ ^[23][0-9]\ 100$ ]] || fail "3 % and all failed tasks should stay: $left"
 sleep 2
 equal "and so nothing more goes" "$left" "$(count_status COMPLETED) $(count_status FAILED)"
 exits "no budget" 0 "$STINT" memory --budget 0
@@ -133,6 +133,36 @@ for language in python node; do
     done
     equal "and deletes them later" "2 0 0 2 2 0" "$("delete_in_$language")"
 done
+fsck_clean
+
+# ---- Failed tasks
+start_redis "$tmp/failed/socket"
+export STINT_URL=unix://$tmp/failed/socket
+cat >worker.json <<END
+{"concurrency": 4, "tasks": {"sleep_ms": {"module": "$NOOP_MODULE"},
+ "loud": {"exec": ["/bin/sh", "-c", "head -c 60000 /dev/zero | tr '\\\\0' x; exit 3"]}}}
+END
+seq 100 | sed 's/.*/{"function":"loud","id":"loud&","retry_failed":2,"retry_delay":0}/' |
+    "$STINT" queue-task --file - >/dev/null 2>>queue.log || fail "queueing"
+drain main
+is_below $((11 * mib)) test_redis || fail "each retry has kept its output"
+is_below $((7 * mib)) test_redis && fail "the last runs have lost their output"
+test_redis CONFIG SET maxmemory 7mb >/dev/null
+start_reaper
+until_true 20 "their output gives way" is_below $((7 * mib * 8 / 10)) test_redis
+equal "but they stay" 100 "$(count_status FAILED)"
+contains "with their errors" 100 "$("$STINT" errors)"
+
+test_redis CONFIG SET maxmemory 0 >/dev/null
+exits "a task to stop" 0 "$STINT" queue-task sleep_ms --id stopped --start-time +1h
+queue 400 bad main ',"depends_on":["stopped"]'
+exits "more tasks fail" 0 "$STINT" stop-task stopped
+until_true 20 "all of them" eval '[ "$(count_status FAILED)" = 500 ]'
+exits "they nearly fill a budget" 0 "$STINT" memory --budget 12M
+until_true 30 "doctor says so" eval '[[ $("$STINT" doctor) == *"failed tasks fill Redis"* ]]'
+until_true 20 "and the log" grep -q 'event=memory.*failed tasks fill Redis' reaper.log
+equal "none has gone" 500 "$(count_status FAILED)"
+kill_hard "$reaper_pid"
 fsck_clean
 
 # ---- Beside a cache, for which Redis makes room itself

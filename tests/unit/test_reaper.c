@@ -274,12 +274,18 @@ TEST(ended_tasks_are_kept_by_group)
     struct setting s;
     set_up(&s);
     reaper_add_group(&s.reaper, "main 4", 6);
-    static const char *const kept[] = {"250000", "250001"};
-    for (int i = 0; i < 2; i++) {
+    static const char *const kept[] = {"199999", "200000", "250000", "250001"};
+    /* Near the maximum, it has the failed tasks counted once a minute. */
+    for (int i = 0; i < 4; i++) {
         const char *const words[] = {"1", "", "", "", "", kept[i], "0", "0"};
         reaper_look(&s.reaper, "main~3");
         answer(&s, words, 8);
-        assert_string_equal(s.noting.name, i ? "stint_prune" : "stint_wake");
+        assert_string_equal(s.noting.name,
+                            i % 2 ? "stint_prune" : "stint_wake");
+        if (i == 1) {
+            const char *const pruned[] = {"1", "0", "0"};
+            answer(&s, pruned, 3);
+        }
     }
     assert_string_equal(s.noting.before, "250000");
     close_down(&s);

@@ -357,7 +357,7 @@ TEST(test_options_come_back)
         "\"durability\":\"replicas=2\",\"tags\":[\"x\",\"y\"],\"missed\":"
         "\"one\","
         "\"batch\":\"b\",\"after_batch\":\"c\","
-        "\"caller\":\"g~2/w@17\",\"detached\":true,"
+        "\"caller\":\"g~2/w@17\",\"detached\":true,\"failed_ttl\":12,"
         "\"on_failure\":\"next\",\"unique\":\"a\\\"b\",\"unique_for\":2.5,"
         "\"on_duplicate\":\"replace\",\"traceparent\":"
         "\"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\"}";
@@ -396,7 +396,8 @@ TEST(test_options_come_back)
         "\"batch\":null,\"after_batch\":null,"
         "\"on_failure\":\"end\",\"limits\":[],\"unique\":false,"
         "\"unique_for\":0,"
-        "\"on_duplicate\":\"keep\",\"caller\":null,\"detached\":false}");
+        "\"on_duplicate\":\"keep\",\"caller\":null,\"detached\":false,"
+        "\"failed_ttl\":1209600}");
     free(usual);
     json_decref(back);
 }

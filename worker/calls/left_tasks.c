@@ -32,7 +32,7 @@ static void on_stats(const struct redisReply *reply,
                     reply_i64(reply, STATS_REPLY_RUNNING) +
                     reply_i64(reply, STATS_REPLY_BROADCASTS);
     /* Dormant tasks wait for a signal. */
-    g->count.left -= reply_i64(reply, STATS_REPLY_DORMANT);
+    g->count.left -= reply_i64(reply, STATS_REPLY_COUNTED);
     g->count.unknown = reply_i64(reply, STATS_REPLY_PARKED);
     g->count.waiting = reply_i64(reply, STATS_REPLY_WAITING);
     g->count.ended = 0;

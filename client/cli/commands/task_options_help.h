@@ -107,9 +107,8 @@
     "                        Default: keep.\n" \
     "\n" \
     "What is kept:\n" \
-    "  --result-ttl S        How many seconds the task is kept after it has ended.\n" \
-    "                        With the default of one day, a task that has failed is\n" \
-    "                        kept for 14 days. Default: 86400.\n" \
+    "  --result-ttl S        How many seconds the task is kept after it has ended,\n" \
+    "                        unless it has failed: see --failed-ttl. Default: 86400.\n" \
     "  --discard-results     Stint keeps no result, error or output of the task, and\n" \
     "                        no history of its earlier runs.\n" \
     "  --sync-output S       The worker publishes the output of a running task every\n" \
@@ -120,4 +119,7 @@
     "                        queueing returns. 1 means in memory, and on disk within\n" \
     "                        a second if Redis has an append-only file. 2 means on\n" \
     "                        disk, 3 also on a replica, and replicas=N on N\n" \
-    "                        replicas. Default: 1.\n"
+    "                        replicas. Default: 1.\n" \
+    "  --failed-ttl S        How many seconds the task is kept after it has failed.\n" \
+    "                        Without this option, it is kept for 14 days, or for its\n" \
+    "                        --result-ttl if that is longer. Default: 1209600.\n"

@@ -103,7 +103,7 @@ struct stint_task_options {
     int priority;
     /* With 1, the task does not start until it is enabled. */
     int disabled;
-    /* How long the finished task is kept. Default: 86400. */
+    /* How long the finished task is kept, unless it has failed. Default: 86400. */
     double result_ttl_s;
     /* With 1, Stint keeps neither results nor runs. */
     int discard_results;
@@ -166,13 +166,17 @@ struct stint_task_options {
     /* Values that the run gets beside its arguments, as a JSON object of up to
      * 8 KiB. */
     const char *context;
+    /* How long the task is kept if it has failed. Default: 14 days, or
+     * result_ttl_s if that is longer. */
+    double failed_ttl_s;
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
     {sizeof(struct stint_task_options), 0, 0, 0, 0, 0, 0, 0, 0, STINT_UNSET, \
      STINT_UNSET, STINT_UNSET, 0, STINT_UNSET, STINT_UNSET, STINT_UNSET, \
      STINT_UNSET, 0, 0, 0, STINT_UNSET, STINT_UNSET, 0, 0, STINT_UNSET, 0, 0, \
-     0, STINT_UNSET, 0, 0, 0, 0, 0, 0, STINT_UNSET, 0, 0, 0, 0, 0, 0, 0}
+     0, STINT_UNSET, 0, 0, 0, 0, 0, 0, STINT_UNSET, 0, 0, 0, 0, 0, 0, 0, \
+     STINT_UNSET}
 /* clang-format on */
 
 /* A task whose options are checked, and which is ready to be queued. */
@@ -1182,6 +1186,8 @@ struct stint_stats {
     /* 1 if the relay is one of `due`, and 1 if it is one of `assigned` and
      * `running`. */
     int64_t relay_due, relay_taken;
+    /* Those of `retained` that have failed. */
+    int64_t failed_kept;
 };
 
 /* Receives the counts of one group. Return non-zero to stop. */

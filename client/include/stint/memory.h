@@ -38,8 +38,11 @@ struct stint_shortage {
      * has deleted none early within the last hour. */
     double kept_s;
     /* 1 if the shard is above the share, and deleting finished tasks gains
-     * nothing. Unfinished tasks, needed results or other data fill it then. */
+     * nothing. Failed or unfinished tasks, needed results or other data fill it
+     * then. */
     int is_stuck;
+    /* 1 if it is stuck, and failed tasks take a quarter of its limit or more. */
+    int is_full_of_failed;
 };
 
 /* Receives one shard. Return non-zero to stop. */

@@ -41,6 +41,7 @@ enum trouble_code {
     TROUBLE_LIMIT_STRAY,
     TROUBLE_RUNS_FAILING,
     TROUBLE_TASKS_RETRYING,
+    TROUBLE_FAILED_PILING_UP,
     TROUBLE_RELEASE_FAILING,
     TROUBLE_SCHEDULE_FAILING,
     TROUBLE_SCHEDULE_LATE,
@@ -67,7 +68,7 @@ struct trouble_words {
 };
 extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved,
     trouble_errors_gone, trouble_flood_of_workflows, trouble_function_busy,
-    trouble_behind_limits, trouble_limit_paused;
+    trouble_behind_limits, trouble_limit_paused, trouble_memory_of_failed;
 
 /* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
 struct trouble_facts {
@@ -157,6 +158,7 @@ int trouble_look_releases(struct trouble_look *l);
 int trouble_look_declared(struct trouble_look *l);
 int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g);
+int trouble_look_failed(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_schedules(struct trouble_look *l,
                            const struct trouble_group *g);

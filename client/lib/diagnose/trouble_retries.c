@@ -98,3 +98,13 @@ int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g)
         return -1;
     return l->o.with_fading ? retries_judge(l, g->name, 1) : 0;
 }
+
+int trouble_look_failed(struct trouble_look *l, const struct trouble_group *g)
+{
+    int64_t n = g->stats.failed_kept;
+    if (n * 100 >= (int64_t)RETAINED_MAX * FAILED_WARN_PERCENT)
+        trouble_tell(l, &(struct trouble_facts){
+                            TROUBLE_FAILED_PILING_UP, .group = g->name, .n = n,
+                            .of = RETAINED_MAX, .value = (double)n});
+    return 0;
+}

@@ -183,7 +183,12 @@ int trouble_look_shards(struct trouble_look *l)
 
 static int shortage_tell(const struct stint_shortage *shortage, void *arg)
 {
-    if (shortage->kept_s > 0)
+    if (shortage->is_full_of_failed)
+        trouble_tell(
+            arg, &(struct trouble_facts){TROUBLE_FAILED_PILING_UP,
+                                         .shard = shortage->shard,
+                                         .words = &trouble_memory_of_failed});
+    else if (shortage->kept_s > 0)
         trouble_tell(
             arg,
             &(struct trouble_facts){

@@ -169,6 +169,10 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
         RETRY_NOW},
+    [TROUBLE_FAILED_PILING_UP] = {"failed_piling_up", WARNING, "runs",
+        "failed tasks are about to run out of room",
+        "group {group} keeps {n} failed tasks, and above {of} the oldest are deleted",
+        "`stint errors[ --group {group}]` shows why they have failed. Requeue or delete them, or give them a shorter failed_ttl"},
     [TROUBLE_RELEASE_FAILING] = {"release_failing", WARNING, "errors",
         "a release has brought a new error",
         "release {subject} has brought a new error in {name}, of group {group}",
@@ -210,6 +214,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
 const struct trouble_words trouble_memory_stuck = {
     "memory is short in " REDIS ", and deleting more finished tasks does not help: unfinished tasks, needed results or other data fill it",
     "raise maxmemory. " FIND_TASKS ". A task also keeps the results of the tasks and batches that it waits for"};
+const struct trouble_words trouble_memory_of_failed = {
+    "failed tasks fill " REDIS ". None of them is deleted early, so it will refuse new tasks when it is full", NULL};
 const struct trouble_words trouble_flood_of_workflows = {NULL,
     "start more workers. Workflows of {detail} have called these tasks. If they are a mistake, run `{command}`. "
     "That stops every workflow of {detail} that waits for a child, also an older one, which `stint requeue-task ID` lets go on"};

@@ -165,7 +165,8 @@ struct trouble_group *trouble_group_find(const struct trouble_look *l,
 static int may_have_trouble(const struct stint_stats *t)
 {
     return t->queued + t->unknown + t->due_held + t->disabled + t->assigned +
-               t->running + t->waiting + t->broadcasts + t->failed_runs >
+               t->running + t->waiting + t->broadcasts + t->failed_runs +
+               t->failed_kept >
            0;
 }
 
@@ -191,6 +192,7 @@ static const struct {
     {"waits", trouble_look_waits},
     {"runs", trouble_look_runs},
     {"retries", trouble_look_retries},
+    {"failed tasks", trouble_look_failed},
     {"schedules", trouble_look_schedules},
     {"workflows", trouble_look_workflows},
 };

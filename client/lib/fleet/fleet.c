@@ -403,6 +403,7 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
     t->stopped += reply_i64(r, STATS_REPLY_STOPPED);
     t->expired += reply_i64(r, STATS_REPLY_EXPIRED);
     t->retained += reply_i64(r, STATS_REPLY_RETAINED);
+    t->failed_kept += reply_i64(r, STATS_REPLY_COUNTED);
     int64_t oldest = reply_i64(r, STATS_REPLY_OLDEST_DUE);
     int64_t now_ms = reply_i64(r, 0) / 1000;
     if (oldest != 0 && now_ms - oldest > t->oldest_due_ms)

@@ -38,7 +38,8 @@ int stint_memory(stint *s, struct stint_memory *memory, stint_shortage_fn fn,
             .used_bytes = reply_i64(r, i + USED),
             .limit_bytes = reply_i64(r, i + LIMIT),
             .kept_s = (double)reply_i64(r, i + KEPT) / 1000,
-            .is_stuck = reply_i64(r, i + STUCK) == 1};
+            .is_stuck = reply_i64(r, i + STUCK) > 0,
+            .is_full_of_failed = reply_i64(r, i + STUCK) == 2};
         if (fn(&shortage, arg) != 0)
             break;
     }

@@ -1,32 +1,35 @@
--- trim: deletes ended tasks before their time, because Redis is short of memory. It also measures
--- the ended tasks that stay, from which the reaper decides what goes next (reaper/reaper_memory.c).
--- A call is one step of a sweep (features/trimming.lua).
+-- trim: deletes ended tasks before their time, or cuts the outcomes of failed runs, because Redis is
+-- short of memory. It also measures what stays, from which the reaper decides what goes next
+-- (reaper/shard.c). A call is one step of a sweep (features/trimming.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
 -- Arguments: <kind:completed|failed|none> <from> <bytes> <completed_by> <failed_by>
---   ARGV[3] kind          Which tasks to delete. `failed` means FAILED and TIMEOUT, and
---                         `completed` all other end states.
+--   ARGV[3] kind          With `completed`, the call deletes finished tasks that have not failed.
+--                         With `failed`, it cuts the runs of failed tasks, and of tasks that wait
+--                         for a retry.
 --   ARGV[4] from          0 in the first call, and then `next` of the last reply.
 --   ARGV[5] bytes         The call stops when it has freed about so much.
 --   ARGV[6] completed_by  Of the kind `completed`, only tasks that ended by this time are
 --                         deleted. It is in ms since the epoch.
 --   ARGV[7] failed_by     The same for the kind `failed`.
 -- Reply: <now_us> <deleted> <next> <freed> <newest> <completed_bytes> <completed_oldest>
---        <failed_bytes> <failed_oldest> <asked:0|1> <expiring>
+--        <failed_bytes> <failed_oldest> <asked:0|1> <expiring> <owed>
 --   deleted           How many tasks the call has deleted.
 --   next              Where to go on. It is empty if the call has reached the last finished task.
---   freed             About how many bytes the deleted tasks took.
+--   freed             About how many bytes the call has freed.
 --   newest            The latest end of a deleted task, or 0.
 --   completed_bytes   The size of the tasks of the kind `completed` that the call has passed,
 --                     unless it knows that they must stay.
 --   completed_oldest  The earliest end of these tasks, or 0.
---   failed_bytes      Like `completed_bytes`, for the kind `failed`.
+--   failed_bytes      About how many bytes the kind `failed` would free of the tasks that the
+--                     call has passed.
 --   failed_oldest     Like `completed_oldest`, for the kind `failed`.
 --   asked             1 if the call has posted messages, which ask other parts whether they need
 --                     a task.
 --   expiring          In how many keys at most the group keeps the ids of deleted tasks. These
 --                     keys expire, so Redis may evict them.
+--   owed              The size of the failed tasks that the call has passed.
 -- Refuses: INVALID
 -- end generated: call
 local num = require('base.numbers').num
@@ -57,5 +60,5 @@ return function(KEYS, ARGV)
     return {num(now_us), num(#s.ids), s.next and num(s.next) or '', num(s.freed), num(s.newest),
             num(completed.bytes), num(completed.oldest or 0),
             num(failed.bytes), num(failed.oldest or 0), w.posted and '1' or '0',
-            num(kept_ids.count_keys(kept_ids.hours_of(w.base, now)))}
+            num(kept_ids.count_keys(kept_ids.hours_of(w.base, now))), num(s.owed)}
 end

@@ -16,7 +16,8 @@
 --   recover   When the next lease of a worker ends.
 --   prune     When `prune` next has something to delete.
 --   fire      When the next broadcast is due.
---   retained  How many finished tasks are kept.
+--   retained  How many failed tasks count against `keep` of `prune`, or how many other finished
+--             tasks do, if these are more.
 --   messages  How many messages wait for delivery.
 --   endings   How many finished tasks have children that are not told yet.
 --   activity  A word that changes whenever a task is queued, started or reported.
@@ -36,6 +37,7 @@ local batches = require 'features.batches'
 local breaker = require 'features.breaker'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
+local maxima = require 'features.maxima'
 local settings = require 'features.settings'
 local trimming = require 'features.trimming'
 
@@ -120,7 +122,7 @@ return function(KEYS, ARGV)
             next_end_of_lease(base, ARGV[3]) or '',
             next_prune(base, now) or '',
             next_broadcast or '',
-            num(redis.call('ZCARD', base .. keys.FINISHED)),
+            num(math.max(maxima.count(base, now))),
             num(redis.call('ZCARD', base .. keys.MESSAGES)),
             num(redis.call('ZCARD', base .. keys.ENDINGS)),
             activity(base),

@@ -4,7 +4,7 @@
 -- begin generated: call
 -- FLAGS: no-writes
 -- Arguments: none
--- Reply: <now_us> <share> <budget> [<shard> <used> <limit> <kept> <stuck:0|1>]...
+-- Reply: <now_us> <share> <budget> [<shard> <used> <limit> <kept> <stuck:0|1|2>]...
 --   share   Finished tasks are deleted early above so many percent of a shard's `maxmemory`. 0
 --           means never.
 --   budget  The bytes that stand for `maxmemory` where that is 0, or else 0.
@@ -13,7 +13,8 @@
 --   limit   Its `maxmemory`, or the budget.
 --   kept    For about how many ms the shard keeps finished tasks. It is 0 if none has been
 --           deleted early.
---   stuck   1 if the shard is above the share, and deleting finished tasks does not help.
+--   stuck   1 if the shard is above the share, and deleting finished tasks does not help. 2 if
+--           failed tasks are a large part of what fills it.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num

@@ -4,7 +4,7 @@
 -- begin generated: call
 -- FLAGS: allow-oom
 -- Arguments: limits <share> <budget>
---        or: short <lasts> [<shard> <used> <limit> <kept> <stuck:0|1>]...
+--        or: short <lasts> [<shard> <used> <limit> <kept> <stuck:0|1|2>]...
 --   ARGV[4] share   As in `fleet_memory`. If it is empty, it stays as it is.
 --   ARGV[5] budget  As in `fleet_memory`. If it is empty, it stays as it is.
 --   ARGV[4] lasts   For how many ms `fleet_memory` returns these shards.

@@ -6,7 +6,7 @@
 --   ARGV[3] extra  A further count that the reply is to have.
 -- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
---        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers> <failed_runs> <due_held>
+--        <broadcasts> <paused> <events> [<parts> [<counted> [<breakers> <failed_runs> <due_held>
 --        <idle:0|1> <behind> <behind_wait> [<outbox_wait> <outbox_refused> <relay_due:0|1>
 --        <relay_taken:0|1>]]]]
 --   queued          How many tasks are QUEUED.
@@ -34,8 +34,8 @@
 --                   set.
 --   parts           How many parts the group once had, if that was more than today. The parts
 --                   that it has given up still hold their counts of finished tasks.
---   dormant         How many tasks are due in over five years. The reply has this only if the
---                   call asks for it.
+--   counted         With `dormant`, how many tasks are due in over five years. With `breakers`,
+--                   how many failed tasks are kept.
 --   breakers        How many breakers are open. The reply has this only if the call asks for it.
 --   failed_runs     How many runs have ever failed or timed out, whether or not a retry followed.
 --                   A task that has failed without a run counts as one.
@@ -105,7 +105,8 @@ return function(KEYS, ARGV)
     if counts.dormant then
         reply[#reply + 1] = num(counts.dormant)
     elseif ARGV[3] == 'breakers' then
-        reply[#reply + 1], reply[#reply + 2] = '', num(count_open_breakers(base, now))
+        reply[#reply + 1] = num(redis.call('ZCARD', base .. keys.FAILED))
+        reply[#reply + 1] = num(count_open_breakers(base, now))
         local _, failed_runs, timeout_runs, steps = measures.requeued_runs(base)
         reply[#reply + 1] = num((failed or 0) + (timeout or 0) + failed_runs + timeout_runs + steps)
         reply[#reply + 1] = num(counts.due_held)

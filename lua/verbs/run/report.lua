@@ -47,6 +47,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local outcomes = require 'task.outcomes'
 local retention = require 'task.retention'
 local recent = require 'task.recent'
 local series = require 'task.series'
@@ -166,6 +167,9 @@ end
 -- Ends one run, whatever rules its task has.
 local function end_run(c, id, r, result, outcome)
     local w, now, status = c.w, c.now, result.status
+    if result.digest and result.has_failed then
+        outcomes.cut_alike(w, id, r, result.digest, outcome)
+    end
     if (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
         return -- The breaker has queued the task again.
     elseif result.awaits then
@@ -228,7 +232,7 @@ local function end_simple(c, from)
     local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
     local i, n_states, n_running, n_finished = from, #states, #running, #finished
     local text, word, result, status, record, rules, start, unique_key, line, event
-    local kept_until, has_children, drops_key
+    local kept_until, has_children, drops_key, failed
     -- Neighbours often have the same record or the same result, and then share the work on it.
     -- From the index `first` on, the tasks have the same result, rules and start.
     local first, first_result, first_rules, first_start = from, nil, nil, nil
@@ -262,6 +266,7 @@ local function end_simple(c, from)
                 end
                 first, first_result, first_rules, first_start = i, result, rules, start
                 kept_until = num(c.now + (rules.result_ttl or DAY))
+                failed = result.has_failed and writer.list(w, 'ZADD', w.base .. keys.FAILED)
                 has_children, drops_key = rules.has_children, not rules.unique_for
             end
             event = w.events ~= false and events.id_list(w, status, c.worker, match(ticket, '^%d+'),
@@ -275,6 +280,9 @@ local function end_simple(c, from)
             c.outcomes = c.outcomes or writer.list(w, 'HSET', w.base .. keys.RUN)
             local n = #c.outcomes
             c.outcomes[n + 1], c.outcomes[n + 2] = id, outcome
+        end
+        if failed then
+            failed[#failed + 1], failed[#failed + 2] = c.now_text, id
         end
         if event then
             event[#event + 1] = id

@@ -94,6 +94,7 @@ const FIELDS = {
     caller: {kind: "CALLER", error: "must be PART/ID@LIFE, as the step of a workflow has returned it", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
     detached: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "detached", isAsGiven: false},
     context: {kind: "OBJECT", error: "must be a JSON object", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
+    failed_ttl: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 1209600, choices: [], rule: "fttl", isAsGiven: true},
 };
 // The defaults that differ for a task with a cronline.
 const CRONLINE_DEFAULTS = {"repeats": 0, "on_failure": "next"};
@@ -104,7 +105,7 @@ const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "t
 // Those of them that the script queue_task is told, and under which key.
 const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
 // The options that a status shows after its own fields.
-const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached"];
+const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached", "failed_ttl"];
 // The counts of a status, and their keys in a state record.
 const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];
 // Pairs of schema/synonyms.toml: " other=own ", without underscores.
@@ -120,15 +121,16 @@ const SYNONYMS =
     "attempts=retryfailed autoretryfor=retryon " +
     "defaultretrydelay=retrydelay backoff=retrybackoff " +
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " +
-    "removeoncomplete=resultttl removeonfail=resultttl " +
-    "ignoreresult=discardresults ratelimit=limits limiter=limits " +
-    "concurrency=limits ratelimit=limit deduplication=unique " +
-    "concurrency=running max=rate duration=per since=from app=celery " +
-    "a=celery c=concurrency hostname=name n=name l=loglevel " +
-    "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus " +
-    "promote=runnow beat=schedules inspect=workers flower=broker " +
-    "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask " +
-    "remove=deletetask retry=requeue cancel=stop revoke=stop ";
+    "removeoncomplete=resultttl failurettl=failedttl " +
+    "removeonfail=failedttl ignoreresult=discardresults ratelimit=limits " +
+    "limiter=limits concurrency=limits ratelimit=limit " +
+    "deduplication=unique concurrency=running max=rate duration=per " +
+    "since=from app=celery a=celery c=concurrency hostname=name n=name " +
+    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss " +
+    "result=taskstatus promote=runnow beat=schedules inspect=workers " +
+    "flower=broker add=queuetask enqueue=queuetask call=queuetask " +
+    "revoke=stoptask remove=deletetask retry=requeue cancel=stop " +
+    "revoke=stop ";
 
 module.exports = {ANNOUNCED, ARGS_BYTES_MAX, CALL_DEADLINE_MS, CAUSE_BYTES_MAX, CHUNK_BYTES_MAX,
                   CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX, CHUNK_TIED_MAX,

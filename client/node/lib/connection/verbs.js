@@ -44,7 +44,7 @@ const STATS_REPLY = {
     PAUSED: 18,
     EVENTS: 19,
     PARTS: 20,
-    DORMANT: 21,
+    COUNTED: 21,
     BREAKERS: 22,
     FAILED_RUNS: 23,
     DUE_HELD: 24,

@@ -22,7 +22,7 @@ const SIMPLE = new Set([
     'function', 'task_name', 'group_name', 'start_time', 'stop_time', 'timeout', 'repeats',
     'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff',
     'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results',
-    'max_crashes', 'sync_output', 'tags', 'traceparent', 'on_failure']);
+    'failed_ttl', 'max_crashes', 'sync_output', 'tags', 'traceparent', 'on_failure']);
 
 /** What follows from the options apart from those of OWN. Tasks share it, so nobody may
  * change it.

@@ -99,6 +99,7 @@ FIELDS = {
     'caller': Field('CALLER', 'must be PART/ID@LIFE, as the step of a workflow has returned it'),
     'detached': Field('FLAG', 'must be true or false', default=False, rule='detached'),
     'context': Field('OBJECT', 'must be a JSON object'),
+    'failed_ttl': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=1209600, rule='fttl', is_as_given=True),
 }
 # The defaults that differ for a task with a cronline.
 CRONLINE_DEFAULTS = {'repeats': 0, 'on_failure': 'next'}
@@ -109,7 +110,7 @@ STORED = ('task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 
 # Those of them that the script queue_task is told, and under which key.
 ANNOUNCED = {'cronline': 'cron', 'caller': 'caller', 'limits': 'limit', 'after_batch': 'behind', 'batch': 'batch'}
 # The options that a status shows after its own fields.
-SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller', 'detached')
+SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl')
 # The counts of a status, and their keys in a state record.
 COUNTS = {'times_run': 'run', 'times_failed': 'failed'}
 # Pairs of schema/synonyms.toml: " other=own ", without underscores.
@@ -125,12 +126,13 @@ SYNONYMS = (
     "attempts=retryfailed autoretryfor=retryon "
     "defaultretrydelay=retrydelay backoff=retrybackoff "
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
-    "removeoncomplete=resultttl removeonfail=resultttl "
-    "ignoreresult=discardresults ratelimit=limits limiter=limits "
-    "concurrency=limits ratelimit=limit deduplication=unique "
-    "concurrency=running max=rate duration=per since=from app=celery "
-    "a=celery c=concurrency hostname=name n=name l=loglevel "
-    "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus "
-    "promote=runnow beat=schedules inspect=workers flower=broker "
-    "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask "
-    "remove=deletetask retry=requeue cancel=stop revoke=stop ")
+    "removeoncomplete=resultttl failurettl=failedttl "
+    "removeonfail=failedttl ignoreresult=discardresults ratelimit=limits "
+    "limiter=limits concurrency=limits ratelimit=limit "
+    "deduplication=unique concurrency=running max=rate duration=per "
+    "since=from app=celery a=celery c=concurrency hostname=name n=name "
+    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss "
+    "result=taskstatus promote=runnow beat=schedules inspect=workers "
+    "flower=broker add=queuetask enqueue=queuetask call=queuetask "
+    "revoke=stoptask remove=deletetask retry=requeue cancel=stop "
+    "revoke=stop ")

@@ -61,8 +61,8 @@ class Options(TypedDict, total=False):
     disabled: bool | None
     """The task does not start until it is enabled."""
     result_ttl: float | timedelta | None
-    """How many seconds the task is kept after it has ended. With the default of
-    one day, a task that has failed is kept for 14 days. Default: 86400."""
+    """How many seconds the task is kept after it has ended, unless it has
+    failed: see `failed_ttl`. Default: 86400."""
     discard_results: bool | None
     """Stint keeps no result, error or output of the task, and no history of its
     earlier runs."""
@@ -132,3 +132,7 @@ class Options(TypedDict, total=False):
     context: dict[str, Any] | None
     """Values that travel with the task, such as a tenant, as a JSON object of
     up to 8 KiB. The run gets them beside its arguments."""
+    failed_ttl: float | timedelta | None
+    """How many seconds the task is kept after it has failed. Without this
+    option, it is kept for 14 days, or for its `result_ttl` if that is longer.
+    Default: 1209600."""

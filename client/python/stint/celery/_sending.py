@@ -26,7 +26,8 @@ from ._message import Message
 BACKSTOP_S = 2
 NO_TIMEOUT_S = 3650 * 86400  # the most that a worker takes
 _OWN_OPTIONS = ("unique", "unique_for", "on_duplicate", "limits", "tags",
-                "task_name", "result_ttl", "sync_output", "durability")
+                "task_name", "result_ttl", "failed_ttl", "sync_output",
+                "durability")
 _UNIQUE = _OWN_OPTIONS[:3]
 # After a crash, a timeout or a lost worker, Stint gives the task another run.
 # That run decides what follows: see _running.py.
