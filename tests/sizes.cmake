@@ -16,7 +16,7 @@ set(quick_python
   aio calling child client control corner_cases gather package queueing readme seal
   threads vectors workflow_threads workflow_timeouts workflow_worker)
 set(quick_node
-  client context corner_cases gather job json readme reply_order schedules seal
+  client context corner_cases doubts gather job json readme reply_order schedules seal
   vectors worker workflow_worker)
 list(TRANSFORM quick_system PREPEND system/test_)
 list(TRANSFORM quick_python PREPEND python/test_)

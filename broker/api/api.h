@@ -30,8 +30,6 @@ bool request_allows(struct http_call *c, const char *query, const char *body);
 /* The header of an answer that has a warning. */
 #define API_WARNING "Stint-Warning"
 
-/* Warns if the query has other names than these. */
-void query_warn(struct http_call *c, const char *query);
 /* Checks that the object has only these names. */
 bool object_allows(struct http_call *c, const json_t *o, const char *names);
 /* Reads a number of the query; *n is `otherwise` if it is not there. */

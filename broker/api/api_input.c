@@ -104,22 +104,6 @@ bool request_allows(struct http_call *c, const char *query, const char *body)
     return errors_answer(c, errors);
 }
 
-/* The header repeats no name of the request, which may hold any byte. */
-void query_warn(struct http_call *c, const char *query)
-{
-    char text[STINT_ERROR_LEN];
-    const char *name;
-    for (size_t i = 0; (name = call_query_name(c, i)); i++) {
-        if (words_have(query, name))
-            continue;
-        snprintf(text, sizeof text,
-                 "an unknown parameter is ignored; this route takes %s",
-                 *query ? query : "none");
-        call_header(c, API_WARNING, text);
-        return;
-    }
-}
-
 bool object_allows(struct http_call *c, const json_t *o, const char *names)
 {
     json_t *errors = json_new_object();

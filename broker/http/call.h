@@ -29,7 +29,6 @@ enum route_flags {
     ROUTE_OPEN = 8,    /* answered without authentication (healthz, readyz) */
     ROUTE_STREAM = 16, /* server-sent events: not by a handler, see stream.h */
     ROUTE_INLINE = 32, /* runs on the loop: `s` is NULL, it must not wait */
-    ROUTE_LENIENT = 128, /* an unknown parameter gets a warning, and not 400 */
     ROUTE_COSTLY = 1024, /* with ROUTE_SHARED: its answers are kept longer */
     ROUTE_SHARED =
         64 /* the same for everybody: see shared_answers.h. It must not look

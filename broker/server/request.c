@@ -430,9 +430,7 @@ static void request_route(struct http_call *c)
 static void request_arguments(struct http_call *c)
 {
     const struct route_arguments *a = route_arguments_of(c->route);
-    if (a != NULL && c->route->flags & ROUTE_LENIENT)
-        query_warn(c, a->query);
-    else if (a != NULL)
+    if (a != NULL)
         request_allows(c, a->query, a->body);
 }
 

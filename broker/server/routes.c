@@ -18,9 +18,8 @@ static const struct route routes[] = {
      handle_login},
     {"POST", "/logout", ROLE_READ, ROUTE_BODY, handle_logout},
 
-    {"GET", "/api/v1", ROLE_READ, ROUTE_LENIENT, handle_root},
-    {"GET", "/api/v1/autoscale", ROLE_READ, ROUTE_SHARED | ROUTE_LENIENT,
-     autoscale_get},
+    {"GET", "/api/v1", ROLE_READ, 0, handle_root},
+    {"GET", "/api/v1/autoscale", ROLE_READ, ROUTE_SHARED, autoscale_get},
     {"GET", "/api/v1/openapi.json", ROLE_READ, 0, api_openapi},
     {"GET", "/api/v1/overview", ROLE_READ, ROUTE_SHARED, api_overview},
     {"GET", "/api/v1/memory", ROLE_READ, ROUTE_SHARED, api_memory},
@@ -135,8 +134,7 @@ static const struct route routes[] = {
     {"GET", "/api/v1/events", ROLE_READ, 0, api_events},
     {"GET", "/api/v1/events/newest", ROLE_READ, ROUTE_SHARED,
      api_events_newest},
-    {"GET", "/api/v1/events/stream", ROLE_READ, ROUTE_STREAM | ROUTE_LENIENT,
-     NULL},
+    {"GET", "/api/v1/events/stream", ROLE_READ, ROUTE_STREAM, NULL},
 };
 #define ROUTES (sizeof(routes) / sizeof(*routes))
 

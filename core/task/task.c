@@ -289,6 +289,12 @@ stint_task *stint_task_from_json(const char *json, size_t len,
     json_error_t why;
     errors = errors != NULL ? errors : &own;
     errors->n = 0;
+    if (json_is_larger(json, len, PAYLOAD_BYTES_MAX)) {
+        errors_add(errors, "args", "too big: with vars more than %d bytes",
+                   ARGS_BYTES_MAX);
+        errors_sum_up(errors, err);
+        return NULL;
+    }
     json_t *object =
         json_read(json, len, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &why);
     if (object == NULL && errno == ENOMEM) {

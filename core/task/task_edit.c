@@ -46,6 +46,12 @@ json_t *task_edit_read(const char *json, struct stint_errors *errors,
 {
     const char *name;
     json_error_t why;
+    if (json_is_larger(json, strlen(json), PAYLOAD_BYTES_MAX)) {
+        errors_add(errors, "args", "too big: with vars more than %d bytes",
+                   ARGS_BYTES_MAX);
+        err_set(err, STINT_INVALID, "args: %s", errors->at[0].text);
+        return NULL;
+    }
     json_t *v, *o = json_read(json, strlen(json), JSON_REJECT_DUPLICATES, &why);
     if (o == NULL && errno == ENOMEM) {
         no_memory(err);

@@ -23,9 +23,6 @@
 #define TIME_DIGITS                                                            \
     "as a number it means seconds since the epoch; "                           \
     "write a date as 2026-12-25T00:00:00Z"
-#define TIME_EARLY                                                             \
-    "is before 1990, because a number means seconds since 1970: "              \
-    "write \"+300s\" or \"+5m\""
 
 /* ---- Readers: 0, or -1 for a wrong value -------------------------------- */
 
@@ -153,18 +150,16 @@ static int time_parse(const json_t *v, struct task_time *t)
 }
 
 /* Reads a time. It refuses a number that spells a date, such as 20261225, which
- * is hardly meant as a day in 1970. It also refuses a number below the option's
- * least, but for 0 and 1, which programs pass for "at once". */
-static int time_read(const json_t *v, const struct field *d,
-                     struct task_time *t)
+ * is hardly meant as a day in 1970. It also refuses a number before 1990, but
+ * for 0. */
+static int time_read(const json_t *v, struct task_time *t)
 {
     const char *text = json_string_value(v);
     if (time_parse(v, t))
         return -1;
     if (text != NULL && text[strspn(text, "0123456789.")] != '\0')
         return 0;
-    int is_early = t->ms > 1000 && (double)t->ms < d->min * 1000;
-    return is_early || time_spells_date(t->ms) ? -1 : 0;
+    return time_is_early(t->ms) || time_spells_date(t->ms) ? -1 : 0;
 }
 
 static int flag_read(const json_t *v, int64_t *flag)
@@ -294,7 +289,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_GROUP: return text_read(v, d->kind, at);
     case FIELD_ARRAY:
     case FIELD_OBJECT: return tree_read(v, d->kind, at);
-    case FIELD_TIME: return time_read(v, d, at);
+    case FIELD_TIME: return time_read(v, at);
     case FIELD_TIMEOUT: return timeout_read(v, d, at);
     case FIELD_SECONDS: return seconds_read(v, d, at);
     case FIELD_COUNT: return count_read(v, d, at);
@@ -539,6 +534,10 @@ static int put_tree(json_t *object, const char *name, const char *text,
     json_error_t why;
     if (text == NULL)
         return 0;
+    if (json_is_larger(text, strlen(text), PAYLOAD_BYTES_MAX)) {
+        errors_add(errors, name, "too big: more than %d bytes", ARGS_BYTES_MAX);
+        return 0;
+    }
     json_t *v = json_read(text, strlen(text),
                           JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &why);
     if (v == NULL && errno == ENOMEM)

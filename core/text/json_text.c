@@ -225,3 +225,21 @@ int json_is_deeper(json_t *v, int most)
             return 1;
     return 0;
 }
+
+int json_is_larger(const char *text, size_t len, size_t most)
+{
+    size_t marks = 0, quoted = 0; /* An escape writes one byte as six. */
+    int is_quoted = 0;
+    for (size_t i = 0; len > most && i < len; i++) {
+        is_quoted ^= text[i] == '"';
+        if (is_quoted) {
+            quoted++;
+            i += text[i] == '\\';
+        } else if (text[i] == ',') {
+            marks += 2; /* and a byte of the value before it */
+        } else {
+            marks += text[i] == '[' || text[i] == '{';
+        }
+    }
+    return marks + quoted / 6 > most;
+}

@@ -30,6 +30,10 @@ void json_fault_write(char text[static JSON_FAULT_LEN],
 /* json_dumps, which leaves out keys there was no memory for (2.14), and writes
  * reals with 17 digits. free() it; NULL: out of memory. */
 char *json_write(const json_t *v, size_t flags);
+/* Returns 1 if the text certainly has more than `most` bytes, however compactly it
+ * is written. Ask before you parse a large text, because its tree may need fifty
+ * times its size. */
+int json_is_larger(const char *text, size_t len, size_t most);
 /* Has it more levels of arrays and objects than that? */
 int json_is_deeper(json_t *v, int most);
 

@@ -278,5 +278,6 @@ int time_text_is_seconds(const char *text)
     int64_t ms;
     int relative;
     return text[strspn(text, "0123456789.")] == '\0' &&
-           time_text_read(text, &ms, &relative) == 0 && !time_spells_date(ms);
+           time_text_read(text, &ms, &relative) == 0 && !time_spells_date(ms) &&
+           !time_is_early(ms);
 }

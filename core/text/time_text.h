@@ -31,6 +31,15 @@ static inline int time_has_ten_digits(int64_t ms)
 {
     return ms >= INT64_C(1000000000000) && ms < INT64_C(10000000000000);
 }
+/* Returns 1 if a time that was given as a number is before 1990, and not 0. Such a
+ * number is meant as a distance. */
+static inline int time_is_early(int64_t ms)
+{
+    return ms > 0 && ms < INT64_C(631152000000);
+}
+#define TIME_EARLY                                                             \
+    "is before 1990, because a number means seconds since 1970: "              \
+    "write \"+300s\" or \"+5m\""
 /* Returns 1 if a number of seconds since the epoch deserves a warning, because
  * it is more than ten years from now. It may be meant as a distance. */
 static inline int time_is_far(double seconds, int64_t now_ms)

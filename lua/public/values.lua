@@ -110,12 +110,13 @@ function READERS.object(json)
     return match(json, '^{') and json
 end
 
--- The clients warn of a number that is meant as a distance. A script cannot warn, so it refuses.
+local YEAR_1990 = 631152000 -- A smaller number, other than 0, is meant as a distance.
+
 function READERS.time(json)
     local given = syntax.text_of(json) or tonumber(json)
     local time = given and times.read(given)
     local seconds = time and tonumber(match(given, '^[%d.]+$') or 0) or 0
-    if seconds > 1 and seconds < options.BY_NAME.stop_time.least then
+    if seconds > 0 and seconds < YEAR_1990 then
         return nil, 'is before 1990, because a number means seconds since 1970: write "+300s" or "+5m"'
     end
     return time

@@ -72,10 +72,6 @@ class Add(unittest.TestCase):
             ours, theirs = ("{%s%d:%s}" % (who, i, v.get("group", "main"))
                             for who in "ab")
             with self.subTest(v["name"]):
-                if v["name"].startswith("a small number"):  # Clients warn.
-                    self.assertIn("start_time: is before 1990",
-                                  refusal(fcall, "add", "t", text))
-                    continue
                 try:
                     id = redis.command("FCALL", "stint_add", "1", ours, text)
                 except Refusal as why:

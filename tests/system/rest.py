@@ -216,13 +216,13 @@ def bad_tasks():
             ({"function": "echo", "durability": 9}, "durability"),
             ({"function": "echo", "periood": 1}, "periood")]:
         c.refused("POST", f"{API}/tasks", task, field)
-    a = c.call("POST", f"{API}/tasks", {"function": "echo", "start_time": 300,
+    a = c.call("POST", f"{API}/tasks", {"function": "echo", "start_time": 99999999999,
                                         "group_name": "early"}, 201)
     same("a number as a start", True, "since 1970" in a["warning"])
     early = f"{API}/tasks/{a['id']}?group_name=early"
-    a = c.call("PATCH", early, {"start_time": "600"}, 200)
+    a = c.call("PATCH", early, {"start_time": "99999999990"}, 200)
     same("also in an edit", True, "since 1970" in a["warning"])
-    c.call("PATCH", early, {"stop_time": 3600}, 400)
+    c.call("PATCH", early, {"start_time": 3600}, 400)
     c.call("DELETE", early, None, 200)
     a = c.call("POST", f"{API}/tasks/x/retry", {}, 404)
     same("another queue's word for a route", True,

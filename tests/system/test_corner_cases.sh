@@ -13,11 +13,15 @@ exits "a service without STINT_URL" 0 \
     sh -c 'SYSTEMD_EXEC_PID=$$ exec "$STINT" stats'
 contains "is warned" "STINT_URL is not set" "$errout"
 
-exits "times as a small and a large number" 0 "$STINT" queue-task braces \
-    --id old --args '["x"]' --start-time 1 --stop-time 99999999999
-contains "bring a warning" "the time 1 means seconds since 1970" "$errout"
-equal "and mean that" 1970-01-01T00:00:01.000Z "$(field start_time old)"
-exits "also in a filter" 0 "$STINT" list --from 1
+exits "a small number as a time" 2 "$STINT" queue-task braces --start-time 1
+contains "is refused" "is before 1990" "$errout"
+exits "also in a filter" 2 "$STINT" list --from 1
+exits "times as 0 and a large number" 0 "$STINT" queue-task braces \
+    --id old --args '["x"]' --start-time 0 --stop-time 99999999999
+contains "bring a warning" "the time 99999999999 means seconds since 1970" "$errout"
+equal "and mean that" 5138-11-16T09:46:39.000Z "$(field stop_time old)"
+exits "null as the data of a signal" 2 "$STINT" signal old --data null
+contains "is refused" "must not be null" "$errout"
 
 exits "an empty filter that destroys nothing" 0 \
     "$STINT" disable-task --matching --function braces --tag "" --yes
@@ -35,14 +39,18 @@ contains "HTTP refuses empty fields for delete" "has no value" "$(act delete)"
 contains "and ignores them for enable" '"done":1' "$(act enable)"
 for route in "" /autoscale /events/stream; do
     head=$(curl -s -I "$url/api/v1$route?_=1")
-    contains "HTTP takes an unknown parameter of /api/v1$route" "200 OK" "$head"
-    contains "and warns" "Stint-Warning: an unknown parameter" "$head"
+    contains "HTTP refuses an unknown parameter of /api/v1$route" "400 Bad" "$head"
 done
 contains "HTTP warns of the filter {}" "Stint-Warning: the filter is empty" "$(
     curl -s -i -H 'Content-Type: application/json' "$url/api/v1/tasks/actions" \
         -d '{"action": "stop", "filter": {}, "dry_run": true}')"
-equal "HTTP takes a small number as a time" 200 \
+equal "HTTP refuses a small number as a time" 400 \
     "$(curl -s -o answer -w '%{http_code}' "$url/api/v1/tasks?from=1")"
+contains "HTTP refuses null as the data of a signal" "must not be null" "$(
+    curl -s -H 'Content-Type: application/json' -d '{"data": null}' "$url/api/v1/tasks/old/signal")"
+python3 -c 'print("{\"function\":\"f\",\"args\":[" + "{}," * 5000000 + "!]}")' >huge.jsonl
+contains "a line that is too large is refused before it is parsed" "too big" "$(
+    curl -s -H 'Content-Type: application/x-ndjson' --data-binary @huge.jsonl "$url/api/v1/tasks/bulk")"
 
 exits "a worker with too few files for its slots" 0 \
     sh -c 'ulimit -n 256; exec "$@"' - \

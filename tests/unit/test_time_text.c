@@ -88,10 +88,10 @@ TEST(test_typed)
         {"2026-12-25", "write 2026-12-25T00:00:00Z"},
         {"2026-12-25 10:30", "write 2026-12-25T10:30:00Z"},
         {"2026-12-25T10:30:15", "write 2026-12-25T10:30:15Z"},
-        {"1000", "1000 is no time: write +60s"},
-        {"1", "1 is no time"},
+        {"1000", "1000 is before 1990"},
+        {"1", "1 is before 1990"},
         {"0", NULL}, /* as for programs */
-        {"20261399", "ten digits of seconds"},
+        {"20261399", "before 1990"},
         {"999999999", "ten digits of seconds"},
         {"10000000000", "ten digits of seconds"},
         {"1798156800000", "ten digits of seconds"}, /* ms */

@@ -5,8 +5,8 @@
 
 #include <stint/client.h>
 
-/* The same as stint_time_check, but it only warns of a number that spells no
- * date: scripts pass 1 for "long ago", and 99999999999 for "never". */
+/* The same as stint_time_check, but it only warns of a number after 1990 that
+ * spells no date: scripts pass 99999999999 for "never". */
 int typed_time_check(const char *text, struct stint_err *err);
 
 #endif

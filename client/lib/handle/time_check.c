@@ -45,6 +45,8 @@ int stint_time_check(const char *text, struct stint_err *err)
                        date);
     if (!is_number)
         return 0;
+    if (time_text_read(text, &ms, &relative) == 0 && time_is_early(ms))
+        return err_set(err, STINT_INVALID, "%.20s " TIME_EARLY, text);
     return err_set(err, STINT_INVALID,
                    "%.20s is no time: write +60s, 2026-12-25T18:00:00Z, or all "
                    "ten digits of seconds since the epoch",

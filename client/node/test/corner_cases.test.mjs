@@ -6,7 +6,6 @@ import test from 'node:test';
 
 import {Client, setDefaultClient, task} from '../index.js';
 import {Watches} from '../lib/control/wait.js';
-import {Driver} from './driver.mjs';
 import {Server} from './server.mjs';
 
 const server = await new Server().start();
@@ -32,36 +31,6 @@ async function stored(client) {
         ids.push(event.id);
     return ids;
 }
-
-test('a handler completes with a warning if JSON drops its result', async () => {
-    const d = new Driver(`import {task} from 'stint';
-        task('one', (run, code) => eval(code));
-        task('many', {collect: true}, (runs) => runs.map((run) => eval(run.args[0])));`,
-                         {env: {STINT_CHILD_SERVE: '1'}});
-    await d.next();
-    const kept = {
-        'new Set().add(1)': {}, '({n: 1, m: new Map([[1, 2]])})': {n: 1, m: {}},
-        '[Promise.resolve(1)]': [{}], 'new ArrayBuffer(1)': {}, 'new Date("soon")': null,
-        'new Response("x")': {}, '[{reason: new Error("oh")}]': [{reason: {}}],
-        'setTimeout(() => {}, 1)': undefined, '() => {}': undefined,
-        '(function* () {})()': {}, 'Object.assign(new Error("oh"), {code: 7})': {code: 7}};
-    for (const [code, result] of Object.entries(kept))
-        for (const name of code.includes('Error') ? ['one'] : ['one', 'many']) {
-            const run = d.run(name, [code]);
-            assert.match((await d.next()).text, /warning: the result could not be kept/, code);
-            assert.deepEqual(await d.next(),
-                             {type: 'done', run, ...result === undefined ? {} : {result}});
-        }
-    await d.end();
-});
-
-withClient('an argument that JSON drops is queued with a warning', async (client) => {
-    const warning = once(process, 'warning');
-    const job = await plain.delay({n: 1, seen: new Set([1])});
-    assert.deepEqual((await job.status()).args, [{n: 1, seen: {}}]);
-    assert.match((await warning)[0].message, /holds a Set/);
-    await assert.rejects(checked.delay({seen: new Set([1])}), /argument 1 holds a Set/);
-});
 
 withClient('calls reach Redis in the order in which they were made', async (client) => {
     await client.keepEvents(10000);
@@ -98,14 +67,6 @@ withClient('a call that fails holds up no other, and lets none overtake', async 
     assert.deepEqual(await stored(client), [first.value, last.value]);
 });
 
-withClient('a time may be a small or a large number', async (client) => {
-    const warning = once(process, 'warning');
-    const id = await client.queueTask('f', [], {start_time: 1, stop_time: 99999999999});
-    assert.equal((await client.taskStatus(id)).start_time, '1970-01-01T00:00:01.000Z');
-    assert.match((await warning)[0].message, /seconds since 1970/);
-    await assert.rejects(client.queueTask('f', [], {start_time: 20261225}), /write a date/);
-});
-
 withClient('an action that destroys nothing takes an empty filter', async (client) => {
     await client.queueTask('f');
     const filter = {function: 'f', tag: '', group: '', status: null, scheduled: false};
@@ -121,21 +82,8 @@ withClient('the filter {} stops every task, with a warning', async (client) => {
     assert.match((await warning)[0].message, /stop applies to every task/);
 });
 
-withClient('one object of options serves several methods', async (client) => {
-    const options = {group: 'shared', output: true, retry_failed: undefined};
-    const id = await client.queueTask('f', [], {group: 'shared'});
-    const warning = once(process, 'warning');
-    await client.disableTask(id, options);
-    assert.equal((await client.taskStatus(id, options)).disabled, true);
-    assert.match((await warning)[0].message, /^disableTask\(\) ignores output: unknown option/);
-    await assert.rejects(client.deleteTask(id, {dryRun: true}), /dryRun: unknown option/);
-    await client.deleteTask(id, options);
-    assert.deepEqual(await client.list(options), []);
-});
-
 withClient('a URL may have parameters of ioredis', async () => {
     await server.cli('ACL', 'SETUSER', 'ann', 'on', '>a&b', '~*', '&*', '+@all');
-    const warning = once(process, 'warning');
     const client = new Client(`${server.url}?family=0&username=ann&password=a%26b`);
     try {
         await client.queueTask('f');
@@ -143,7 +91,6 @@ withClient('a URL may have parameters of ioredis', async () => {
     } finally {
         await client.close();
     }
-    assert.match((await warning)[0].message, /ignores the parameter family/);
 });
 
 withClient('wait returns GONE for a deleted task', async (client) => {

@@ -114,15 +114,12 @@ test('a duration that looks like milliseconds', (t) => {
 });
 
 test('options behind the data', async (t) => {
-    const {mock} = t.mock.method(process, 'emitWarning', () => {});
     setDefaultClient({queueTask: () => 'id', wait() {}, taskStatus() {}});
     t.after(() => setDefaultClient(null));
     const mail = task('mail', (_run, data, more = {}) => [data, more]);
     await mail.delay({priority: 1});
     await mail.delay({to: 'ann'}, {subject: 'Hello', priority: 1});
-    assert.equal(mock.calls.length, 0);
-    await mail.delay({to: 'ann'}, {delay: 5000, attempts: 3});
-    assert.match(mock.calls[0].arguments[0], /^mail: delay\(\) takes only arguments/);
+    await assert.rejects(mail.delay({to: 'ann'}, {delay: 5000, attempts: 3}), /mail has no parameter/);
 });
 
 test('definitions', () => {

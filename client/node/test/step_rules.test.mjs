@@ -10,6 +10,8 @@ import {Run} from '../lib/worker/run.js';
 import {deploy, done, double, failureOf, flow, hang, note, outputOf, queue, resultOf, runsOf, scenario,
         t} from './scenario.mjs';
 
+const hollow = task('hollow', () => new Set([1]));
+
 scenario('each step and each stretch has the whole timeout', async () => {
     assert.equal(await resultOf(async (run) => {
         for (let i = 0; i < 9; i++) {
@@ -304,10 +306,14 @@ scenario('a return or an error beside an open child warns', async () => {
     }
 });
 
-scenario('a map warns of options, which it does not have', async () => {
-    const warned = once(process, 'warning');
-    await resultOf((run) => run.map('m', double, [1], {concurrency: 1}));
-    assert.match((await warned)[0].message, /run.map ignores a fourth argument/);
+scenario('a map refuses options, which it does not have', async () => {
+    await assert.rejects(resultOf((run) => run.map('m', double, [1], {concurrency: 1})),
+                         /run.map takes no fourth argument/);
+});
+
+scenario('a workflow may ignore the result of a child that JSON drops, but cannot use it', async () => {
+    assert.equal(await resultOf((run) => run.call('c', hollow).then(() => 1)), 1);
+    await assert.rejects(resultOf(async (run) => (await run.call('c', hollow)).size), /holds a Set/);
 });
 
 scenario('a timeout between steps gets no advice to repeat a step', async () => {

@@ -223,14 +223,13 @@ test('why knows the worker of the test', async () => {
     await t.close();
 });
 
-test('a result that JSON drops completes with a warning', async () => {
+test('a result that JSON drops completes, and reading it throws', async () => {
     const t = await testing();
     try {
         body = () => new Set([1]);
         const job = await act.delay();
-        assert.deepEqual(await job.result(), {});
-        assert.match((await job.status({output: true})).output,
-                     /the result could not be kept: it holds a Set/);
+        await assert.rejects(job.result(), /has completed, but its result could not be kept: it holds a Set/);
+        assert.equal((await job.status()).status, 'COMPLETED');
     } finally {
         await t.close();
     }

@@ -137,8 +137,8 @@ test('cron', () => {
 
 test('urls', () => {
     for (const v of vectors('urls')) {
-        if (v.error?.includes('is known, and others'))
-            continue; // only C refuses an unknown parameter
+        if (v.url.includes('socket_timeout'))
+            continue; // only C refuses a harmless parameter of another client
         Object.assign(process.env, v.env);
         try {
             if (v.error !== undefined) {

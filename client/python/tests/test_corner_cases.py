@@ -125,11 +125,12 @@ class Order(WithServer):
 
 class Accepted(WithServer):
     def test_a_time_as_a_small_or_large_number(self):
-        id = self.client.queue_task("f", start_time=1, stop_time=99999999999)
-        self.assertEqual(self.client.task_status(id)["start_time"],
-                         "1970-01-01T00:00:01.000Z")
-        self.assertRaises(stint.Refused, self.client.queue_task, "f",
-                          start_time=20261225)
+        id = self.client.queue_task("f", start_time=0, stop_time=99999999999)
+        self.assertEqual(self.client.task_status(id)["stop_time"],
+                         "5138-11-16T09:46:39.000Z")
+        for wrong in 1, 7 * 86400, 20261225:
+            self.assertRaises(stint.Refused, self.client.queue_task, "f",
+                              start_time=wrong)
 
     def test_an_empty_filter_of_an_action_that_destroys_nothing(self):
         self.client.queue_task("f")
@@ -145,12 +146,17 @@ class Accepted(WithServer):
             "ACL", "SETUSER", "ann", "on", ">a&b", "~*", "&*", "+@all")
         url = "%s?%s" % (self.server.url, urllib.parse.urlencode(
             {"socket_timeout": 3, "username": "ann", "password": "a&b"}))
-        with self.assertLogs("stint", "WARNING") as said, \
-                stint.Client(url) as client:
+        with stint.Client(url) as client:
             client.queue_task("f")
             self.assertIn("ann", [one["user"]
                                   for one in self.server.redis.client_list()])
-        self.assertIn("ignores the parameter socket_timeout", said.output[0])
+
+    def test_none_is_no_data_of_a_signal(self):
+        id = self.client.queue_task("f")
+        for call in (lambda: self.client.signal_task(id, None),
+                     lambda: self.client.signal_task(id, data=None, name="a")):
+            self.assertRaisesRegex(stint.Error, "must not be None", call)
+        self.assertEqual(self.client.signal_task(id), "KEPT")
 
 
 class PlainJson(WithServer):

@@ -109,8 +109,8 @@ class Vectors(unittest.TestCase):
 
     def test_urls(self):
         for v in load("urls.json"):
-            if "is known, and others" in v.get("error", ""):
-                continue  # only C refuses an unknown parameter
+            if "socket_timeout" in v["url"]:
+                continue  # only C refuses a harmless parameter of another client
             with self.subTest(v["url"]), \
                     mock.patch.dict(os.environ, v.get("env", {})):
                 if "error" in v:

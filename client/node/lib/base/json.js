@@ -17,6 +17,18 @@ class JsonError extends Error {
     name = 'JsonError';
 }
 
+// The JSON would have more than TEXT_MAX characters. Callers have lower bounds of their own.
+class TooLarge extends JsonError {}
+
+const TEXT_MAX = 4 << 20;
+
+/** Throws TooLarge if so many characters are too many, before more memory is spent on them.
+ * @param {number} length */
+function lengthCheck(length) {
+    if (length > TEXT_MAX)
+        throw new TooLarge(`is larger than ${TEXT_MAX} bytes`);
+}
+
 // ---- Writing ----------------------------------------------------------------
 
 // Writes a point or an exponent, so that a real stays one.
@@ -40,6 +52,7 @@ function bigintWrite(n) {
 }
 
 function stringWrite(s) {
+    lengthCheck(s.length);
     if (!/[^ !#-[\]-~]/.test(s)) // it has only ASCII that needs no escape
         return `"${s}"`;
     const text = JSON.stringify(s);
@@ -56,6 +69,8 @@ function stringWrite(s) {
 
 // Returns what JSON.stringify would write.
 function plain(v, key) {
+    if (ArrayBuffer.isView(v)) // toJSON would make an array of all its elements
+        lengthCheck(2 * v.length);
     if (v !== null && (typeof v === 'object' || typeof v === 'bigint') &&
         typeof v.toJSON === 'function')
         v = v.toJSON(key);
@@ -67,7 +82,7 @@ function plain(v, key) {
 function valueWrite(given, key, depth, onLoss) {
     const v = plain(given, key);
     const object = v ?? given; // an invalid Date has become null
-    const find = onLoss === lossRefuse ? lossOf : anyLossOf;
+    const find = onLoss === opaqueRefuse ? lossOf : anyLossOf;
     const loss = object !== null && typeof object === 'object' ? find(object) : undefined;
     if (loss !== undefined)
         onLoss(loss);
@@ -85,34 +100,45 @@ function valueWrite(given, key, depth, onLoss) {
         throw new JsonError(`is nested deeper than ${JSON_DEPTH_MAX}`);
     if (Array.isArray(v)) {
         let items = '';
-        for (let i = 0; i < v.length; i++)
+        for (let i = 0; i < v.length; i++) {
+            lengthCheck(items.length + 2 * (v.length - i));
             items += (i > 0 ? ',' : '') +
                 (valueWrite(v[i], String(i), depth + 1, onLoss) ?? 'null');
+        }
         return `[${items}]`;
     }
     const members = [];
+    let length = 0;
     for (const name of Object.keys(v)) {
         const text = valueWrite(v[name], name, depth + 1, onLoss);
         if (text !== undefined)
             members.push(stringWrite(name) + ':' + text);
+        lengthCheck(length += name.length + (text?.length ?? 0));
     }
     return '{' + members.join(',') + '}';
 }
 
-/** @param {string} loss */
-function lossRefuse(loss) {
+/** The default onLoss. It gets only what lossOf finds.
+ * @param {string} loss */
+function opaqueRefuse(loss) {
     throw new JsonError(loss);
+}
+
+/** An onLoss that refuses every object whose content JSON drops.
+ * @param {string} loss */
+function lossRefuse(loss) {
+    throw new JsonError(`${loss}: convert it first`);
 }
 
 /** Returns the JSON of a value, or undefined for what JSON.stringify leaves out.
  * Throws JsonError.
  * @param {unknown} v
  * @param {(loss: string) => void} onLoss is called for each object whose content JSON drops */
-function jsonWrite(v, onLoss = lossRefuse) {
+function jsonWrite(v, onLoss = opaqueRefuse) {
     try {
         return valueWrite(v, '', 0, onLoss);
     } catch (err) { // in such an object, whatever was met first is not the cause
-        throw err instanceof JsonError && isCircular(v) ? new JsonError(
+        throw err instanceof JsonError && !(err instanceof TooLarge) && isCircular(v) ? new JsonError(
             `refers to itself, so it is nested deeper than ${JSON_DEPTH_MAX}`) : err;
     }
 }
@@ -172,7 +198,7 @@ function lossOf(object) {
 }
 
 /** Like lossOf, but it also knows objects that keep their content out of JSON's sight, such as
- * an Error or the Response of fetch(). These only get a warning: nothing refuses them.
+ * an Error or the Response of fetch().
  * @param {any} object @returns {string | undefined} */
 function anyLossOf(object) {
     const kind = object instanceof Error ? 'Error' : object[Symbol.toStringTag];
@@ -192,5 +218,13 @@ function isCircular(value) {
     }
 }
 
-module.exports = {HALVES, JsonError, isCircular, jsonRead, jsonSorted, jsonWrite, lossOf, realWrite,
-                  textClean};
+/** Returns the JSON that stands for a result which JSON cannot hold.
+ * @param {string} loss a text behind "it" */
+const lostWrite = (loss) => JSON.stringify({$stint: ['lost', textClean(loss)]});
+
+/** Returns the loss if lostWrite has written this result, and otherwise undefined.
+ * @param {any} result @returns {string | undefined} */
+const lostRead = (result) => result?.$stint?.[0] === 'lost' ? result.$stint[1] : undefined;
+
+module.exports = {HALVES, JsonError, TooLarge, isCircular, jsonRead, jsonSorted, jsonWrite, lossOf,
+                  lossRefuse, lostRead, lostWrite, realWrite, textClean};

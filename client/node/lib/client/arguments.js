@@ -4,14 +4,11 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {idText, inSnakeCase, snakeName, unknownName} = require('../base/option_names.js');
-const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
+const {warnOfMilliseconds} = require('../base/warn.js');
 const {STATUSES} = require('../control/status.js');
 const {ALIASES, CALLS, FILTER} = require('./methods.js');
 
 const GENERATORS = ['search', 'events']; // checksAdd applies their `limit`
-// These have always refused an unknown option. The others have ignored it, and so only warn.
-const STRICT = ['act', 'command', 'events', 'pauseLimit', 'resumeLimit', 'schedules', 'search',
-                'setLimit', 'syncSchedules'];
 
 /** @param {string} name @param {string} why @returns {never} */
 function refuse(name, why) {
@@ -52,7 +49,7 @@ const READERS = {
             refuse(name, 'must be a plain object');
         if (['number', 'bigint'].includes(typeof v.id))
             refuse('id', 'also matches the beginning of ids: pass ids instead, or a string');
-        return namedRead('act', v, FILTER, true);
+        return namedRead(v, FILTER, true);
     },
 };
 
@@ -66,18 +63,9 @@ function groupMoved(read) {
     return group ? {...read, group, id} : read;
 }
 
-/** Refuses an unknown option, or warns of it. Nothing is destroyed in what was meant as a dry run.
- * @param {string} method @param {string} spelled @param {unknown} value @param {string[]} known */
-function unknownTell(method, spelled, value, known) {
-    const snake = snakeName(spelled), why = unknownName(snake, known);
-    if (STRICT.includes(method) || snake === 'dry_run' && value && /^(delete|stop)/.test(method))
-        refuse(spelled, why);
-    warnOnce(`${method}() ignores ${spelled}: ${why}`);
-}
-
 /** Returns the options under the names of the schema.
- * @param {string} method @param {any} given @param {Record<string, string>} kinds */
-function namedRead(method, given, kinds, keepsEmpty = false) {
+ * @param {any} given @param {Record<string, string>} kinds */
+function namedRead(given, kinds, keepsEmpty = false) {
     /** @type {Record<string, unknown>} */
     const read = {};
     // The getters and methods of a class are options, too.
@@ -88,7 +76,7 @@ function namedRead(method, given, kinds, keepsEmpty = false) {
     for (const spelled of new Set([...Object.keys(given), ...inherited])) {
         const snake = snakeName(spelled), name = ALIASES[snake] ?? snake, value = given[spelled];
         if (!Object.hasOwn(kinds, name)) {
-            unknownTell(method, spelled, value, Object.keys(kinds));
+            refuse(spelled, unknownName(snake, Object.keys(kinds)));
         } else if (value === null && kinds[name] === 'most') {
             read[name] = 0;
         } else if (value !== null && value !== undefined) {
@@ -108,11 +96,13 @@ function argumentsRead(method, args) {
     const {first, named} = CALLS[method];
     const read = first.map((kind, i) => (args[i] ?? null) !== null
         ? READERS[kind]?.(args[i], kind) ?? args[i] : undefined);
+    if (method === 'signalTask') // It refuses null as its data.
+        read[1] = args[1];
     const given = args[first.length] ?? false; // `condition && {…}` may be false, too
     // map() and forEach() pass an index and their array.
     if (typeof given !== 'object' && given !== false && !isList(args.at(-1)))
         throw new TypeError('pass the options as an object');
-    const options = typeof given === 'object' ? namedRead(method, given, named) : {};
+    const options = typeof given === 'object' ? namedRead(given, named) : {};
     if (first[0] === 'ids') // a single id is checked as in any call for one task
         groupMoved({...options, id: read[0]});
     if (first[0] !== 'id' || !named.group)

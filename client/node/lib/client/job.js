@@ -2,6 +2,7 @@
 // The job that delay() returns: it gives the status and the result of a task.
 'use strict';
 const {StintError, TaskFailed} = require('../base/errors.js');
+const {lostRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, idText, namesCheck} = require('../base/option_names.js');
 const {setTimeout} = require('../base/real_timers.js');
 const {memory} = require('../connection/testing_switch.js');
@@ -87,6 +88,10 @@ class Job {
             throw new TaskFailed(ended);
         if (ended.locked && ended.result === null) // the arguments may have an older key
             throw new StintError('INVALID', `task ${this.id}: ${ended.locked}`);
+        const loss = lostRead(ended.result);
+        if (loss !== undefined)
+            throw new StintError('INVALID', `task ${this.id} has completed, but its result could not be ` +
+                                 `kept: it ${loss}`);
         if (this.#schema === undefined)
             return ended.result;
         return valueRead(this.#schema, 'the result', ended.result).catch((err) => {

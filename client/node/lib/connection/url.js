@@ -6,7 +6,6 @@
 const {StintError} = require('../base/errors.js');
 const {isGroup} = require('../base/ids.js');
 const {PASSWORD_BYTES_MAX} = require('../base/secret_files.js');
-const {warnOnce} = require('../base/warn.js');
 
 const SCHEMES = ['redis', 'rediss', 'unix', 'redis+cluster', 'rediss+cluster',
                  'redis+sentinel', 'rediss+sentinel'];
@@ -134,20 +133,23 @@ function weakest({own}, name, value) {
         one === own.tls_verify || one === means[word]);
 }
 
-/** Takes a parameter that is meant for a client of Redis. Programs may have them in the URL of
- * a single server.
+// Parameters of other clients that change neither where nor how safely a client connects.
+const HARMLESS = new RegExp('^(?:family=0$|(?:socket_timeout|socket_connect_timeout|socket_keepalive|' +
+    'retry_on_timeout|health_check_interval|max_connections|decode_responses|client_name|' +
+    'connectTimeout|commandTimeout|keepAlive|maxRetriesPerRequest|connectionName)=)');
+
+/** Takes a parameter that is meant for a client of Redis, and returns false if Stint would not do
+ * what it says. Programs may have such parameters in the URL of a single server.
  * @param {any} to @param {string} part */
 function foreignRead(to, part) {
     const [name, value] = split(part, '=');
     if (['cluster', 'sentinel'].includes(to.kind) || !/^\w+=/.test(part))
         return false;
     if (name === 'username')
-        to.user ||= decode(value, 'user');
-    else if (name === 'password')
-        to.password ||= decode(value, 'password');
-    else
-        warnOnce(`Stint ignores the parameter ${name} of the URL`);
-    return true;
+        return (to.user ||= decode(value, 'user')) === decode(value, 'user');
+    if (name === 'password')
+        return (to.password ||= decode(value, 'password')) === decode(value, 'password');
+    return HARMLESS.test(part);
 }
 
 function queryRead(to, text) {

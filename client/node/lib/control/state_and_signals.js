@@ -4,16 +4,17 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {SIGNAL_BYTES_MAX, STATE_BYTES_MAX} = require('../base/generated.js');
-const {jsonWrite} = require('../base/json.js');
-const {warnOnce} = require('../base/warn.js');
+const {TooLarge, jsonWrite, lossRefuse} = require('../base/json.js');
 const {keysLoad, seal, sealReady} = require('../queueing/encryption.js');
 
 /** @param {string} name @param {unknown} value @param {number} most */
 function textOf(name, value, most) {
     let text;
     try {
-        text = jsonWrite(value, (loss) => warnOnce(`${name} ${loss}: convert it first`));
+        text = jsonWrite(value, lossRefuse);
     } catch (err) {
+        if (err instanceof TooLarge)
+            throw new StintError('TOOBIG', `${name} is larger than ${most} bytes`);
         throw new StintError('INVALID', `${name} ${err.message}`, {cause: err});
     }
     if (text === undefined)
@@ -30,11 +31,13 @@ function stateFrame(frame, state) {
         textOf('the state', state, STATE_BYTES_MAX)}}`;
 }
 
-/** Returns the text for Redis. To a run, null means that no signal came.
+/** Returns the text for Redis. Throws StintError.
  * @param {string} id @param {unknown} data */
-async function signalEncode(id, data) {
-    const text = `{"signal":${
-        textOf('the signal\'s data', data ?? true, SIGNAL_BYTES_MAX)}}`;
+async function signalEncode(id, data = true) {
+    const text = `{"signal":${textOf("the signal's data", data, SIGNAL_BYTES_MAX)}}`;
+    if (text === '{"signal":null}')
+        throw new StintError('INVALID',
+                             "the signal's data must not be null, which tells a run that no signal came");
     await sealReady();
     const keys = keysLoad();
     return keys ? `{"sealed":"${seal(keys, '', id, text)}"}` : text;

@@ -2,10 +2,10 @@
 // Checks the options of a task. base/generated.js has their table; core/task does
 // the same in C (tests/vectors).
 'use strict';
-const {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
+const {ARGS_BYTES_MAX, DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
        WORD_BYTES_MAX} = require('../base/generated.js');
 const {GROUP, isKey, isLimit} = require('../base/ids.js');
-const {JsonError, jsonWrite} = require('../base/json.js');
+const {JsonError, TooLarge, jsonWrite, lossRefuse} = require('../base/json.js');
 const {idText, unknownName} = require('../base/option_names.js');
 const {dateRead, timeIsOut, timeRead, timeWrite} = require('../base/time.js');
 const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
@@ -16,6 +16,7 @@ const TIME_DIGITS = 'as a number it means seconds since the epoch; ' +
     'write a date as 2026-12-25T00:00:00Z';
 const TIME_EARLY = 'is before 1990, because a number means seconds since 1970: ' +
     'write "+300s" or "+5m"';
+const YEAR_1990_MS = 631152000000; // A smaller number, other than 0, is meant as a distance.
 const FAR_MS = 315576000000; // ten years
 // The ms of seconds such as 20261225 and 202612251030.
 const SPELLS_DATE = /^(19|20)\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4})?000$/;
@@ -78,13 +79,13 @@ function flag(v) {
 }
 
 // ms since the epoch, or +ms or -ms from Redis's now.
-function time(v, least = 0) {
+function time(v) {
     const ms = timeParse(v instanceof Date ? v.getTime() / 1000 : v);
     const isNumber = typeof v === 'string' ? /^[\d.]+$/.test(v) : !(v instanceof Date);
     if (isNumber && Number(ms) > 0) {
         if (SPELLS_DATE.test(ms))
             throw new Wrong(TIME_DIGITS);
-        if (Number(ms) > 1000 && Number(ms) < least * 1000) // Programs pass 0 or 1 for "at once".
+        if (Number(ms) < YEAR_1990_MS)
             throw new Wrong(TIME_EARLY);
         if (Math.abs(Number(ms) - Date.now()) > FAR_MS)
             warnOnce('a time as a number means seconds since 1970, and this one is more than ' +
@@ -112,8 +113,7 @@ function isObject(v) {
 
 // The text of the JSON.
 function tree(is) {
-    const warn = (loss) => warnOnce(`an argument of a task ${loss}: convert it first`);
-    return (v) => is(v) ? jsonWrite(v, warn) : undefined;
+    return (v) => is(v) ? jsonWrite(v, lossRefuse) : undefined;
 }
 
 function cronline(v) {
@@ -213,7 +213,8 @@ function valueRead(key, value, f, errors) {
         if (!(err instanceof Wrong || err instanceof CronError ||
               err instanceof JsonError))
             throw err;
-        errors[name] = err.message.replace(/^is nested/, 'must not be nested');
+        errors[name] = err instanceof TooLarge ? `too big: more than ${ARGS_BYTES_MAX} bytes`
+            : err.message.replace(/^is nested/, 'must not be nested');
     }
 }
 

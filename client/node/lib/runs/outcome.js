@@ -6,7 +6,7 @@ const {inspect, types} = require('node:util');
 const {ChildFailed, StepFailed} = require('../base/errors.js');
 const {OWN_FOLDER} = require('../base/files.js');
 const {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/generated.js');
-const {isCircular, jsonWrite} = require('../base/json.js');
+const {TooLarge, isCircular, jsonWrite} = require('../base/json.js');
 const {CAUSES_MAX, cut, isError, SECRET, storedOf} = require('../base/stored_error.js');
 
 const ADVICE = Symbol.for('stint.retry'); // see base/errors.js
@@ -130,7 +130,7 @@ function childCause(thrown) {
 // ---- Results ----------------------------------------------------------------
 // Writes what a handler or a step has returned.
 
-/** Returns the JSON, or undefined. What JSON drops is only worth a warning: the work is done, and
+/** Returns the JSON, or undefined. What JSON drops fails no run: the work is done, and
  * many functions return a value by accident. Errors are final: another try would repeat the work.
  * @param {unknown} value @param {(loss: string) => void} warn gets what follows "it"
  * @param {string} remedy ends the error about a value that is too large */
@@ -145,6 +145,8 @@ function resultText(value, warn, remedy = '') {
     } catch (err) {
         if (isFinal(err)) // The stand-in for the value of a step has a sentence of its own.
             throw err;
+        if (err instanceof TooLarge)
+            throw markFinal(new RangeError(`the result has more than ${RESULT_BYTES_MAX} bytes${remedy}`));
         if (!isCircular(value))
             throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
         loss = 'refers to itself, as a timer or a connection does';

@@ -7,7 +7,6 @@ const {Refused} = require('../base/errors.js');
 const {FIELDS, SYNONYMS} = require('../base/generated.js');
 const {CALLEE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
        snakeName} = require('../base/option_names.js');
-const {warnOnce} = require('../base/warn.js');
 const {notOfOneRun} = require('../client/declared_schedules.js');
 const {Job, RowJob, YOUNG_MS} = require('../client/job.js');
 const {memory} = require('../connection/testing_switch.js');
@@ -30,12 +29,13 @@ const {optionsJoin} = require('./settings.js');
 
 /** BullMQ takes options behind the data. Here they would be one more argument.
  * @param {string} name @param {any} last an argument for which the handler has no parameter */
-function warnOfOptions(name, last) {
+function optionsRefuse(name, last) {
     const keys = last?.constructor === Object ? Object.keys(last) : [];
     const isOption = (/** @type {string} */ key) => Object.hasOwn(FIELDS, snakeName(key)) ||
         SYNONYMS.includes(` ${key.toLowerCase()}=`);
     if (keys.length > 0 && keys.every(isOption))
-        warnOnce(`${name}: delay() takes only arguments; pass options as options({…}).delay(…)`);
+        throw new Refused('INVALID', {args: `${name} has no parameter for {${keys.join(', ')}}. Pass ` +
+            'options as options({…}).delay(…). For data, give the handler a parameter without a default'});
 }
 
 /** Throws Refused for arguments that do not fit their schemas.
@@ -79,6 +79,10 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         const args = schemas ? await checked(given) : argsTrim(given);
         return [args, isShortened ? await withKey(args) : options];
     };
+    const surplusCheck = (given) => {
+        if (given.length > Math.max(handler.length - 1, schemas?.length ?? 0, 1) && !collect)
+            optionsRefuse(name, given.at(-1));
+    };
     const methods = {
         [CALLEE]: {options, schemas, result, direct, async task(given) {
             const [args, keyed] = await prepared(given);
@@ -90,8 +94,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
             const client = clientGet();
-            if (given.length >= handler.length && given.length > 1 && !collect)
-                warnOfOptions(name, given.at(-1));
+            surplusCheck(given);
             if (!(options.id || options.unique || options.unique_for))
                 currentRun()?.[DELAY_NOTE]?.(name);
             const [args, all] = schemas || checking ? await inOrder(prepared(given))
@@ -108,6 +111,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         },
         async delayIn(db, ...given) {
             const execute = adapterOf(db);
+            surplusCheck(given);
             if (!(options.id || options.unique || options.unique_for))
                 currentRun()?.[DELAY_NOTE]?.(name);
             const [args, keyed] = schemas ? await prepared(given) : [argsTrim(given), options];

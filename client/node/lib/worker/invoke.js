@@ -7,6 +7,7 @@ const {AsyncLocalStorage} = require('node:async_hooks');
 
 const {Cancelled} = require('../base/errors.js');
 const {RELAY} = require('../base/ids.js');
+const {lostWrite} = require('../base/json.js');
 const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled, valueWrite} = require('../functions/typed_values.js');
@@ -46,12 +47,9 @@ function mismatchThrow(err, advice = '') {
 /** Returns the text of the frame "done", without its run.
  * @param {Run} run @param {unknown} value */
 function doneFrame(run, value) {
-    let isWhole = true;
-    const text = resultText(value, (loss) => {
-        isWhole = false;
-        run.log(`stint: warning: the result could not be kept: it ${loss}\n`);
-    });
-    if (isWhole && run.task.caller)
+    let lost;
+    const whole = resultText(value, (loss) => { lost = lostWrite(loss); }), text = lost ?? whole;
+    if (lost === undefined && run.task.caller)
         changeWarn(run, value, `the child ${run.function} has returned`, 'result');
     return text === undefined ? '{"type":"done"}' : `{"type":"done","result":${text}}`;
 }

@@ -7,7 +7,7 @@ const {isGeneratorFunction} = require('node:util').types;
 const {MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {QUEUES, inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {TIME_MS_MAX, dateRead} = require('../base/time.js');
-const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
+const {warnOfMilliseconds} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {calleeRead, Children} = require('./children/children.js');
@@ -169,10 +169,12 @@ class Steps {
     /** @param {string} name @param {unknown} task @param {Iterable<unknown>} items
      * @param {unknown} [options] which there are not */
     map(name, task, items, options) {
-        if (options !== undefined)
-            warnOnce('run.map ignores a fourth argument. Give the options to the task, as in ' +
-                     'run.map(name, task.options({…}), items), and bound a fan-out with limits');
-        return this.#checked(() => this.#children(name, task, [...items].map((one) => [one]), true));
+        return this.#checked(() => {
+            if (options !== undefined)
+                throw new TypeError('run.map takes no fourth argument. Give the options to the task, as in ' +
+                                    'run.map(name, task.options({…}), items), and bound a fan-out with limits');
+            return this.#children(name, task, [...items].map((one) => [one]), true);
+        });
     }
 }
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, cast
 from .._base.errors import Error, NotFound, TaskFailed, WaitTimeout
 from .._base.ids import id_text
 from .._base.json import Unfit
+from .._base.stored_error import TAG
 from .._connection import testing_switch
 from .._control.status import ENDED, completed_read
 from .._control.wait import PAUSE_S, Watch
@@ -148,6 +149,10 @@ class Job(Generic[R]):
         if "locked" in task and task["result"] is None:
             raise Error("task %s: %s" % (self.id, task["locked"]), "NOAUTH")
         result, handler = task["result"], handlers.get(task["function"])
+        tag = result.get(TAG) if isinstance(result, dict) else None
+        if isinstance(tag, list) and tag[:1] == ["lost"]:  # of a task in Node.js
+            raise Error("task %s has completed, but its result could not be "
+                        "kept: it %s" % (self.id, tag[-1]), "INVALID")
         try:
             return cast(R, handler.signature.result.decode(result) if handler
                         else result)

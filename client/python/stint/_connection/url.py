@@ -5,7 +5,6 @@ password."""
 from __future__ import annotations
 
 import codecs
-import logging
 import os
 import re
 from typing import NoReturn
@@ -34,6 +33,13 @@ _QUERIES: dict[str, tuple[str, str | None]] = {
     "eviction": ("", None),
 }
 # What other clients call them.
+# Parameters of other clients that change neither where nor how safely a client
+# connects.
+_HARMLESS = re.compile(
+    "family=0$|(socket_timeout|socket_connect_timeout|socket_keepalive|"
+    "retry_on_timeout|health_check_interval|max_connections|decode_responses|"
+    "client_name|connectTimeout|commandTimeout|keepAlive|maxRetriesPerRequest|"
+    "connectionName)=")
 _SYNONYMS = {"ssl_ca_certs": "tls_ca", "ssl_ca_path": "tls_ca",
              "ssl_certfile": "tls_cert", "ssl_keyfile": "tls_key",
              "ssl_cert_reqs": "tls_verify", "ssl_check_hostname": "tls_verify"}
@@ -210,19 +216,19 @@ class Url:
                               else _decode(value, name))
 
     def _read_foreign(self, part: str) -> bool:
-        """Takes a parameter that is meant for redis-py. Programs may have them
-        in the URL of a single server."""
+        """Takes a parameter that is meant for a client of Redis, and returns
+        False if Stint would not do what it says. Programs may have such
+        parameters in the URL of a single server."""
         name, _, value = part.partition("=")
         if self.kind in ("cluster", "sentinel") or not re.match(r"\w+=", part):
             return False
         if name == "username":
             self.user = self.user or _decode(value, "user")
-        elif name == "password":
+            return self.user == _decode(value, "user")
+        if name == "password":
             self.password = self.password or _decode(value, "password")
-        else:
-            logging.getLogger("stint").warning(
-                "Stint ignores the parameter %s of the URL", name)
-        return True
+            return self.password == _decode(value, "password")
+        return bool(_HARMLESS.match(part))
 
     def _weakest(self, name: str, value: str) -> str:
         """Of several ways to say tls_verify, the weakest holds."""

@@ -49,6 +49,7 @@ _TIME_DIGITS = ("as a number it means seconds since the epoch; write a date "
                 "as 2026-12-25T00:00:00Z")
 _TIME_EARLY = ("is before 1990, because a number means seconds since 1970: "
                'write "+300s" or "+5m"')
+_YEAR_1990_MS = 631152000000  # a smaller number is meant as a distance
 _FAR_S = 315576000  # ten years
 # The ms of seconds such as 20261225 and 202612251030.
 _SPELLS_DATE = re.compile(
@@ -160,7 +161,7 @@ def _flag(v: Any, *_: float) -> bool:
     return v
 
 
-def _time(v: Any, least: float = 0, *_: float) -> str:
+def _time(v: Any, *_: float) -> str:
     """Returns ms since the epoch, or +ms or -ms from Redis's now."""
     relative = False
     if isinstance(v, datetime):
@@ -188,7 +189,7 @@ def _time(v: Any, least: float = 0, *_: float) -> str:
     if is_number and ms:
         if _SPELLS_DATE.fullmatch(str(ms)):
             raise Wrong(_TIME_DIGITS)
-        if 1000 < ms < least * 1000:  # programs pass 0 or 1 for "at once"
+        if ms < _YEAR_1990_MS:
             raise Wrong(_TIME_EARLY)
         if abs(ms / 1000 - time.time()) > _FAR_S:
             _warn_of_seconds()

@@ -16,7 +16,7 @@ const {setTimeout: sleep} = require('node:timers/promises');
 const {ChildFailed, Refused, StepFailed, StintError} = require('../../base/errors.js');
 const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../../base/generated.js');
 const {idJoin} = require('../../base/ids.js');
-const {jsonWrite} = require('../../base/json.js');
+const {jsonWrite, lostRead} = require('../../base/json.js');
 const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../../base/option_names.js');
 const {causeBuilt, causeOfTask, cut, firstMiss} = require('../../base/stored_error.js');
 const {warnOnce} = require('../../base/warn.js');
@@ -87,7 +87,8 @@ function missWarn(name, field) {
  * @param {any} [cause] the stored error of the first child that has failed */
 async function returned(flow, name, callee, outcomes, isMap, cause) {
     const results = await Promise.all(outcomes.map((one, i) => Array.isArray(one)
-        ? decoded(flow, callee.result, name, one[0], undefined, `${name}##${i}`) : null));
+        ? decoded(flow, callee.result, name, one[0], {lost: lostRead(one[0])}, `${name}##${i}`)
+        : null));
     const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
     if (failures.length === 0)
         return isMap ? results : results[0];

@@ -5,7 +5,7 @@
 const {isProxy} = require('node:util').types;
 
 const {RESULT_BYTES_MAX} = require('../../base/generated.js');
-const {isCircular, jsonWrite, lossOf} = require('../../base/json.js');
+const {TooLarge, isCircular, jsonWrite, lossOf} = require('../../base/json.js');
 const {headersBuilt, headersOf} = require('../../base/stored_error.js');
 const {warnOnce} = require('../../base/warn.js');
 const {Job} = require('../../client/job.js');
@@ -143,7 +143,7 @@ function refusalOf(value) {
     try {
         jsonWrite(value);
     } catch (err) {
-        return isCircular(value) ? undefined : err.message;
+        return err instanceof TooLarge || isCircular(value) ? undefined : err.message;
     }
     return undefined;
 }
