@@ -191,12 +191,12 @@ local function sort_parents(q, i, r)
     return open, ended, failed
 end
 
--- Tells the parents that have ended that task i needs their results (features/needs.lua). If the
--- task has too many parents for one call, they are told by messages.
-local function note_at_ended(w, q, i, ended, states)
+-- Tells parents for which task i does not wait that it needs their results (features/needs.lua).
+-- Those in other parts are told by messages, and all are if they are too many for one call.
+local function note_need(w, q, i, needed, states)
     local refs, has_many = {}, #q.parents[i] > dependencies.LINKS_MAX
-    for _, p in ipairs(ended) do
-        if has_many then
+    for _, p in ipairs(needed) do
+        if has_many or not p.id then
             refs[#refs + 1] = p.ref
         elseif p.links or not p.record
             or redis.call('HSTRLEN', q.base .. keys.TASK, p.id) > 1 then
@@ -246,7 +246,7 @@ function parents.wait_for(w, q, i, r)
     local states = writer.list(w, 'HSET', q.base .. keys.STATE)
     local open, ended, failed = sort_parents(q, i, r)
     if not failed then
-        note_at_ended(w, q, i, ended, states)
+        note_need(w, q, i, ended, states)
         if #open > 0 then
             wait_for_open(w, q, i, r, open, states)
         end
@@ -259,6 +259,11 @@ function parents.wait_for(w, q, i, r)
         or redis.call('HSTRLEN', q.base .. keys.TASK, failed.id) > 1 then
         add_child(q, states, failed, '1', q.group .. '/' .. q.ids[i])
     end
+    local others = {} -- The task needs them if it is requeued.
+    for k = 1, n_tasks do
+        others[#others + 1] = q.parents[i][k] ~= failed and q.parents[i][k] or nil
+    end
+    note_need(w, q, i, others, states)
     if q.has_children[i] then -- This task fails, so its children in this call have to fail, too.
         q.known_parents[q.group .. '/' .. q.ids[i]].status = 'FAILED'
     end

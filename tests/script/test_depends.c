@@ -328,7 +328,7 @@ TEST(test_requeued_parent)
     assert_released("d");
 }
 
-/* Retention of 0: gone at the next report, and with it what it knew. */
+/* Retention of 0: gone once its child has ended, and with it what it knew. */
 TEST(test_pruned_parent)
 {
     rules_queue("p", "ttl=0");
@@ -336,6 +336,8 @@ TEST(test_pruned_parent)
     rules_run_once("p", "COMPLETED");
     rules_now += 1;
     rules_run_once("c", "COMPLETED");
+    rules_now += 60000;
+    ASK("prune", "9", "9");
     REDIS("0", "EXISTS {stint:main}:children:p");
     queue_after("d", "p", ""); /* its end is known for an hour, or two */
     assert_released("d");
@@ -491,7 +493,7 @@ TEST(test_pruned_before_settled)
     ASK("prune", "9", "0");
     ASK("settle", "9");
     REDIS("0", "ZCARD {stint:main}:waiting");
-    rules_now += 2 * HOUR;
+    rules_now += 14 * DAY;
     ASK("prune", "1000", "1000");
     assert_string_equal(rules_status("p"), "");
 }

@@ -31,6 +31,7 @@ TEST(test_ended)
     rules_run_once("p", "COMPLETED");
     EXPECT_ALL(rules_text("%s " TASK "  [main/a]", rules_record("p")), "family",
                "10", "p");
+    rules_run_once("a", "COMPLETED");
     rules_now += 1000;
     ASK("prune", "9", "9");
     EXPECT_ALL("COMPLETED 0 - - 0 0 0 -  []", "family", "10", "p");

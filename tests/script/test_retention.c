@@ -271,6 +271,26 @@ TEST(test_a_parent_outlives_its_time_while_it_is_needed)
     }
 }
 
+TEST(test_a_task_that_fails_when_it_is_queued_needs_its_other_parents)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        flow_queue(groups[i], "done", "");
+        flow_run(groups[i], "done", "COMPLETED");
+        flow_queue(groups[i], "open", "");
+        rules_bring("bad", "FAILED", "");
+        rules_queue("c", rules_text("after=%s/done after=bad after=%s/open",
+                                    groups[i], groups[i]));
+        STATUS_IS("c", "FAILED");
+        flow_deliver_all();
+        flow_run(groups[i], "open", "COMPLETED");
+        flow_wait(2 * DAY);
+        prune("1000");
+        assert_string_equal(flow_status(groups[i], "done"), "COMPLETED");
+        assert_string_equal(flow_status(groups[i], "open"), "COMPLETED");
+    }
+}
+
 TEST(test_a_report_deletes_no_task_that_is_owed_or_needed)
 {
     rules_bring("bad", "FAILED", "ttl=60000");

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Stint deletes finished tasks early to keep room for those that have not
  * ended. While a shard of Redis uses more than a share of its maxmemory, the
- * reaper deletes the oldest finished tasks that nothing needs, completed ones
- * before failed ones. A Redis without a cluster is one shard. */
+ * reaper deletes the oldest finished tasks that nothing needs, and then cuts the
+ * output of failed runs. It deletes no failed task. A Redis without a
+ * cluster is one shard. */
 #ifndef STINT_MEMORY_H
 #define STINT_MEMORY_H
 
