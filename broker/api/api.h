@@ -48,10 +48,6 @@ bool member_number(struct http_call *c, const json_t *o, const char *name,
                    int64_t least, int64_t most, int64_t otherwise, int64_t *n);
 bool member_flag(struct http_call *c, const json_t *o, const char *name,
                  int *on);
-/* Adds the member `namesakes` to an answer if stint_namesakes finds some. */
-void api_namesakes_put(stint *s, json_t *answer, stint_task *const *tasks,
-                       size_t n);
-
 /* Checks a time that a person may have typed, see stint_time_check. */
 bool input_time(struct http_call *c, const char *name, const char *text,
                 bool has_zone);

@@ -104,8 +104,7 @@ static int task_repeat(stint *s, stint_task *task, const char *json,
 
 /* ---- One task -------------------------------------------------------------- */
 
-static void queued_answer(stint *s, struct http_call *c, int status,
-                          stint_task *task)
+static void queued_answer(struct http_call *c, int status, stint_task *task)
 {
     const char *duplicate = stint_task_duplicate(task);
     char at[2 * STINT_NAME_LEN + STINT_ID_LEN + 200];
@@ -124,8 +123,6 @@ static void queued_answer(stint *s, struct http_call *c, int status,
         if (stint_task_is_stopped(task))
             json_put(o, "stopped", json_boolean(true));
         status = strcmp(declared, "created") ? 200 : 201;
-        if (status == 201)
-            api_namesakes_put(s, o, &task, 1);
     }
     call_json(c, duplicate ? 200 : status, o);
 }
@@ -134,14 +131,14 @@ static int task_queue(stint *s, struct http_call *c, stint_task *task,
                       const char *json, struct stint_err *err)
 {
     if (!stint_queue_tasks(s, &task, 1, NULL, NULL, NULL, NULL, err)) {
-        queued_answer(s, c, 201, task);
+        queued_answer(c, 201, task);
         return 0;
     }
     /* An earlier try of the same request may have queued the task. */
     if (err->code == STINT_EXISTS && !stint_task_declared(task)) {
         *err = (struct stint_err){0};
         if (!task_repeat(s, task, json, err)) {
-            queued_answer(s, c, 200, task);
+            queued_answer(c, 200, task);
             return 0;
         }
     }

@@ -79,22 +79,6 @@ static stint_task *task_make(struct http_call *c, const json_t *o, size_t i,
     return task;
 }
 
-static void namesake_add(const char *group, const char *id, void *all)
-{
-    json_add(all, json_pack("{s:s, s:s}", "id", id, "group_name", group));
-}
-
-void api_namesakes_put(stint *s, json_t *answer, stint_task *const *tasks,
-                       size_t n)
-{
-    json_t *all = json_new_array();
-    int ignored = stint_namesakes(s, tasks, n, namesake_add, all, NULL);
-    (void)ignored; /* it is only a warning */
-    if (json_array_size(all) > 0)
-        json_put(answer, "namesakes", json_incref(all));
-    json_decref(all);
-}
-
 static void change_add(const struct stint_sync_change *change, void *changes)
 {
     json_add(changes, sync_change_json(change));
@@ -114,8 +98,6 @@ static int tasks_sync(stint *s, struct http_call *c, stint_task *const *tasks,
     json_t *answer = json_new_object();
     json_put(answer, "superseded", json_boolean(rc));
     json_put(answer, "changes", changes);
-    if (rc == 0 && !o->dry_run)
-        api_namesakes_put(s, answer, tasks, n);
     call_json(c, 200, answer);
     return 0;
 }

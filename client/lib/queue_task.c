@@ -6,16 +6,15 @@
 #include <stdio.h>
 
 #include "err.h"
-#include "queue/queue_audit.h"
+#include "queue/queue.h"
 #include "spool/spool.h"
 
 /* A declaration that came late from a spool would undo newer ones. */
 static int queue_or_spool(struct queueing *q, struct stint_err *err)
 {
-    for (size_t i = 0; i < q->n; i++)
-        if (q->tasks[i]->is_declared)
-            return queue_audited(q, err);
-    return q->s->spool != NULL ? spool_queue(q, err) : queue_tasks(q, err);
+    return q->s->spool != NULL && !queue_has_declaration(q)
+               ? spool_queue(q, err)
+               : queue_tasks(q, err);
 }
 
 int queue_task(struct stint *s, stint_task *t, struct stint_errors *errors,

@@ -412,7 +412,7 @@ export interface SyncResult {
     changes: {
         id: string; group_name: string; from_group: string | null; after_run: boolean;
         change: 'created' | 'changed' | 'unchanged' | 'moved' | 'removed' | 'restarted' |
-            'stopped' | 'refused';
+            'stopped' | 'kept' | 'refused';
         error: string | null;
     }[];
 }

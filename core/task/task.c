@@ -185,6 +185,16 @@ static const char *task_obstacle(const struct task_fields *f, const char *key)
     return *key != '\0' ? "unique: a declared task is unique by its id" : NULL;
 }
 
+static void task_note_named(struct stint_task *t, const struct task_fields *f)
+{
+    static const char *const names[] = {"cronline", "period", "repeats",
+                                        "retry_delay", "on_failure"};
+    char *at = t->named;
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+        if (f->is_named[task_field_find(names[i]) - option_table])
+            at = stpcpy(stpcpy(at, names[i]), ",");
+}
+
 static int task_fill(struct stint_task *t, const struct task_fields *f,
                      const struct keyring *keys, struct stint_err *err)
 {
@@ -193,6 +203,8 @@ static int task_fill(struct stint_task *t, const struct task_fields *f,
         return err_set(err, STINT_NOMEM, "out of memory");
     t->durability = f->durability;
     t->obstacle = task_obstacle(f, key);
+    if (t->obstacle == NULL)
+        task_note_named(t, f);
     if (f->id != NULL)
         snprintf(t->id, sizeof(t->id), "%s", f->id);
     else
@@ -372,7 +384,7 @@ const char *stint_task_id(const stint_task *t)
 
 const char *stint_task_duplicate(const stint_task *t)
 {
-    return t != NULL && !t->is_declared ? t->duplicate : NULL;
+    return t != NULL ? t->duplicate : NULL;
 }
 
 const char *stint_task_group(const stint_task *t)
@@ -399,18 +411,6 @@ int stint_task_declare(stint_task *t, struct stint_err *err)
     return 0;
 }
 
-int task_rules_append(struct stint_task *t, const char *rules,
-                      struct stint_err *err)
-{
-    size_t len = strlen(t->rules), cap = len + strlen(rules) + 2;
-    char *text = realloc(t->rules, cap);
-    if (text == NULL)
-        return err_set(err, STINT_NOMEM, "out of memory");
-    snprintf(text + len, cap - len, " %s", rules);
-    t->rules = text;
-    return 0;
-}
-
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err)
 {
@@ -421,39 +421,16 @@ int task_note_key(struct stint_task *t, const char key[static 41],
     return 0;
 }
 
-int task_note_comparison(struct stint_task *t, const struct task_comparison *c,
-                         int64_t edited, struct stint_err *err)
-{
-    struct rules r;
-    /* An earlier try has added these rules at the end. */
-    char *old = strstr(t->rules, " meaning=");
-    if (old != NULL)
-        *old = '\0';
-    if (*c->meaning == '\0')
-        return 0;
-    if (rules_extend(&r, t, err))
-        return -1;
-    rules_add(&r, "meaning", c->meaning);
-    rules_add_count(&r, "same", c->is_same ? edited : -1, -1);
-    rules_add_count(&r, "anew", c->has_other_work, 0);
-    return 0;
-}
-
 const char *stint_task_declared(const stint_task *t)
 {
     if (t == NULL || !t->is_declared)
         return NULL;
-    if (t->duplicate == NULL)
-        return "created";
-    if (strcmp(t->note, "restarted") == 0)
-        return "restarted";
-    return strcmp(t->duplicate, "kept") == 0 ? "unchanged" : "changed";
+    return t->declared != NULL ? t->declared : "created";
 }
 
 int stint_task_is_stopped(const stint_task *t)
 {
-    return t != NULL && t->is_declared && t->duplicate != NULL &&
-           strcmp(t->note, "stopped") == 0;
+    return t != NULL && t->is_stopped;
 }
 
 /* ---- Cronlines ---------------------------------------------------------- */

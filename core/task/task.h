@@ -40,10 +40,14 @@ struct stint_task {
     char holder[STINT_ID_LEN + 1];
     /* Whether that task was "kept" or "replaced". It is NULL without one. */
     const char *duplicate;
-    /* What Redis has said about a declaration. Only "restarted", "stopped" and
-     * "superseded" matter. */
-    char note[12];
-    int is_declared;      /* stint_task_declare was called. */
+    int is_declared; /* stint_task_declare was called. */
+    /* What Redis has done with the declaration, and whether the schedule stays
+     * stopped. The string is a constant, or NULL. */
+    const char *declared;
+    int is_stopped;
+    /* The options that the defaults of a declaration depend on, as far as the task
+     * names them. A comma follows each. It is "" without an id. */
+    char named[64];
     const char *obstacle; /* why it cannot be declared; a constant, or NULL */
     struct durability durability;
     /* These are owned, or NULL. With a cronline, task_cron_start sets `start`
@@ -64,18 +68,14 @@ struct stint_task *task_from_object(json_t *object, const char *flat_args,
                                     struct stint_errors *errors,
                                     struct stint_err *err);
 
-/* How a declared task compares with the stored one. */
-struct task_comparison {
-    /* A digest that is the same with every encryption key, or "". */
-    char meaning[41];
-    int is_same; /* This is also 0 if the stored one cannot be decrypted. */
-    /* The function, args or vars are not known to be equal. */
-    int has_other_work;
+/* The digests of what a task means, and of its function and arguments. They are the
+ * same with every encryption key, and "" if the task cannot be decrypted. */
+struct task_digests {
+    char meaning[41], work[41];
 };
-/* task_meaning.c. Compares t with `stored`, which is a task as Redis keeps it,
- * or NULL if there is none. Errors: SYSTEM, NOMEM. */
-int task_compare(struct task_comparison *c, const struct stint_task *t,
-                 const char *stored, size_t len, struct stint_err *err);
+/* task_meaning.c. Takes a task as Redis keeps it. Errors: SYSTEM, NOMEM. */
+int task_digests_make(struct task_digests *d, const char *text, size_t len,
+                      struct stint_err *err);
 /* If `stored` is the same task, only encrypted with another key, this gives the
  * task those bytes and returns 1. Otherwise it returns 0. Errors: NOMEM. In
  * task_meaning.c. */
@@ -85,13 +85,6 @@ int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,
  * its function and arguments. */
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err);
-/* Appends rules to those of the task. Errors: NOMEM. */
-int task_rules_append(struct stint_task *t, const char *rules,
-                      struct stint_err *err);
-/* Gives a declared task the rules `meaning`, `same` and `anew`, in place of
- * those that it has. `edited` is from the record of the stored task. */
-int task_note_comparison(struct stint_task *t, const struct task_comparison *c,
-                         int64_t edited, struct stint_err *err);
 
 /* Reads the keys of STINT_KEY_FILE, if that is set. Errors: SYSTEM, NOMEM. */
 int task_keys_load(struct keyring *keys, struct stint_err *err);

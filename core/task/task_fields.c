@@ -359,7 +359,8 @@ static void fields_compare(const struct task_fields *f, const json_t *object,
         errors_add(errors, "after_batch", "must not be the batch of the task");
     if (strcmp(f->on_failure ? f->on_failure : "end", "next") == 0 &&
         json_object_get(object, "cronline") == NULL &&
-        f->repeats == 1)
+        f->repeats == 1 &&
+        (json_object_get(object, "period") == NULL || !(json_object_get(object, "repeats") == NULL)))
         errors_add(errors, "on_failure", "next has no meaning for a task that does not repeat: see retry_failed");
     if (f->on_duplicate &&
         !(f->unique) &&

@@ -2,6 +2,7 @@
 /* Reads what a stored task means, regardless of how its bytes are spelt or
  * encrypted. That serves to compare the task, and to make its unique key. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,32 +15,6 @@
 enum { MEANING_DIGITS = 20 };
 
 #define SEALED "{\"sealed\":" /* how encrypted JSON begins */
-
-/* As json_equal, but 1 equals 1.0: JavaScript writes both as 1. The depth is
- * bounded by that of the parser. */
-static int values_are_equal(json_t *a,
-                            json_t *b) /* NOLINT(misc-no-recursion) */
-{
-    const char *name;
-    size_t i;
-    json_t *v;
-    if (json_is_number(a) && json_is_number(b) &&
-        json_typeof(a) != json_typeof(b))
-        return json_number_value(a) == json_number_value(b);
-    if (json_is_array(a) && json_is_array(b)) {
-        json_array_foreach (a, i, v)
-            if (!values_are_equal(v, json_array_get(b, i)))
-                return 0;
-        return json_array_size(a) == json_array_size(b);
-    }
-    if (json_is_object(a) && json_is_object(b)) {
-        json_object_foreach (a, name, v)
-            if (!values_are_equal(v, json_object_get(b, name)))
-                return 0;
-        return json_object_size(a) == json_object_size(b);
-    }
-    return json_equal(a, b);
-}
 
 /* Returns the decrypted task, or NULL if it cannot be read or decrypted. errno
  * is then ENOMEM or 0. */
@@ -67,50 +42,38 @@ static json_t *meaning_read(const char *text, size_t len)
     return o;
 }
 
-/* Makes the digest as a unique key is made, with the whole task as the only
- * argument. It takes the function out of `meaning`. */
-static int meaning_digest(char digest[static 41], json_t *meaning,
-                          const char *function, struct stint_err *err)
+/* The digests are made as unique keys are. For the meaning, the whole task is the
+ * only argument. */
+int task_digests_make(struct task_digests *d, const char *text, size_t len,
+                      struct stint_err *err)
 {
+    char function[STINT_NAME_LEN + 1], unused[41];
     struct keyring keys;
-    if (task_keys_load(&keys, err))
-        return -1;
-    json_object_del(meaning, "function");
-    json_t *args = json_pack("[O]", meaning);
-    int bad = args == NULL || unique_key_make(digest, function, args, NULL) ||
-              (keys.n > 0 && keyed_digest(&keys, digest));
-    json_decref(args);
-    keyring_close(&keys);
-    digest[MEANING_DIGITS] = '\0';
-    return bad ? err_set(err, STINT_NOMEM, "out of memory") : 0;
-}
-
-static int member_is_equal(json_t *a, json_t *b, const char *name)
-{
-    json_t *one = json_object_get(a, name), *other = json_object_get(b, name);
-    return one == other || values_are_equal(one, other);
-}
-
-int task_compare(struct task_comparison *c, const struct stint_task *t,
-                 const char *stored, size_t len, struct stint_err *err)
-{
-    json_t *own = meaning_read(t->text, t->text_len);
-    *c = (struct task_comparison){0};
-    if (own == NULL)
-        /* Its encryption key has gone since, so Redis compares the bytes. */
+    *d = (struct task_digests){0};
+    if (len == 0)
+        return 0;
+    json_t *o = meaning_read(text, len);
+    if (o == NULL)
         return errno == ENOMEM ? err_set(err, STINT_NOMEM, "out of memory") : 0;
-    json_t *other = stored != NULL ? meaning_read(stored, len) : NULL;
-    int is_short_of_memory = stored != NULL && other == NULL && errno == ENOMEM;
-    c->is_same = other != NULL && values_are_equal(own, other);
-    c->has_other_work = !member_is_equal(own, other, "function") ||
-                        !member_is_equal(own, other, "args") ||
-                        !member_is_equal(own, other, "vars");
-    int rc = is_short_of_memory
-                 ? err_set(err, STINT_NOMEM, "out of memory")
-                 : meaning_digest(c->meaning, own, t->function, err);
-    json_decref(own);
-    json_decref(other);
-    return rc;
+    if (task_keys_load(&keys, err)) {
+        json_decref(o);
+        return -1;
+    }
+    snprintf(function, sizeof(function), "%.*s", (int)strcspn(text, " "), text);
+    json_object_del(o, "function");
+    json_t *whole = json_pack("[O]", o);
+    int bad =
+        whole == NULL ||
+        unique_keys_make(d->meaning, unused, function, whole, NULL) ||
+        unique_keys_make(d->work, unused, function, json_object_get(o, "args"),
+                         json_object_get(o, "vars")) ||
+        (keys.n > 0 &&
+         (keyed_digest(&keys, d->meaning) || keyed_digest(&keys, d->work)));
+    json_decref(whole);
+    json_decref(o);
+    keyring_close(&keys);
+    d->meaning[MEANING_DIGITS] = d->work[MEANING_DIGITS] = '\0';
+    return bad ? err_set(err, STINT_NOMEM, "out of memory") : 0;
 }
 
 int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,

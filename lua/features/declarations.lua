@@ -97,8 +97,7 @@ function declarations.keep(base, id, r, task, new, now)
     writer.flush(w, now)
 end
 
--- Gives the task the new definition. A synchronization does not
--- start a schedule that an operator has stopped.
+-- Gives the task the new definition.
 local function change(base, id, r, task, new, now, now_us)
     local w = hooks.writer(base, 'queue_task')
     if r.status == 'RUNNING' and not r.restart_at then
@@ -112,7 +111,7 @@ local function change(base, id, r, task, new, now, now_us)
     declared.note(r, new)
     declared.copy(r, new, declared.OTHERS)
     r.edit_mark = num(now_us)
-    if r.status == 'STOPPED' and new.owner then
+    if r.status == 'STOPPED' and new.keeps_stop then
         declared.change_stopped(w, id, r, task, new, now)
     elseif ENDED[r.status] then
         declared.change_ended(w, id, r, new, now, now_us)
@@ -154,8 +153,10 @@ function declarations.replace(base, id, task, new, now, now_us)
         and not declared.means_other(r, new, declared.OTHERS)
     local restarts = is_same and declarations.restarts(r.status, new, now)
     local is_kept = is_same and not restarts
+    -- No declaration starts a schedule that an operator has stopped.
+    new.keeps_stop = (new.owner or recent.is_schedule(r)) and declared.is_stopped(r)
     local note = restarts and 'restarted'
-        or (is_kept or new.owner) and declared.is_stopped(r)
+        or (is_kept and declared.is_stopped(r) or new.keeps_stop)
             and declarations.note_on('STOPPED', new) or 'id'
     if not new.is_dry then
         local apply = is_kept and declarations.keep or change

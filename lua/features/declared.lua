@@ -9,6 +9,7 @@
 --   next_match      the next time that matches its cronline
 --   is_restarted    true if its start_time has changed, and applies again
 --   has_other_work  true if its function, args or vars have changed
+--   keeps_stop      true if the task is a schedule that an operator has stopped
 --
 -- Fields of a record:
 --   declared_start, declared_stop, declared_disabled
@@ -44,6 +45,7 @@ local events = require 'features.events'
 local journal = require 'features.journal'
 local limits = require 'features.limits'
 local schedules = require 'features.schedules'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
@@ -234,7 +236,7 @@ end
 
 -- Changes a RUNNING task. The current run goes on with the old definition. If that run is the
 -- task's last one, the task starts over afterwards with the new definition, instead of ending or
--- being retried. A synchronization does not let a task start over that an operator is stopping.
+-- being retried. A schedule that an operator is stopping does not start over.
 --
 -- A task may be changed several times during one run. If this change restores the declaration
 -- with which the run began, all those changes are forgotten, and the task does not start over.
@@ -250,7 +252,7 @@ function declared.change_running(w, id, r, task, new, now)
     if is_undone then
         r.restart_at, r.renew_at, r.moved_due = nil, nil, nil
         r.prior_declaration, r.has_outdated_state = nil, nil
-    elseif not (new.owner and declared.is_stopped(r)) then
+    elseif not new.keeps_stop then
         local is_last = r.repeats ~= '0' and (r.times_run or 0) + 1 >= tonumber(r.repeats or 1)
         r.restart_at = num(declared.first_due(new))
         r.renew_at = is_last and r.restart_at or nil
@@ -271,6 +273,9 @@ end
 function declared.begin_anew(w, id, r, status, now, outcome)
     if not r.is_in_history and not r.broadcast then
         moves.add_to_history(w, id, r, status, now, outcome)
+    end
+    if recent.is_schedule(r) then
+        signals.drop_unread(w, id, r)
     end
     series.reset_failures(r, status)
     r.times_run, r.renew_at = r.repeats == '0' and r.times_run or nil, r.restart_at

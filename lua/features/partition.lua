@@ -46,6 +46,12 @@ function partition.finder(n_parts)
     end
 end
 
+-- Returns the name of the part that has the id, in a group with `n_parts`.
+function partition.part_of(group, n_parts, id)
+    local k = n_parts > 1 and partition.finder(n_parts)(id) or 0
+    return k > 0 and string.format('%s~%d', group, k) or group
+end
+
 -- Returns true if the id or key belongs to the part that has this base. `n_parts` is text.
 function partition.is_in_part(base, key, n_parts)
     return n_parts == '1'

@@ -61,7 +61,7 @@ function status.reason(r, fn, failure, now)
 end
 
 -- Returns the JSON of an option, as it was given or by default.
-local function option_value(name, r, queued)
+function status.option_value(name, r, queued)
     local option = options.BY_NAME[name]
     local stored = option.field and r[option.field]
     if not stored then
@@ -157,7 +157,7 @@ local function write(group, id, reply, budget, left_out)
     end
     local members = {}
     for _, name in ipairs(options.STATUS_ORDER) do
-        local value = fields[name] or options.BY_NAME[name] and option_value(name, r, queued)
+        local value = fields[name] or options.BY_NAME[name] and status.option_value(name, r, queued)
         if value and not left_out[name] then -- A value may be large, so it is copied only once.
             members[#members + 1] = format('%s"%s":', members[1] and ',' or '{', name)
             members[#members + 1] = value

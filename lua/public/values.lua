@@ -213,7 +213,7 @@ local function compare(task, given, refuse)
     if task.batch and task.batch == task.after_batch then
         refuse("after_batch", "must not be the batch of the task")
     end
-    if (task.on_failure or "end") == "next" and not given.cronline and (task.repeats or 1) == 1 then
+    if (task.on_failure or "end") == "next" and not given.cronline and (task.repeats or 1) == 1 and (not given.period or not (not given.repeats)) then
         refuse("on_failure", "next has no meaning for a task that does not repeat: see retry_failed")
     end
     if task.on_duplicate and not (task.unique) and not (task.unique_for and task.unique_for > 0) then

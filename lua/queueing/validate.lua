@@ -3,7 +3,7 @@
 local bounds = require 'base.bounds'
 local memo = require 'base.memo'
 local request = require 'task.request'
-local parse_rules = require('task.rules').parse
+local task_rules = require 'task.rules'
 local declared = require 'features.declared'
 local owners = require 'features.owners'
 local parents = require 'features.parents'
@@ -96,9 +96,11 @@ end
 -- key is a field of the record that clients may set.
 local function check_rules(q, i, rules)
     q.rules[i] = rules
-    local parsed = parse_rules(rules)
+    local parsed = task_rules.parse(rules)
     if not parsed then
         refuse(q, i, 'INVALID', 'rules', 'must be known rules of the form key=number')
+    elseif task_rules.goes_on_in_vain(parsed) then
+        refuse(q, i, 'INVALID', 'on_failure', task_rules.IN_VAIN)
     elseif parsed.broadcast and #q.ids[i] > 120 then
         -- The copies of a broadcast get the ids ID@NUMBER, and these must fit into 128
         -- characters, too.

@@ -14,6 +14,13 @@ local function read_caller(rule)
         and caller
 end
 
+rules.IN_VAIN = 'next has no meaning for a task that does not repeat: see retry_failed'
+
+-- Returns a true value if a task has on_failure=next, but no next run.
+function rules.goes_on_in_vain(r)
+    return r.continue_after_failure and not r.has_cronline and (r.repeats or '1') == '1'
+end
+
 local function parse(text)
     local parsed = {is_handed = true, is_ordinary = true}
     for rule in string.gmatch(text, '%S+') do
@@ -28,6 +35,9 @@ local function parse(text)
                 return false
             end
         end
+    end
+    if rules.goes_on_in_vain(parsed) then
+        parsed.is_handed, parsed.is_ordinary = false, false
     end
     parsed.text = records.encode_pairs(parsed)
     return parsed

@@ -81,7 +81,8 @@ def lua_until_closed(text):
 
 def lua_faults(name, text):
     bare = lua_bare(text)
-    if '\n-- FLAGS:' in text:  # a verb
+    # A verb. In a procedure, procedure.open() calls enter() with the base.
+    if '\n-- FLAGS:' in text and 'procedure.open(KEYS' not in bare:
         if len(re.findall(r'\benter ?\(', bare)) != 1:
             yield 'enter() is called once, and tells the time'
         if name[:-4] not in WORKERS_CALL and 'request.new(' not in bare and \

@@ -81,6 +81,24 @@ TEST(test_audit_keeps_its_order_whatever_the_clock_does)
     EXPECT("c " US "000", "fleet_audit", US "001");
 }
 
+TEST(test_declarations_push_no_other_entry_out)
+{
+    static const char *const declared[] = {
+        "{\"details\":{\"action\":\"declare\"}}",
+        "{\"details\":{\"action\":\"sync-remove\"}}",
+        "{\"method\":\"PUT\",\"path\":\"/tasks/a\"}",
+        "{\"method\":\"PUT\",\"path\":\"/owners/a/schedules\"}"};
+    fill("{stint}:audit:declared", 10000, "0");
+    EXPECT("", "fleet_add_audit", "stop");
+    for (size_t i = 0; i < 4; i++)
+        EXPECT("", "fleet_add_audit", declared[i]);
+    REDIS("stop", "ZRANGE {stint}:audit 0 -1");
+    REDIS("10000", "ZCARD {stint}:audit:declared");
+    assert_non_null(strstr(ASK("fleet_audit", US "002"),
+                           "declare\"}} " US "001 stop " US
+                           "000 10000 10000 "));
+}
+
 TEST(test_audit_is_bounded)
 {
     fill("{stint}:audit", 10000, "0");

@@ -904,8 +904,70 @@ TEST(no_call_takes_long)
     assert_int_equal(n_bad, 0);
 }
 
+/* Calls sync_schedules with the state of the last reply, and n answers of `each`
+ * words. */
+static double sync_answer(int n, int each, const char *(*word)(int, int))
+{
+    static char state[64 * KIB];
+    char count[8];
+    const char *args[ARGS_MAX] = {state, "8", "C", "u", "h",
+                                  "o",   "",  "",  "",  "1000"};
+    int at = 10;
+    snprintf(state, sizeof(state), "%s", n > 0 ? last->element[3]->str : "");
+    snprintf(count, sizeof(count), "%d", each);
+    for (int i = 0; i < n; i++) {
+        args[at++] = count;
+        for (int k = 0; k < each; k++)
+            args[at++] = word(i, k);
+    }
+    double us = call("sync_schedules", at, args);
+    assert_int_equal(last->type, REDIS_REPLY_ARRAY);
+    return us;
+}
+
+static const char *head_word(int answer, int i)
+{
+    static char heads[1000][128];
+    snprintf(heads[i], sizeof(*heads),
+             "report-%d main 60 id,function,period 0123456789abcdef0123  "
+             "declare=+0 period=5",
+             i + answer);
+    return heads[i];
+}
+
+static const char *task_word(int i, int k)
+{
+    static char ids[100][32];
+    const char *words[] = {ids[i], "f",      "+0", "",  "declare=+0 period=5",
+                           "f {}", "period", "ab", "cd"};
+    snprintf(ids[i], sizeof(*ids), "report-%d", i);
+    return words[k];
+}
+
+TEST(no_step_of_a_declaration_takes_long)
+{
+    bounded_begin();
+    make((struct some){"q", 1, "-", ":queued", LARGEST, 0});
+    int n_bad = judge("declare", "for 1 MiB",
+                      CALL("declare", "", "13", "C", "u", "h", "main", "q1",
+                           "f", "+0", "", "declare=+0", "f {}", "", "", ""),
+                      0);
+    for (int i = 0; i < 100; i++)
+        CALL("queue_task", "0", task_word(i, 0), "f", "+0", "",
+             "declare=+0 period=5 repeats=0 onward=1", "{}");
+    sync_answer(0, 0, NULL);
+    n_bad += judge("sync_schedules", "begins with 1,000",
+                   sync_answer(1, 1000, head_word), 0);
+    int n = (int)last->element[5]->elements;
+    n_bad += judge("sync_schedules", "takes over the most tasks of a call",
+                   sync_answer(n, 9, task_word), 0);
+    assert_int_equal(last->element[4]->elements, n);
+    assert_int_equal(n_bad, 0);
+}
+
 /* Those that go on in steps. */
-static const char *const in_steps[] = {"list", "search", "task_status", "fsck"};
+static const char *const in_steps[] = {"list", "search",  "task_status",
+                                       "fsck", "declare", "sync_schedules"};
 
 TEST(every_verb_is_there)
 {

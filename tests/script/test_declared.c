@@ -135,12 +135,14 @@ TEST(test_a_change_survives_however_the_run_ends)
     static const char *const ends[] = {"FAILED", "TIMEOUT", "FAILED !never",
                                        "lost",   "STOPPED", "released"};
     for (int i = 0; i < 6; i++) {
+        /* A schedule would stay stopped. */
+        const char *rules = i > 3 ? "crashes=1" : "repeats=0 crashes=1";
         rules_clean(NULL);
-        declare("+0", "repeats=0 crashes=1", 1);
+        declare("+0", rules, 1);
         assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
         if (i > 3)
             EXPECT("STOPPING", "stop_task", "a");
-        assert_string_equal(declare("+0", "repeats=0 crashes=1", 2), CHANGED);
+        assert_string_equal(declare("+0", rules, 2), CHANGED);
         if (i == 3)
             EXPECT("1 0", "recover", "9", "0", "w1", "");
         else if (i == 5)
@@ -156,10 +158,10 @@ TEST(test_a_change_survives_however_the_run_ends)
 
 TEST(test_a_later_stop_ends_a_changed_task)
 {
-    declare("+0", "repeats=0", 1);
+    declare("+0", "", 1);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     EXPECT("STOPPING", "stop_task", "a");
-    assert_string_equal(declare("+0", "repeats=0", 2), CHANGED);
+    assert_string_equal(declare("+0", "", 2), CHANGED);
     EXPECT("STOPPING", "stop_task", "a");
     assert_string_equal(rules_report("a", "STOPPED"), "OK");
     assert_string_equal(rules_status("a"), "STOPPED");

@@ -69,11 +69,6 @@ static stint_call *call;
 static int is_curious;     /* callbacks look at a task by the handle, too */
 static size_t n_callbacks; /* that have */
 
-static void on_namesake(const char *group, const char *which, void *arg)
-{
-    (void)group, (void)which, (void)arg;
-}
-
 static void on_requeued(const struct stint_requeued *t, void *arg)
 {
     (void)t, (void)arg;
@@ -338,8 +333,6 @@ static int is_missing(int kind)
     X(stint_history, stint_history(N(s), N("g"), STINT_HOUR, O(&step_ms),      \
                                    N(on_point), O(NULL), E))                   \
     X(stint_ids_exist, stint_ids_exist(N(s), O("g"), N(ids), 1, N(exist), E))  \
-    X(stint_namesakes,                                                         \
-      stint_namesakes(N(s), N(wanted), 1, N(on_namesake), O(NULL), E))         \
     X(stint_keep_events, stint_keep_events(N(s), N("g"), 10, E))               \
     X(stint_library_load,                                                      \
       stint_library_load(O(&opened), N(on_library), O(NULL), E))               \

@@ -39,15 +39,19 @@ static const char *declare(const struct play *p, const char *more)
                    p->has_cronline ? (int)p->pause : 0));
 }
 
+static int is_stopped(void)
+{
+    return strcmp(rules_status("a"), "STOPPED") == 0 ||
+           (*rules_field("a", "stopping") && !*rules_field("a", "skip"));
+}
+
 /* A synchronization warns exactly if an operator has stopped the schedule. */
 static void synchronize(const struct play *p)
 {
-    int is_stopped =
-        strcmp(rules_status("a"), "STOPPED") == 0 ||
-        (*rules_field("a", "stopping") && !*rules_field("a", "skip"));
+    int was_stopped = is_stopped();
     const char *reply = declare(p, "owner=shop sync=1.a");
     assert_true(*reply != '-' && strstr(reply, "STATE") == NULL);
-    assert_int_equal(strstr(reply, " stopped ") != NULL, is_stopped);
+    assert_int_equal(strstr(reply, " stopped ") != NULL, was_stopped);
 }
 
 static void move_begin(const struct play *p)
@@ -107,7 +111,9 @@ static void step_take(struct play *p, const char *step)
     } else if (IS("sync")) {
         synchronize(p);
     } else if (IS("declare")) {
-        assert_string_equal(declare(p, ""), "0 REPLACED id a");
+        const char *reply =
+            is_stopped() ? "0 REPLACED stopped a" : "0 REPLACED id a";
+        assert_string_equal(declare(p, ""), reply);
     } else if (IS("move")) {
         move_begin(p);
     } else if (IS("arrive")) {
@@ -191,7 +197,7 @@ TEST(test_new_times_drop_no_run_that_is_due)
         order_check(&cronlines[i], 1);
 }
 
-TEST(test_no_synchronization_undoes_a_stop)
+TEST(test_no_declaration_undoes_a_stop)
 {
     static const struct order orders[] = {
         {"start stop sync STOPPED", "STOPPED", NONE, 0},
@@ -205,7 +211,7 @@ TEST(test_no_synchronization_undoes_a_stop)
         {"start stop times move STOPPED arrive", "STOPPED", NONE, 0},
         {"start move stop STOPPED arrive sync", "STOPPED", NONE, 0},
         {"start stop-run times sync STOPPED", "QUEUED", NEW, 0},
-        {"start stop args declare STOPPED", "QUEUED", NONE, 0},
+        {"start stop args declare STOPPED", "STOPPED", NONE, 0},
     };
     orders_check(orders, sizeof(orders) / sizeof(*orders));
     order_check(&(struct order){"start stop times sync STOPPED resume",
@@ -224,7 +230,7 @@ TEST(test_only_a_success_ends_failing)
         {"start FAILED stop resume stop resume", "QUEUED", OLD, 1},
         {"start FAILED stop requeue", "QUEUED", 0, 1},
         {"start FAILED stop times sync resume", "QUEUED", NEW, 1},
-        {"start FAILED stop args declare", "QUEUED", NONE, 1},
+        {"start FAILED stop args declare resume", "QUEUED", OLD, 1},
         {"start FAILED times sync", "QUEUED", NONE, 1},
         {"start FAILED move arrive", "QUEUED", OLD, 1},
         {"start FAILED times move arrive", "QUEUED", NEW, 1},

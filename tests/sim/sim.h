@@ -828,6 +828,10 @@ void sim_kinds_check(struct sim *s, const struct sim_call_view *c);
 
 /* sim_declare.c. Follows edits and declarations; 1: it was a declaration. */
 int sim_declare_call(struct sim *s, const struct sim_call_view *c);
+/* Calls sim_check_call. It shows a step of a declaration as the call of queue_task
+ * that the step makes, with the verdict in place of the header. */
+int sim_declare_check(struct sim *s, const struct sim_call_view *c,
+                      const struct sim_look *look);
 /* Does the seed declare and replace tasks by their ids? Then it deletes none. */
 int sim_declares(const struct sim *s);
 /* Does this course stop single runs, and synchronize its declarations? */

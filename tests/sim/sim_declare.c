@@ -189,7 +189,9 @@ static void model_declare(struct sim *s, const char *id, const char *const *a,
 {
     struct sim_task *t = sim_task_find(s, id);
     int has_failed = t->ended != NULL && (*t->ended == 'F' || *t->ended == 'T');
-    int stays_stopped = is_stopped(t) && strstr(a[2], "owner=") != NULL;
+    int stays_stopped =
+        is_stopped(t) && (strstr(a[2], "owner=") != NULL ||
+                          t->cronline != NULL || t->repeats != 1);
     int may_restart = t->rec.status[0] == 'R' && !stays_stopped;
     if (stays_stopped != (strcmp(note, "stopped") == 0))
         sim_fail(s, "%s is %s, and its declaration says %s", t->id,
@@ -274,7 +276,48 @@ int sim_declare_call(struct sim *s, const struct sim_call_view *c)
         model_resume(s, sim_task_find(s, c->argv[0]));
     if (strcmp(c->verb, "queue_task") != 0 || !strstr(c->argv[5], "declare="))
         return 0;
-    if (n == 5 && strcmp(reply_str(c->reply, 2, &len), "REPLACED") == 0)
-        model_declare(s, c->argv[1], c->argv + 3, reply_str(c->reply, 3, &len));
+    if (strcmp(c->argv[0], "changed") == 0 ||
+        strcmp(c->argv[0], "stopped") == 0)
+        model_declare(s, c->argv[1], c->argv + 3, c->argv[0]);
     return 1;
+}
+
+/* Returns "changed" or "stopped" if the call has changed its task, or else "0". */
+static const char *declare_verdict(const struct sim_call_view *c)
+{
+    enum { TOLD = 4, WARNING = 6, DECLARED = 7 };
+    size_t len;
+    if (reply_n(c->reply) <= TOLD || reply_n(reply_at(c->reply, TOLD)) == 0)
+        return "0";
+    const redisReply *row = reply_at(reply_at(c->reply, TOLD), 0);
+    const char *word = reply_str(row, DECLARED, &len);
+    if (strcmp(word, "changed") != 0 && strcmp(word, "restarted") != 0)
+        return "0";
+    return *reply_str(row, WARNING, &len) != '\0' ? "stopped" : "changed";
+}
+
+int sim_declare_check(struct sim *s, const struct sim_call_view *c,
+                      const struct sim_look *look)
+{
+    enum { RULES = 4, PAYLOAD, MEANING = 7, WORK, STORED_WORK = 11 };
+    char rules[1000];
+    int is_sync = strcmp(c->verb, "sync_schedules") == 0, at = c->argc - 9;
+    if (c->group < 0 || (!is_sync && strcmp(c->verb, "declare") != 0))
+        return sim_check_call(s, c, look);
+    while (at > 0 && strstr(c->argv[at + RULES], "declare=") == NULL)
+        at--;
+    if (at <= 0)
+        return sim_check_call(s, c, look);
+    const char *const *a = c->argv + at;
+    int is_anew =
+        at + STORED_WORK < c->argc && strcmp(a[WORK], a[STORED_WORK]) != 0;
+    snprintf(rules, sizeof(rules), "%s meaning=%s %s %s", a[RULES], a[MEANING],
+             is_anew ? "anew=1" : "", is_sync ? "owner=" : "");
+    const char *argv[] = {declare_verdict(c), a[0], a[1], a[2], a[3], rules,
+                          a[PAYLOAD]};
+    struct sim_call_view as = *c;
+    as.verb = "queue_task";
+    as.argv = argv;
+    as.argc = sizeof(argv) / sizeof(*argv);
+    return sim_check_call(s, &as, look);
 }

@@ -215,6 +215,7 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
     if (t->redo_ms != 0 && strcmp(v.status, "QUEUED") != 0) {
         v = (struct verdict){"QUEUED", t->redo_ms, t->redo_ms};
         t->is_renewed = 1;
+        sim_steps_end_round(t);
     }
     if (is_gone && strcmp(v.status, "QUEUED") == 0)
         sim_fail(s, "%s was reported %s and is gone; it should be %s", t->id,

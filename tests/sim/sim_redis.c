@@ -303,7 +303,7 @@ static redisReply *redis_rules(struct sim *s, const char *who, int argc,
     if (c.group >= 0)
         sim_look_open(&look, s->server, c.key);
     int changed = s->busy != NULL ? busy_check_call(s, &c, &look)
-                                  : sim_check_call(s, &c, &look);
+                                  : sim_declare_check(s, &c, &look);
     if (changed && s->server->m != NULL && s->busy == NULL)
         sim_index_check(s, &c, &look);
     sim_look_close(&look);

@@ -36,7 +36,7 @@ R ACL SETUSER narrow on '>word' '~{stint}' '~{stint:*' '~{stint}:[^a]*' '~{stint
 exits "a user who may not write the log" 0 "$STINT" delete-task d \
     --url "unix://narrow:word@$tmp/r/s"
 equal "hears nothing of it" "" "$errout"
-equal "and leaves no entry" 7 "$(R ZCARD '{stint}:audit')"
+equal "and leaves no entry" 6 "$(R ZCARD '{stint}:audit')"
 
 curl -s "$url/api/v1/tasks/requeue" -H 'Content-Type: application/json' -d '{"ids":["d"]}'
 contains "ticked tasks are named" '"ids":["d"]' "$(curl -s "$url/api/v1/audit")"
@@ -67,9 +67,9 @@ contains "a new declaration" 'cronline: null -> "0 3 * * *"' "$(changes)"
 "$STINT" "${nightly[@]}" --cronline '0 4 * * *' --args '["confidential"]'
 contains "a changed one" 'cronline: "0 3 * * *" -> "0 4 * * *"' "$(changes)"
 contains "says that its arguments differ" 'args: "(hidden)" -> "(hidden)"' "$(changes)"
-entries=$(R ZCARD '{stint}:audit')
+entries=$(R ZCARD '{stint}:audit:declared')
 "$STINT" "${nightly[@]}" --cronline '0 4 * * *' --args '["confidential"]'
-equal "an unchanged one leaves no entry" "$entries" "$(R ZCARD '{stint}:audit')"
+equal "an unchanged one leaves no entry" "$entries" "$(R ZCARD '{stint}:audit:declared')"
 "$STINT" set-priority nightly 9
 equal "an action" "priority: 0 -> 9" "$(changes)"
 "$STINT" set-priority main/nightly 3
@@ -97,10 +97,10 @@ contains "has the old values" 's/cronline: "0 5 * * *" -> "0 6 * * *"' "$(change
 synchronize '{"id":"s","function":"f","cronline":"0 7 * * *"}'
 contains "a move by the command" 'group_name: "far" -> "main"' "$(changes)"
 contains "has them, too" 'cronline: "0 6 * * *" -> "0 7 * * *"' "$(changes)"
-contains "a declaration over HTTP names its namesakes" '"namesakes":[{"id":"s","group_name":"main"}]' \
-    "$(curl -s -X PUT "$url/api/v1/tasks/s?group_name=far" -H 'Content-Type: application/json' \
-        -d '{"function":"f","start_time":"2997-03-04 09:30","timezone":"Europe/Rome"}')"
-contains "and has one entry" 'start_time: null -> "2997-03-04T08:30:00.000Z"' "$(changes)"
+contains "HTTP refuses a schedule's id in another group" 'is in use in the group main' \
+    "$(curl -s -X PUT "$url/api/v1/tasks/s?group_name=far" -H 'Content-Type: application/json' -d '{"function":"f"}')"
+http PUT 'tasks/late?group_name=far' '{"function":"f","start_time":"2997-03-04 09:30","timezone":"Europe/Rome"}'
+contains "a declaration over HTTP has one entry" 'start_time: null -> "2997-03-04T08:30:00.000Z"' "$(changes)"
 queue 3 m noop ',"tags":["bulk"]'
 "$STINT" set-priority m1 m2 4
 equal "several named tasks" "m1/priority: 0 -> 4
@@ -115,6 +115,7 @@ synchronize ''
 contains "the old values of a removed schedule" 'cronline: "0 7 * * *" -> null' "$(changes)"
 contains "a schedule that it removes" "sync-remove  /tasks/s" "$("$STINT" audit --limit 1)"
 equal "no secret is in the log" 0 \
-    "$(R ZRANGE '{stint}:audit' 0 -1 | grep -c 'classified\|confidential\|private')"
-equal "--json has all entries" "$(R ZCARD '{stint}:audit')" "$("$STINT" audit --json --limit 0 | wc -l)"
+    "$(R ZUNION 2 '{stint}:audit' '{stint}:audit:declared' | grep -c 'classified\|confidential\|private')"
+equal "--json has all entries" "$(R ZUNION 2 '{stint}:audit' '{stint}:audit:declared' | wc -l)" \
+    "$("$STINT" audit --json --limit 0 | wc -l)"
 passed

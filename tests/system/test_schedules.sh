@@ -100,7 +100,7 @@ exits "with a schedule" 0 "$STINT" queue-task backup --id rests --group resting 
 until_true 30 "the alert names the pause" received 'is late: the group is paused'
 
 rm mended
-hourly=("$STINT" queue-task backup --id hourly --repeats 0 --period 3600 --replace)
+hourly=("$STINT" queue-task backup --id hourly --period 3600 --on-failure end --replace)
 exits "an interval" 0 "${hourly[@]}"
 until_true 30 "a failure ends it" has_status FAILED hourly
 until_true 30 "its alert says so" received '"next_run_time":null.*hourly of group main is failing, and has ended'
@@ -108,8 +108,8 @@ contains "its run is counted once" '"count":3,"runs":2,' "$("$STINT" errors --js
 equal "a declaration starts it again" "hourly restarted" "$("${hourly[@]}")"
 counts_both() { grep -q '^stint_schedule_failures.*"hourly".* 2.0$' <<<"$(curl -s "${url%/}/metrics")"; }
 until_true 30 "the failure before the new start still counts" counts_both
-exits "the id in another group" 0 "$STINT" queue-task backup --id alone --cronline @yearly --replace
-contains "is warned of" "also a task of the group quiet" "$errout"
+exits "the id in another group" 1 "$STINT" queue-task backup --id alone --cronline @yearly --replace
+contains "is refused" "is in use in the group quiet" "$errout"
 
 # ---- The time that a run stands for -----------------------------------------
 exits "two days" 0 "$STINT" queue-task day --id days --cronline @daily --missed all --repeats 2 \

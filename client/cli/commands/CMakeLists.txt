@@ -37,7 +37,6 @@ target_sources(stint-cli PRIVATE
   follow.c
   key_check.c
   matching.c
-  namesakes.c
   queue_file.c
   record.c
   schedules_import.c

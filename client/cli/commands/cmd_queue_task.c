@@ -372,8 +372,6 @@ static int task_queue(const struct common *common, const stint_task *task,
         if (stint_task_duplicate(task) && !common->json)
             message("task %s has the unique key, and was %s",
                     stint_task_id(task), stint_task_duplicate(task));
-        if (stint_task_declared(task))
-            namesakes_warn(s, one, 1);
         /* The warning costs a call, so only a person at a terminal gets it. */
         if (!rc && isatty(STDERR_FILENO))
             unused_group_warn(s, stint_task_group(task), 1);

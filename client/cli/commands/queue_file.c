@@ -503,8 +503,6 @@ static int chunk_queue(struct bulk *b, stint_task *const *tasks,
         id_print(b, tasks[i], rc);
         b->duplicates += stint_task_duplicate(tasks[i]) != NULL;
     }
-    if (b->replaces)
-        namesakes_warn(b->s, tasks, done);
     b->progress.base += done;
     bool named = err.code == STINT_EXISTS || err.code == STINT_INVALID ||
                  err.code == STINT_NOT_FOUND;

@@ -24,8 +24,4 @@ int schedules_forget_run(const struct command *c,
 /* Warns that a declared schedule is stopped, and says how to start it. */
 void schedule_warn_stopped(const char *group, const char *id);
 
-/* Warns of each declared task whose id is also that of a live task in another
- * group. It is only a warning, so errors are ignored. In namesakes.c. */
-void namesakes_warn(stint *s, stint_task *const *tasks, size_t n);
-
 #endif

@@ -137,8 +137,6 @@ int schedules_sync_run(const struct command *c,
     stint *s = status ? NULL : common_open(&o->common, &status);
     if (s)
         status = wanted_apply(s, &w, o);
-    if (s && status == EXIT_DONE && !o->dry_run)
-        namesakes_warn(s, w.tasks, w.n);
     if (s && status == EXIT_DONE)
         unknown_functions_warn(s, w.functions, w.name);
     json_decref(w.functions);

@@ -16,6 +16,10 @@ extern "C" {
  * history, and a run that is under way goes on. A call with a declaration never
  * uses the spool, and records each change in the audit log.
  *
+ * A declared period repeats without end, unless the task names `repeats`. After a
+ * failed run, a declared schedule goes on, unless it names `on_failure`. Queueing
+ * fails with STATE if a schedule or a declared task of another group has the id.
+ *
  * Errors: INVALID (the task was given no id, or it has parents, a batch or a
  * unique key). */
 STINT_API STINT_CHECKED int stint_task_declare(stint_task *t,
@@ -31,20 +35,6 @@ STINT_API const char *stint_task_declared(const stint_task *t);
 /* Returns 1 if queueing has found that the declared schedule is STOPPED, and has
  * left it so. It does not run until somebody requeues it. */
 STINT_API int stint_task_is_stopped(const stint_task *t);
-
-/* Receives a task that has the id of a task in another group. */
-typedef void (*stint_namesake_fn)(const char *group, const char *id, void *arg);
-
-/* An id is unique only within its group. So a declaration that names another
- * group than before leaves the old task behind, and both run. This calls `fn`
- * for each task that has not ended and has the id of one of `tasks`, but
- * another group. It leaves out schedules that a synchronization is moving or
- * removing, and pairs in which both have an owner. It asks every group once.
- *
- * Errors: those of the calls. */
-STINT_API STINT_CHECKED int stint_namesakes(stint *s, stint_task *const *tasks,
-                                            size_t n, stint_namesake_fn fn,
-                                            void *arg, struct stint_err *err);
 
 /* Changes some options of a task that is QUEUED or ASSIGNED. Returns 1 if the
  * task has changed, 0 if it already had these values, or -1. If `group` is

@@ -94,8 +94,7 @@ STINT_API STINT_CHECKED int stint_schedules(stint *s, const char *group,
 #define STINT_SYNC_MAX 1000
 
 /* Makes a task for stint_sync_schedules, as stint_task_from_json does. The JSON
- * must have an `id`, and a `cronline` or a `period`. By default `repeats` is 0,
- * and `on_failure` is "next".
+ * must have an `id`, and a `cronline` or a `period`.
  *
  * Errors: INVALID (it fills *errors). */
 STINT_API STINT_CHECKED stint_task *
@@ -124,7 +123,8 @@ struct stint_sync_change {
     const char *id, *group_name;
     /* "created", "changed", "unchanged", "moved", "removed", "restarted" (a
      * failure had ended it), "stopped" (somebody has stopped it, and it stays
-     * so) or "refused". */
+     * so), "kept" (the list lacks it, but a live worker declares it) or
+     * "refused". */
     const char *change;
     /* The group from which it has moved, or NULL. */
     const char *from_group;
@@ -139,7 +139,8 @@ typedef void (*stint_sync_fn)(const struct stint_sync_change *c, void *arg);
 
 /* Makes the schedules of `owner` match `tasks`: it creates, changes, moves and
  * removes them, and passes each change to `fn`. It leaves the tasks of other
- * owners alone. If the call is cut off, repeat it: meanwhile no schedule is lost,
+ * owners alone. A caller that is no worker removes none that a live worker
+ * declares. If the call is cut off, repeat it: meanwhile no schedule is lost,
  * and none runs in two groups. `o` and `fn` may be NULL.
  *
  * Returns 0, or 1 if it has given up because later schedules have replaced

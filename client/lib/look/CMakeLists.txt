@@ -10,7 +10,6 @@ target_sources(stintcore PRIVATE
   inquiry.c
   listing.c
   locate.c
-  namesakes.c
   schedules.c
   search.c
   search_ended.c

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "bounds.h"
+#include "declare.h"
 #include "handle/parts.h"
 #include "links/batch_join.h"
 #include "links/parents.h"
@@ -52,16 +53,51 @@ static void queue_nudge(const struct queueing *q)
     }
 }
 
-int queue_tasks(struct queueing *q, struct stint_err *err)
+static int tasks_send(struct queueing *q, struct stint_err *err)
 {
-    if (queue_check(q, err) || queue_declared_compare(q, err) ||
-        queue_order(q, err))
+    if (queue_order(q, err))
         return -1;
     int rc = queue_cycle_check(q, err) ? -1 : queue_send(q, err);
-    if (!q->is_dry)
-        queue_nudge(q);
-    if (rc == 0 && !q->is_dry && q->durability.replicas > 0)
-        rc = queue_confirm(q, err);
+    queue_nudge(q);
     queue_order_end(q);
     return rc;
+}
+
+/* Declares tasks one by one, and sends the others between them together. */
+static int tasks_declare(struct queueing *q, struct stint_err *err)
+{
+    int rc = 0;
+    while (rc == 0 && q->done < q->n) {
+        struct queueing some = {.s = q->s,
+                                .tasks = q->tasks + q->done,
+                                .again = q->again,
+                                .errors = q->errors};
+        while (q->done + some.n < q->n && !some.tasks[some.n]->is_declared)
+            some.n++;
+        rc = some.n > 0 ? tasks_send(&some, err)
+                        : declare_one(&some, some.tasks[0], err);
+        q->sent |= some.sent;
+        q->is_refused = some.is_refused;
+        q->bad = q->done + some.bad;
+        q->done += some.n > 0 ? some.done : rc == 0;
+        if (q->fn != NULL)
+            q->fn(q->done, q->n, q->arg);
+    }
+    return rc;
+}
+
+int queue_has_declaration(const struct queueing *q)
+{
+    for (size_t i = 0; i < q->n; i++)
+        if (q->tasks[i]->is_declared)
+            return 1;
+    return 0;
+}
+
+int queue_tasks(struct queueing *q, struct stint_err *err)
+{
+    if (queue_check(q, err) ||
+        (queue_has_declaration(q) ? tasks_declare(q, err) : tasks_send(q, err)))
+        return -1;
+    return q->durability.replicas > 0 ? queue_confirm(q, err) : 0;
 }

@@ -5,7 +5,7 @@
  *   spool.c         only with a spool: keeps tasks on disk while Redis is away
  *   queue.c         queue_tasks: the steps below, one after the other
  *   queue_check.c   may these tasks be queued?
- *   queue_declared.c  does a declaration mean what Redis has?
+ *   declare.c       only declarations, each of which is a procedure
  *   queue_order.c   parents before children
  *   queue_cycle.c   no member may wait for its own batch
  *   queue_send.c    sends chunks until all tasks are in Redis
@@ -30,7 +30,6 @@ struct queueing {
     stint_task *const *tasks; /* borrowed */
     size_t n;
     enum queueing_again again;
-    int is_dry; /* the tasks have the rule dry=1, so nothing is written */
     /* This gets the number of queued tasks. It may be NULL. */
     stint_progress_fn fn;
     void *arg;
@@ -60,21 +59,17 @@ struct queueing {
  * that may be there. Errors: those of the steps. */
 int queue_tasks(struct queueing *q, struct stint_err *err);
 
+int queue_has_declaration(const struct queueing *q);
+
 /* These are the steps. Each returns 0, or -1 and fills *err. */
 
 /* Checks that the tasks may be queued. Errors: INVALID if Redis is not set up
  * for the durability, INVALID with is_refused if a cronline never matches, and
  * those of a call. */
 int queue_check(struct queueing *q, struct stint_err *err);
+/* Makes only the check of the durability. */
+int queue_check_durability(struct queueing *q, struct stint_err *err);
 struct durability queue_durability(stint_task *const *tasks, size_t n);
-
-/* Returns the reply of task_status about one task, or NULL and err. */
-struct redisReply *queue_stored_read(stint *s, const char *group,
-                                     const char *id, struct stint_err *err);
-
-/* Compares each declared task with the one that Redis has. Errors: NOMEM, and
- * those of a call. */
-int queue_declared_compare(struct queueing *q, struct stint_err *err);
 
 /* If Redis has the same task under another encryption key, this gives the task
  * the stored bytes. Returns 1 if there was such a task, and otherwise 0.

@@ -122,12 +122,13 @@ struct durability queue_durability(stint_task *const *tasks, size_t n)
     return most;
 }
 
-/* Sets the first run of tasks with a cronline. */
+/* Sets the first run of tasks with a cronline. A declaration needs that only if it
+ * changes something. */
 static int first_runs_set(struct queueing *q, struct stint_err *err)
 {
     int64_t now_ms = 0;
     for (size_t i = 0; i < q->n; i++) {
-        if (q->tasks[i]->cronline == NULL)
+        if (q->tasks[i]->cronline == NULL || q->tasks[i]->is_declared)
             continue;
         if (now_ms == 0)
             now_ms = client_redis_now_ms(q->s, err);
@@ -140,10 +141,13 @@ static int first_runs_set(struct queueing *q, struct stint_err *err)
     return 0;
 }
 
-int queue_check(struct queueing *q, struct stint_err *err)
+int queue_check_durability(struct queueing *q, struct stint_err *err)
 {
     q->durability = queue_durability(q->tasks, q->n);
-    if (durability_check(q->s, &q->durability, err))
-        return -1;
-    return first_runs_set(q, err);
+    return durability_check(q->s, &q->durability, err);
+}
+
+int queue_check(struct queueing *q, struct stint_err *err)
+{
+    return queue_check_durability(q, err) ? -1 : first_runs_set(q, err);
 }

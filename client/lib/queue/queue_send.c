@@ -201,7 +201,6 @@ static void chunk_note_duplicates(const struct window *w, const struct chunk *b)
                            ? "kept"
                            : "replaced";
         snprintf(t->holder, sizeof(t->holder), "%s", reply_str(r, i + 3, &len));
-        snprintf(t->note, sizeof(t->note), "%s", reply_str(r, i + 2, &len));
     }
 }
 
@@ -364,8 +363,8 @@ static int window_chunk(struct window *w, size_t i, struct chunk **found)
     int part = part_of_id(t->id, parts);
     struct chunk *b = chunk_open(w, t->group, part);
     int again = w->state[i] == TASK_UNKNOWN;
-    if (b != NULL && !t->is_declared && b->parts == parts &&
-        b->again == again && b->n < CHUNK_TASKS_MAX &&
+    if (b != NULL && b->parts == parts && b->again == again &&
+        b->n < CHUNK_TASKS_MAX &&
         b->bytes + task_weight(w, b, t) <= CHUNK_BYTES_MAX &&
         b->parents + task_parents(t) <= CHUNK_PARENTS_MAX) {
         *found = b;
@@ -380,7 +379,6 @@ static int window_chunk(struct window *w, size_t i, struct chunk **found)
     if (b == NULL)
         return -1;
     b->again = again;
-    b->is_open = !t->is_declared; /* A declaration has a call to itself. */
     *found = b;
     return 0;
 }
@@ -392,8 +390,7 @@ static int window_deal(struct window *w, struct stint_err *err)
     for (size_t i = 0; i < w->n; i++) {
         if (w->state[i] == TASK_DONE)
             continue;
-        if (!w->q->is_dry &&
-            client_register(w->q->s, window_task(w, i)->group, err))
+        if (client_register(w->q->s, window_task(w, i)->group, err))
             return -1;
         struct chunk *b;
         if (window_chunk(w, i, &b))

@@ -2,7 +2,6 @@
 // Schedules are listed and synchronized.
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
-import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
@@ -66,9 +65,20 @@ test('declarations are in the audit log', async (t) => {
     assert.deepEqual(entries[5].changes.cronline, {old: LEAP, new: null});
     assert.doesNotMatch(log, /secret|private/);
 
-    const warned = once(process, 'warning');
-    await client.schedule('d', 'f', {cronline: LEAP, group: 'other'});
-    assert.match((await warned)[0].message, /^d is also a task of the group main/);
+    await assert.rejects(client.schedule('d', 'f', {cronline: LEAP, group: 'other'}),
+                         {name: 'Refused', code: 'STATE', message: /in use in the group main/});
+});
+
+test('a declared period repeats, and goes on after a failure', async (t) => {
+    const client = new Client(server.url, {namespace: 'periods'});
+    t.after(() => client.close());
+    for (const [options, wanted] of [[{period: 60}, [0, 'next']], [{period: 5, onFailure: 'end'}, [0, 'end']],
+                                     [{period: 5, retryFailed: 2, repeats: 1}, [1, 'end']]]) {
+        await client.schedule('a', 'f', options);
+        const status = await client.taskStatus('a');
+        assert.deepEqual([status.repeats, status.on_failure], wanted);
+    }
+    await assert.rejects(client.schedule('a', 'f', {period: 5, retryFailed: 2}), /name repeats/);
 });
 
 test('functions declare schedules', async (t) => {

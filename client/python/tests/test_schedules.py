@@ -2,12 +2,15 @@
 """Schedules are listed and synchronized."""
 import asyncio
 import json
+import os
 import subprocess
 import unittest
 from datetime import datetime, timezone
+from unittest import mock
 
 import stint
 from stint import task
+from stint._control import declaring
 from test_calling import worker_start
 from test_client import PROGRAM, Server
 
@@ -66,13 +69,77 @@ class Schedules(unittest.TestCase):
                          {"old": LEAP, "new": None})
         self.assertNotRegex(log, "secret|private")
 
-    def test_an_id_in_another_group_gets_a_warning(self):
+    def test_an_id_in_another_group_is_refused(self):
         self.client.schedule("a", "f", cronline=LEAP)
-        with self.assertLogs("stint", "WARNING") as logs:
+        with self.assertRaisesRegex(stint.Refused, "in the group main"):
             self.client.schedule("a", "f", cronline=LEAP, group="other")
-            self.sync({"a": "far"})
-        self.assertEqual(sorted(r.args[1] for r in logs.records),
-                         ["main", "main", "other"])
+        self.client.stop_task("a")
+        with self.assertRaisesRegex(stint.StateError, "in the group main"):
+            self.sync({"a": "far", "b": "far"})
+        self.assertEqual(self.places(), {"a": "main", "b": "far"})
+        self.client.sync_schedules("blog", [  # another owner may use the id
+            {"id": "b", "function": "f", "cronline": LEAP}])
+        self.client.delete_task("a")
+        self.client.queue_task("f", id="a")  # and so may a plain task
+        self.assertEqual(self.client.schedule("a", "f", period=5, group="other"),
+                         "created")
+
+    def test_a_declared_period_repeats(self):
+        def declared(**options):
+            self.client.schedule("a", "f", **options)
+            status = self.client.task_status("a")
+            return status["repeats"], status["on_failure"]
+
+        self.assertEqual(declared(period=60), (0, "next"))
+        self.assertEqual(declared(repeats=0), (0, "next"))
+        self.assertEqual(declared(period=5, on_failure="next"), (0, "next"))
+        self.assertEqual(declared(period=5, on_failure="end"), (0, "end"))
+        self.assertEqual(declared(period=5, retry_failed=0), (0, "next"))
+        self.assertEqual(declared(period=5, retry_failed=2, retry_delay=1),
+                         (0, "next"))
+        self.assertEqual(declared(period=5, retry_failed=2, repeats=1),
+                         (1, "end"))
+        self.assertEqual(declared(), (1, "end"))
+        with self.assertRaisesRegex(stint.Refused, "name repeats"):
+            declared(period=5, retry_failed=2)
+        with self.assertRaisesRegex(stint.Refused, "does not repeat"):
+            self.client.queue_task("f", period=5, on_failure="next")
+        plain = self.client.queue_task("f", period=5)
+        self.assertEqual(self.client.task_status(plain)["repeats"], 1)
+
+    def test_a_stopped_schedule_stays_so(self):
+        self.client.schedule("a", "f", cronline=LEAP)
+        self.client.stop_task("a")
+        with self.assertLogs("stint", "WARNING"):
+            self.assertEqual(self.client.schedule("a", "f", [1], period=5),
+                             "changed")
+        status = self.client.task_status("a")
+        self.assertEqual((status["status"], status["args"]), ("STOPPED", [1]))
+
+    def test_only_a_worker_removes_what_a_live_worker_declares(self):
+        with mock.patch.object(declaring, "own_worker", "w"):
+            self.sync({"backup": "main", "report": "main"})
+        with mock.patch.dict(os.environ, STINT_WORKER="w"):  # a task's program
+            self.assertEqual(changes(self.sync({"new": "main", "report": "main"})),
+                             "backup:kept new:created report:unchanged")
+        self.assertEqual(changes(self.sync({"report": "main"})),
+                         "backup:kept report:unchanged new:removed")
+
+    def test_an_unchanged_schedule_takes_at_most_one_call(self):
+        subprocess.run([PROGRAM, "group", "wide", "--parts", "3", "--url",
+                        self.server.url], check=True, capture_output=True)
+        places = {"s%03d" % i: "main" if i < 200 else "wide" for i in range(230)}
+        self.sync(places)
+        self.assertEqual(self.places(), places)
+        self.client.schedule("a", "f", cronline=LEAP)
+        caller = self.client._link.caller
+        with mock.patch.object(caller, "once", wraps=caller.once) as once:
+            self.client.schedule("a", "f", cronline=LEAP)
+            self.assertEqual(once.call_count, 1)
+            self.assertEqual([(c["id"], c["change"])
+                              for c in self.sync(places)["changes"]],
+                             [(id, "unchanged") for id in places])
+            self.assertLess(once.call_count, 60)
 
     def test_an_old_worker_undoes_nothing_but_a_rollback_does(self):
         old, new = {"a": "main", "b": "main"}, {"a": "other"}

@@ -32,6 +32,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
+local task_rules = require 'task.rules'
 local declared = require 'features.declared'
 local hooks = require 'features.hooks'
 local unique = require 'features.unique'
@@ -93,6 +94,8 @@ return function(KEYS, ARGV)
     local new = read_edit(ARGV, r, task, now)
     if not new then
         return redis.error_reply('INVALID a time, a rule or the task is out of range')
+    elseif task_rules.goes_on_in_vain(new) then
+        return redis.error_reply(format('INVALID on_failure: %s', task_rules.IN_VAIN))
     elseif changes_nothing(r, task, new) then
         return {num(now_us), 'UNCHANGED'}
     end

@@ -15,14 +15,26 @@ local protocol = require 'base.protocol'
 
 local match = string.match
 
+local PAGE = 200
+
+local function page_of(key, before)
+    return redis.call('ZRANGE', key, before > 0 and num(before - 1) or '+inf', '-inf',
+                      'BYSCORE', 'REV', 'LIMIT', '0', num(PAGE), 'WITHSCORES')
+end
+
 return function(KEYS, ARGV)
     local before = tonumber(match(ARGV[3] or '', '^%d+$')) or 0
     local _, now_us = protocol.enter(ARGV, KEYS[1])
-    local page = redis.call('ZRANGE', KEYS[1] .. keys.AUDIT,
-                            before > 0 and num(before - 1) or '+inf', '-inf',
-                            'BYSCORE', 'REV', 'LIMIT', '0', '200', 'WITHSCORES')
-    for i = 2, #page, 2 do
-        page[i] = num(tonumber(page[i]))
+    local changes = page_of(KEYS[1] .. keys.AUDIT, before)
+    local declarations = page_of(KEYS[1] .. keys.DECLARED, before)
+    local reply, next_of = {num(now_us)}, {[changes] = 1, [declarations] = 1}
+    local function time_in(page)
+        return tonumber(page[next_of[page] + 1] or -1)
     end
-    return {num(now_us), unpack(page)}
+    for n = 1, math.min((#changes + #declarations) / 2, PAGE) do
+        local page = time_in(changes) > time_in(declarations) and changes or declarations
+        reply[2 * n], reply[2 * n + 1] = page[next_of[page]], num(time_in(page))
+        next_of[page] = next_of[page] + 2
+    end
+    return reply
 end

@@ -16,9 +16,9 @@ const {Caller, replyMs} = require('../connection/scripts.js');
 const {memory} = require('../connection/testing_switch.js');
 const {STATS_REPLY: AT} = require('../connection/verbs.js');
 const {ACTIONS} = require('../control/actions.js');
-const {auditRecord, optionsNow} = require('../control/audit.js');
 const {Batch} = require('../control/batches.js');
 const {act, changeIsDone, priorityWord} = require('../control/change_matching.js');
+const {declaration, declare, synchronize} = require('../control/declaring.js');
 const {eventsRead} = require('../control/events.js');
 const {backlogRead, commandSend, countsRead, settingsChange} = require('../control/fleet.js');
 const {graphRead} = require('../control/graph.js');
@@ -26,9 +26,7 @@ const {breakersRead, limitsList, limitWords} = require('../control/limits.js');
 const {regroup} = require('../control/regroup.js');
 const {dependentsFind, parentsRead, refOf, requeueAll} = require('../control/requeue.js');
 const {childWarning} = require('../control/requeue_children.js');
-const {schedulesSync} = require('../control/schedule_sync.js');
-const {declaration, declared, meaningCompare, namesakesWarn,
-       schedulesRead} = require('../control/schedules.js');
+const {schedulesRead} = require('../control/schedules.js');
 const {filterRead, searchPages} = require('../control/search.js');
 const {signalEncode} = require('../control/state_and_signals.js');
 const {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead, statusFull,
@@ -215,8 +213,7 @@ class Client {
         });
     }
 
-    // prepare: what the call has to do first. It keeps its place meanwhile.
-    async #send(groups, given, keys, hooks, prepare = undefined) {
+    async #send(groups, given, keys, hooks) {
         if (keys !== null) {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
@@ -231,8 +228,6 @@ class Client {
         }
         const place = this.#gatherer.placeTake(given);
         try {
-            if (prepare !== undefined)
-                await prepare();
             return await this.#sendAny(groups, given, hooks, place);
         } finally {
             place.leave();
@@ -251,8 +246,6 @@ class Client {
             return parentsOrder(groups, given);
         });
         await cycleCheck(groups.caller, tasks);
-        if (given[0].rules.startsWith('declare='))
-            await meaningCompare(groups.caller, groups, given[0]);
         await this.#cronStart(groups, tasks);
         let queued = 0;
         try {
@@ -274,24 +267,23 @@ class Client {
     // Creates the task of that id, or changes it if it differs, and says which.
     // It keeps its history. options: those of a task, with args.
     async schedule(id, fn, options = {}) {
-        const keys = keysLoad(), task = declaration(id, fn, options, keys);
-        const groups = this.#groups.timed();
-        let old;
-        // Without the caller's trace: it would differ at each deployment.
-        await this.#send(groups, [task], keys, {}, async () => {
-            old = await optionsNow(groups, task.group, id);
-        });
-        const word = declared(task);
-        if (word !== 'unchanged')
-            await auditRecord(groups, 'declare', task.group, id, old);
-        await namesakesWarn(groups, word === 'created' ? [task] : []);
-        return word;
+        if (Array.isArray(options))
+            throw new TypeError('pass the arguments of a schedule as {args: […]}');
+        const task = declaration({...options, function: fn, id});
+        const groups = this.#groups.timed(), place = this.#gatherer.placeTake([task]);
+        try {
+            await place.turn(groups.caller.deadline);
+            const declared = await declare(groups, task);
+            place.isLong = true; // The calls behind it have waited for a working Redis.
+            return declared;
+        } finally {
+            place.leave();
+        }
     }
 
     // See index.d.cts.
     async syncSchedules(owner, schedules, options = {}) {
-        return schedulesSync(this.#groups, owner, schedules, options,
-                             (groups, task, keys) => this.#send(groups, [task], keys, {}));
+        return synchronize(this.#groups, owner, schedules, options);
     }
 
     async forgetOwner(owner) {

@@ -167,7 +167,7 @@ function compare(f, given, errors) {
         errors.missed = "needs a cronline, and no broadcast";
     if (f.batch !== undefined && f.batch === f.after_batch)
         errors.after_batch = "must not be the batch of the task";
-    if ((f.on_failure ?? "end") === "next" && given.cronline === undefined && (f.repeats ?? 1) === 1)
+    if ((f.on_failure ?? "end") === "next" && given.cronline === undefined && (f.repeats ?? 1) === 1 && (given.period === undefined || !(given.repeats === undefined)))
         errors.on_failure = "next has no meaning for a task that does not repeat: see retry_failed";
     if (f.on_duplicate && !(f.unique) && !(f.unique_for))
         errors.on_duplicate = "has no meaning without unique or unique_for";

@@ -142,7 +142,7 @@ async function windowQueue(caller, groups, tasks, {place, isLast}, onDone) {
             if (['KEPT', 'REPLACED'].includes(answer[2])) {
                 for (let k = 1; k + 3 < answer.length; k += 4)
                     chunk.tasks[Number(answer[k])].duplicate =
-                        {word: answer[k + 1], note: answer[k + 2], id: answer[k + 3]};
+                        {word: answer[k + 1], id: answer[k + 3]};
                 chunk.tasks.forEach((task) => there.add(task));
             } else if (Array.isArray(answer) && answer.length < 5) {
                 chunk.tasks.forEach((task) => there.add(task));

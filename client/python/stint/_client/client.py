@@ -17,9 +17,10 @@ from .._connection import call_order, testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed, text_of
 from .._connection.verbs import Verb
-from .._control import (audit, batches, change_matching, fleet, schedule_sync,
+from .._control import (batches, change_matching, declaring, fleet,
                         search as _search, status as _status)
 from .._control.actions import ACTIONS
+from .._control.declaring import Declared
 from .._control.events import Events
 from .._control.fleet import backlog_read
 from .._control.graph import graph_read
@@ -27,9 +28,7 @@ from .._control.limits import (Limits, breakers_read, call_parts, limit_set,
                                limit_words, limits_list)
 from .._control.requeue import dependents_find, parents_read, requeue_all
 from .._control.requeue_children import child_warning
-from .._control.schedules import (Declared, declaration, declared,
-                                  meaning_compare, namesakes_warn,
-                                  schedules_read)
+from .._control.schedules import schedules_read
 from .._control.state_and_signals import signal_encode
 from .._control.status import steps_read
 from .._control.wait import Watch
@@ -256,19 +255,15 @@ class Client:
         """Declares a task: creates the task with that id, or changes it if it
         differs. Returns "created", "changed", "unchanged", or "restarted" for
         a schedule that a failure had ended. A changed task keeps its history.
-        The options are those of `queue_task`."""
-        id = id_text(id)
-        task = declaration(id, _task_options(function, args, vars, options))
+        The options are those of `queue_task`. But a `period` repeats without
+        end unless you pass `repeats`, and a schedule goes on after a failed
+        run unless you pass `on_failure`. Raises Refused, also if a schedule of
+        another group has the id."""
+        task = declaring.declaration({
+            **_task_options(function, args, vars, options), "id": id_text(id)})
         call_order.enter(self._link, [task.group])
-        with self._link.deadline.call():
-            old = audit.options_now(self._link, task.group, id)
-            meaning_compare(self._link, task)
-            self._queue([task], None)
-            word = declared(task)
-            if word != "unchanged":
-                audit.record(self._link, "declare", task.group, id, old)
-        namesakes_warn(self._link, [task] if word == "created" else [])
-        return word
+        with self._link.deadline.call(), call_order.sending(self._link, False):
+            return declaring.declare(self._link, task)
 
     def sync_schedules(self, owner: str,
                        schedules: Iterable[Mapping[str, Any]], *,
@@ -282,16 +277,16 @@ class Client:
 
         If later schedules have replaced these, it changes nothing, and
         "superseded" is True, unless you pass `rollback`. The same schedules
-        count as new with another `release`, by default $STINT_RELEASE.
+        count as new with another `release`, by default $STINT_RELEASE. A
+        process that is no worker removes none that a live worker declares.
 
         Raises Refused for a wrong schedule, and for an empty list that would
         remove some, unless you pass `allow_empty`. Raises StateError if Redis
         has refused some changes; the others are made."""
         flags = {"rollback": rollback, "empty": allow_empty, "dry": dry_run}
-        sync = schedule_sync.Sync(
-            self._link, lambda t: self._queue([t], None), owner,
-            [name for name, is_set in flags.items() if is_set])
-        return sync.run(schedules, release)
+        return declaring.synchronize(
+            self._link, owner, schedules, release,
+            " ".join(name for name, is_set in flags.items() if is_set))
 
     def forget_owner(self, owner: str) -> None:
         """Forgets which earlier schedules an owner has had, so that they can

@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
 from .._base.errors import Error, Refused
-from .._control.schedules import log
+from .._control.declaring import log
 from .._functions.registry import Handler, registry
 from .default_client import default_client
 

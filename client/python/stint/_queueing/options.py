@@ -281,7 +281,8 @@ def _compare(f: Options, given: Mapping[str, Any],
             "must not be the batch of the task")
     if f.get("on_failure", "end") == "next" and \
             "cronline" not in given and \
-            f.get("repeats", 1) == 1:
+            f.get("repeats", 1) == 1 and \
+            ("period" not in given or not "repeats" not in given):
         errors["on_failure"] = (
             "next has no meaning for a task that does not repeat: see "
             "retry_failed")

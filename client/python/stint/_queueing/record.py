@@ -170,7 +170,6 @@ class Task:
     watch = ""  # who waits for it, if its first try may tell Redis
     # KEPT or REPLACED, and the id of the other task
     duplicate: tuple[str, str] | None = None
-    note = ""  # what Redis says about a declaration, as "restarted"
     generation = 0  # above those of its parents in the same list
 
     def __init__(self, options: Mapping[str, Any], index: int = 0,

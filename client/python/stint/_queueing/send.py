@@ -107,7 +107,7 @@ def queued_note(tasks: list[Task], reply: list[Any]) -> None:
         raise Refused(errors, reply[2], tasks[int(reply[1])].index)
     for i in range(1, len(reply) - 3, 4):
         t = tasks[int(reply[i])]
-        t.duplicate, t.note = (reply[i + 1], reply[i + 3]), reply[i + 2]
+        t.duplicate = reply[i + 1], reply[i + 3]
 
 
 def simple_outcome(reply: list[Any]) -> Failed | None:

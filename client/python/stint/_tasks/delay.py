@@ -18,7 +18,7 @@ from .._client.declared_schedules import not_of_one_run
 from .._client.default_client import default_client
 from .._client.job import Habit, Job, Origin
 from .._connection import call_order, testing_switch
-from .._control.schedules import Declared
+from .._control.declaring import Declared
 from .._control.wait import Watch
 from .._functions import unique_key
 from .._functions.registry import Handler

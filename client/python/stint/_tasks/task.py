@@ -8,7 +8,7 @@ from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 
 from .._client.job import Job
-from .._control.schedules import Declared
+from .._control.declaring import Declared
 from .._functions.registry import Handler, registry
 from .._queueing.option_types import Options
 from .._runs import run

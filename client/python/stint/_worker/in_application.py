@@ -22,7 +22,7 @@ from .._client.client import Client
 from .._client.declared_schedules import sync_again
 from .._client.default_client import _PROGRAM, _embedded_url
 from .._connection import testing_switch
-from .._control import schedule_sync
+from .._control import declaring
 from .._functions.registry import handlers
 from .event_loop import SIGNAL_S, Loop
 from .protocol import GRACE_S, Session
@@ -59,7 +59,7 @@ class _Guest(Session):
         self._started = started
 
     def _ready(self, worker: str) -> None:
-        schedule_sync.own_worker = worker
+        declaring.own_worker = worker
         self._declare()  # in the worker's name
         self._started.set_result(None)
 
@@ -165,7 +165,7 @@ class Worker:
                 raise
             started.set_exception(e)
         finally:
-            schedule_sync.own_worker = ""
+            declaring.own_worker = ""
             self._ended.set()
             _one.release()
 

@@ -11,7 +11,7 @@ import os
 import time
 
 from .. import Error, Worker
-from .._control import schedule_sync
+from .._control import declaring
 from .._functions.registry import handlers
 from .._runs import hooks
 from . import _names
@@ -62,7 +62,7 @@ class Ticker:
         except Error as why:
             _log.error("%s sends no ticks, and tries again: %s", node, why)
         finally:
-            schedule_sync.own_worker = ""  # the first worker declares
+            declaring.own_worker = ""  # the first worker declares
 
     def close(self) -> None:
         if self._worker is not None:
