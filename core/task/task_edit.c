@@ -84,13 +84,16 @@ static int arguments_move(json_t *from, json_t *to)
     return 0;
 }
 
-/* Gives the task the arguments in `kept`. For that, it copies all other members
- * of the task into `kept`. */
-static int arguments_restore(stint_task *t, json_t *kept)
+/* Gives the task the arguments in `kept` if `keeps`, and its module unless that
+ * is NULL. For that, it copies all other members of the task into `kept`. */
+static int members_restore(stint_task *t, json_t *kept, int keeps,
+                           json_t *module)
 {
     json_t *made = task_text_load(t->text, t->text_len);
     json_object_del(made, "function");
-    int bad = arguments_move(made, NULL) || json_object_update(kept, made);
+    int bad = (keeps && arguments_move(made, NULL)) ||
+              json_object_update(kept, made) ||
+              (module != NULL && json_object_set(kept, "module", module));
     char *json = bad ? NULL : json_write(kept, JSON_COMPACT);
     size_t cap = json != NULL ? strlen(t->function) + strlen(json) + 2 : 0;
     free(t->text);
@@ -195,6 +198,8 @@ stint_task *task_edit(const char *id, const char *record, const char *text,
     int keeps = !has(changes, "args") && !has(changes, "vars");
     stint_task *t = NULL;
     json_t *kept = json_object(), *o = task_text_load(text, strlen(text));
+    json_t *module = json_incref(json_object_get(o, "module")); /* no option */
+    json_object_del(o, "module");
     if (o == NULL && errno != ENOMEM)
         err_set(err, STINT_STATE, "what was queued cannot be read");
     else if (kept == NULL || json_object_set_new(o, "id", json_string(id)) ||
@@ -203,11 +208,13 @@ stint_task *task_edit(const char *id, const char *record, const char *text,
     else if (arguments_open(o, errors, err) == 0 &&
              options_edit(o, record, changes, err) == 0)
         t = task_from_object(o, NULL, errors, err);
-    if (t != NULL && keeps && arguments_restore(t, kept)) {
+    if (t != NULL && (keeps || module != NULL) &&
+        members_restore(t, kept, keeps, module)) {
         no_memory(err);
         stint_task_free(t);
         t = NULL;
     }
+    json_decref(module);
     json_decref(kept);
     json_decref(o);
     return t;

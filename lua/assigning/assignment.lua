@@ -13,6 +13,7 @@ local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
+local namesakes = require 'features.namesakes'
 
 local byte, find, list = string.byte, string.find, writer.list
 
@@ -78,13 +79,14 @@ function assignment.has_lease(a)
     return lease and lease + 0 >= a.now
 end
 
--- Returns nil if the worker cannot run the task, because it lacks the function, the key or
--- the time zone. Otherwise it returns the function's tally: the counter in which this call
+-- Returns nil if the worker cannot run the task, because it lacks the function, the key, the time
+-- zone or the module. Otherwise it returns the function's tally: the counter in which this call
 -- measures how long tasks have waited. `r` is the task's record, or its rules.
 function assignment.tally_for(a, task, r)
     local known = a.known
     if r.seal and not known[payloads.asked_as(r, task)]
-        or r.zone_was_missing and known['!zone'] then
+        or r.zone_was_missing and known['!zone']
+        or a.own_modules and namesakes.other_module(a, task) then
         return nil
     end
     local fn = payloads.function_of(task)
@@ -189,7 +191,8 @@ function assignment.take_simple(a, due, from)
         local has_new_tally = rules ~= tally_rules or find(task, prefix, 1, true) ~= 1
         if has_new_tally then
             tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
-            if not tally or a.breakers and a.breakers[tally.fn] then
+            if not tally or a.breakers and a.breakers[tally.fn]
+                or a.own_modules and namesakes.own_module(a, tally.fn) then
                 break
             end
             prefix, tally_rules = tally.prefix, rules

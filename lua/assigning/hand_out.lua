@@ -12,6 +12,7 @@ local broadcasts = require 'features.broadcasts'
 local damage = require 'features.damage'
 local events = require 'features.events'
 local limits = require 'features.limits'
+local namesakes = require 'features.namesakes'
 local assignment = require 'assigning.assignment'
 
 local FIRE_STEP = 5 -- how many due broadcasts a call starts
@@ -42,9 +43,13 @@ local function turn_of(r, score)
     return limits.turn_in_line(r) or turns.turn_of(score)
 end
 
--- Moves a task that this worker cannot run to the queue of its function.
+-- Moves a task that this worker cannot run to the queue of its function, or of its module.
 local function park(a, id, score, r, task)
-    r.parked = '1'
+    local module = namesakes.other_module(a, task)
+    r.parked, r.module = '1', nil
+    if module then
+        namesakes.park(a, r, task, module)
+    end
     limits.park(a.w, id, r, task, a.now)
     moves.requeue(a.w, id, r, r.next, task, turn_of(r, score))
 end

@@ -7,6 +7,7 @@ local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local expiry = require 'features.expiry'
 local gates = require 'features.gates'
+local namesakes = require 'features.namesakes'
 
 local match = string.match
 
@@ -20,13 +21,17 @@ local queues = {}
 function queues.survey(a)
     local k = a.k
     local n = redis.call('EXISTS', k.SUSPECTS, a.base .. keys.CAST_OF .. a.worker, k.LEVELS,
-                         k.EXPIRY, k.BROADCAST, k.BREAKERS, k.GATES, k.LARGE, k.SETTINGS)
+                         k.EXPIRY, k.BROADCAST, k.BREAKERS, k.GATES, k.LARGE, k.SETTINGS,
+                         k.NAMESAKES)
     if n > 0 then
         a.has_settings = redis.call('EXISTS', k.SETTINGS) == 1
         a.has_large = n > (a.has_settings and 1 or 0) and reads.has_large(a.base)
         a.is_paused = a.has_settings and reads.paused_since(a.base)
     end
     a.is_plain = n == (a.has_large and 1 or 0) + (a.has_settings and 1 or 0)
+    if not a.is_plain and redis.call('EXISTS', k.NAMESAKES) == 1 then
+        a.own_modules, a.woken, a.left = {}, {}, {} -- see features/namesakes.lua
+    end
     if not a.has_settings then
         -- Without settings the group keeps no events. Note that, so that features/events.lua does
         -- not ask Redis.
@@ -71,7 +76,7 @@ local function leave_zoned_levels(a, levels)
     for i = #levels - 1, 1, -2 do
         local fn = match(levels[i], '^[^:]*z:(.+)$')
         if fn then
-            a.passed_on[a.base .. keys.WAKE_OF .. fn] = a.known[fn]
+            a.passed_on[priorities.marker_of(a.base, fn)] = a.known[fn]
                 and ranges.first_score(a.base .. keys.QUEUED_OF .. levels[i]) or nil
             table.remove(levels, i) -- the level
             table.remove(levels, i) -- its priority
@@ -90,6 +95,7 @@ function queues.put_in_order(a)
         return
     end
     local levels, order = priorities.levels_of(a.base, a.argv, 7), {}
+    namesakes.know_levels(a, levels)
     if a.known['!zone'] then
         leave_zoned_levels(a, levels)
     end

@@ -8,6 +8,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
 local placement = require 'task.placement'
+local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local queues = require 'assigning.queues'
 
@@ -41,7 +42,7 @@ local function wake_for_queues(a)
             local ms = time + 0
             a.has_more = a.has_more or a.n_wanted > 0 and ms <= a.now
             if queue.fn then
-                set_marker(a.base .. keys.WAKE_OF .. queue.fn, time)
+                set_marker(priorities.marker_of(a.base, queue.fn), time)
             else
                 set_marker(a.k.WAKE, time)
                 next_due = earlier(next_due, ms)

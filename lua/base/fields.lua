@@ -19,9 +19,9 @@ fields.KEYS = {
     'caller', 'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of',
     'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late', 'latestop', 'errors',
     'brief', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared',
-    'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'recent',
-    'good', 'owed', 'continued', 'skip', 'dropped', 'owner', 'arrives', 'move',
-    'leaves', 'began', 'failing', 'trials', 'woke', 'wasat', 'unsent', 'refused'
+    'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module',
+    'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'owner', 'arrives',
+    'move', 'leaves', 'began', 'failing', 'trials', 'woke', 'wasat', 'unsent', 'refused'
 }
 
 -- The names, in the same order.
@@ -48,7 +48,7 @@ fields.NAMES = {
     'late', 'late_stop', 'whole_errors', 'is_cut', 'limits', 'slot', 'keeps_place',
     'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
     'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
-    'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
+    'watch', 'zone_was_missing', 'module', 'recent_runs', 'succeeded_at', 'owed_since',
     'continued_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
     'move_generation', 'leaves_for', 'first_failure', 'was_failing', 'failed_trials',
     'woke', 'former_slot', 'unsent_since', 'refused_rows'

@@ -72,6 +72,10 @@ keys.SIGNAL_OF = ':signal:'         -- WORKER, zset: wakes one worker
 keys.STOPS_OF = ':stops:'           -- WORKER, zset: the tasks that the worker has to stop
 keys.IDLE = ':idle'                 -- zset: the workers that offer to run a task at once
 keys.OFFERS = ':offers'             -- hash: worker -> the functions that it offers to run
+keys.MODULES = ':modules'           -- hash: worker -> the digest of its lineup
+keys.LINEUPS = ':lineups'           -- hash: digest -> the module of each function
+keys.NAMESAKES = ':namesakes'       -- hash: the functions that different modules offer
+keys.PINNED = ':pinned'             -- zset: the names under which tasks are parked for a module
 
 -- Clients that wait for tasks
 keys.INBOX_OF = ':inbox:'           -- NAME, zset: the key on which one client blocks
@@ -131,7 +135,8 @@ keys.of = memo.of(function(base)
     local full = {}
     for _, name in ipairs({'NONE', 'TASK', 'STATE', 'RUN', 'EXPIRY', 'QUEUED', 'SUSPECTS',
                            'BROADCAST', 'FINISHED', 'LEVELS', 'SETTINGS', 'PARTS', 'ENDED', 'LARGE',
-                           'WORKERS', 'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS'}) do
+                           'WORKERS', 'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS',
+                           'NAMESAKES'}) do
         local key = keys[name]
         full[name] = base .. key
     end

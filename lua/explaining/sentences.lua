@@ -67,6 +67,7 @@ sentences.BY_NAME = {
     limit_unset = 'Its limit {limit} has no settings in group {group}, and restricts nothing.',
     needs_zone = 'It waits for a worker that has its time zone.',
     needs_key = 'It is encrypted, and waits for a worker with key {key} in its STINT_KEY_FILE.',
+    needs_module = 'Workers offer function {fn} from different modules, so it waits for one of module {module}, which has queued it.',
     no_worker = 'No live worker serves group {group}.',
     only_worker_disabled = 'The only worker of group {group} is disabled or about to leave.',
     all_workers_disabled = 'All {workers} workers of group {group} are disabled or about to leave.',

@@ -71,7 +71,8 @@ local function payload_of(id, fn, task)
 end
 
 -- Returns true if a task outside the main queue may have to run before a new task of the
--- function `fn`, or if a circuit breaker may be holding back the tasks of `fn`.
+-- function `fn`, or if a circuit breaker may be holding back the tasks of `fn`. Also if `fn`
+-- has namesakes (features/namesakes.lua), because only assign looks at modules.
 local function has_other_work(base, fn, now)
     local levels = redis.pcall('ZRANGE', base .. keys.LEVELS, '0', num(LEVELS_MAX))
     for _, level in ipairs(levels) do
@@ -83,6 +84,7 @@ local function has_other_work(base, fn, now)
     return #levels > LEVELS_MAX or has_due(base .. keys.GATES, now)
         or redis.pcall('EXISTS', base .. keys.SUSPECTS) ~= 0
         or redis.pcall('HSTRLEN', base .. keys.BREAKERS, fn) ~= 0
+        or redis.pcall('HSTRLEN', base .. keys.NAMESAKES, fn) ~= 0
 end
 
 -- Looks at the last task in the queue `key` that is due by the time `due`. Returns the turn
@@ -108,7 +110,7 @@ local function survey(base, k, id, fn, due, now)
     -- Usually none of these keys exists, or only the queue. The key NONE makes the command fail
     -- while the group's hash slot moves to another node (see has_key in base/protocol.lua).
     local n_keys = redis.pcall('EXISTS', k.NONE, k.QUEUED, k.PARTS, k.SETTINGS, k.LEVELS,
-                               k.GATES, k.SUSPECTS, k.BREAKERS)
+                               k.GATES, k.SUSPECTS, k.BREAKERS, k.NAMESAKES)
     if n_keys == 0 then
         return '1', 0, 0, due == now
     elseif not is_done(n_keys) then

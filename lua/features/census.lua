@@ -110,7 +110,8 @@ function census.count_tasks(base, now, wants_dormant)
         breakers = breakers or fn and breaker.read_breakers(base, now)
         local b = fn and breakers[fn]
         parked[#parked + 1] = fn and level
-        local plain = not b and not wants_dormant and match(level, '%d:([^@]+)$')
+        local plain = not b and not wants_dormant
+            and (match(level, '%d:([^@]+)$') or match(level, '%d:([^@]+)@~'))
         served = served or plain and offers.functions_served(base, now)
         if b and b.is_over or plain and plain == fn and served[fn] then
             sets[#sets + 1] = base .. keys.QUEUED_OF .. level

@@ -15,6 +15,7 @@ known_keys.GROUP = {
 
     {keys.LEVELS, 'zset'}, {keys.WORKERS, 'zset'}, {keys.RESTING, 'zset'},
     {keys.IDLE, 'zset'}, {keys.OFFERS, 'hash'},
+    {keys.MODULES, 'hash'}, {keys.LINEUPS, 'hash'}, {keys.NAMESAKES, 'hash'}, {keys.PINNED, 'zset'},
     {keys.ENDINGS, 'zset'}, {keys.MESSAGES, 'zset'}, {keys.WAKE, 'zset'},
     {keys.ENDED, 'hash'}, {keys.LARGE, 'string'}, {keys.WRITTEN, 'string'},
     {keys.PARTS, 'string'}, {keys.QUARANTINE, 'hash'}, {keys.EVENTS, 'stream'},

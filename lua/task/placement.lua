@@ -37,8 +37,8 @@ function placement.queued_set(base, r, task)
     end
     local level = r.priority or '0'
     if r.parked then
-        level = format('%s%s:%s', level, r.zone_was_missing and r.parked == '1' and 'z' or '',
-                       payloads.asked_as(r, task))
+        level = format('%s%s:%s%s', level, r.zone_was_missing and r.parked == '1' and 'z' or '',
+                       payloads.asked_as(r, task), r.module and '@~' .. r.module or '')
     elseif r.suspect_losses then
         return base .. keys.SUSPECTS
     elseif level == '0' then

@@ -6,6 +6,8 @@
 --   5:resize   parked tasks of the function resize. A task is parked when a worker does not
 --              know its function or a breaker holds it, so that it blocks no other task
 --   5z:resize  like 5:resize, for tasks that were parked because a worker lacked their time zone
+--
+-- The last two end with @~MODULE if the tasks are parked for a module (features/namesakes.lua).
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
@@ -17,6 +19,11 @@ local LEVELS_READ = 64  -- levels_of() reads all levels at once if there are at 
 local LEVELS_STEP = 500 -- how many levels markers() looks at
 
 local priorities = {}
+
+-- Returns the marker of the tasks that are parked under a name. All modules share it.
+function priorities.marker_of(base, name)
+    return base .. keys.WAKE_OF .. (match(name, '^(.+)@~') or name)
+end
 
 -- Appends to `out` the levels of one priority that hold parked tasks. Only the functions in the
 -- list `functions`, from the index `first` on, are considered. `last_rank` is the rank of that
@@ -48,6 +55,7 @@ function priorities.levels_of(base, functions, first)
         return at
     end
     local out, rank = {}, 0
+    local pinned = functions and redis.call('ZRANGE', base .. keys.PINNED, '0', num(LEVELS_STEP - 1))
     while #at > 0 do -- Each round handles one priority, whose first level is at[1].
         if not find(at[1], ':', 1, true) then
             out[#out + 1], out[#out + 2] = at[1], at[2]
@@ -56,6 +64,7 @@ function priorities.levels_of(base, functions, first)
         local next_rank = redis.call('ZCOUNT', key, '-inf', at[2])
         if functions and next_rank > rank then
             add_parked(out, base, at[2], next_rank - 1, functions, first or 1)
+            add_parked(out, base, at[2], next_rank - 1, pinned, 1)
         end
         rank = next_rank
         at = redis.call('ZRANGE', key, num(rank), num(rank), 'WITHSCORES')
@@ -75,7 +84,7 @@ local function add_parked_markers(base, now, markers)
                                       num((share + 1) * LEVELS_STEP - 1))) do
         local fn = match(level, ':(.+)$')
         local score = first_score(base .. keys.QUEUED_OF .. level)
-        local marker = base .. keys.WAKE_OF .. (fn or '')
+        local marker = priorities.marker_of(base, fn or '')
         if not score then
             redis.call('ZREM', key, level)
         elseif fn and (not markers[marker] or tonumber(score) < markers[marker]) then

@@ -591,6 +591,8 @@ static const struct one ones[] = {
      .n = FUNCTION_NAMES_MAX},
     {"offer", "the most functions", .args = {"w1", "7"}, .id = "f",
      .n = FUNCTIONS_MAX},
+    {"offer_modules", "the most functions", .args = {"w1"}, .id = "f=m",
+     .n = FUNCTIONS_MAX},
     {"close_offer", "among 5,000",
      .has = {"r", 5000, RUNNING, ":running:w1", 10, 0}, .args = {"w1", "7"}},
     {"start", "20 of 1 MiB",

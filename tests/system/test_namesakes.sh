@@ -1,40 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Workers of a group that serve one name from different modules name both.
+# Workers of a group that serve one name from two modules of the same name warn
+# of each other. test_two_services.sh is about modules of different names.
 . "$(dirname "$0")/pool_lib.sh"
 heartbeat=0.5 # Heartbeats compare the modules. These workers get no task.
-
-# service NAME MODULE [options]
-service() {
-    mkdir "$1"
-    cp stint.py "$1"
-    echo "{\"settings\": {\"other\": {\"module\": \"$2\"}}}" >"$1/hello.json"
-    serve "$1" --python x --concurrency 1 --directory "$1" "${@:3}"
-    until_true 10 "$1 serves" logged "$1" functions=3
-}
 
 doctor_says() {
     [[ $("$STINT" doctor 2>&1 | tr -s ' \n' ' ') == *"$1"* ]]
 }
-
-service apart mail.tasks --group mail
-apart=$worker_pid
-service billing billing.tasks
-billing=$worker_pid
-service shop shop.tasks
-until_true 10 "the new worker warns" logged shop \
-    "serves other from shop.tasks, and worker billing serves it from billing.tasks"
-until_true 10 "the old one, too" logged billing \
-    "serves other from billing.tasks, and worker shop serves it from shop.tasks"
-until_true 10 "doctor names one" doctor_says "from billing.tasks"
-until_true 10 "and the other" doctor_says "from shop.tasks"
-leave
-until_true 10 "the warning ends with the worker" \
-    logged billing 'of=modules text="it is over"'
-equal "another group is not concerned" 0 \
-    "$(cat apart.log billing.log shop.log | grep -c mail.tasks)"
-leave "$billing"
-leave "$apart"
 
 # release NAME SOURCE FUNCTION...: these are in its module tasks
 release() {
@@ -56,7 +29,10 @@ old=$worker_pid
 release foreign 2 other shared
 until_true 10 "a module of the same name with other functions" logged foreign \
     "worker old serves it from a module tasks with other functions"
+until_true 10 "the old one, too" logged old "worker foreign serves it from a module tasks"
+until_true 10 "doctor names it" doctor_says "a module tasks with other functions"
 leave
+until_true 10 "the warning ends with the worker" logged old 'of=modules text="it is over"'
 release new 3 other alone shared
 ahead=0
 old_warns() {

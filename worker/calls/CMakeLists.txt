@@ -10,6 +10,7 @@ target_sources(stintworker PRIVATE
   heartbeat.c
   left_tasks.c
   live_output.c
+  modules.c
   namesakes.c
   offer.c
   parent_results.c

@@ -193,6 +193,7 @@ static void assign_send(struct worker_group *g, const char *slots,
     struct worker *w = g->worker;
     struct args a;
     char token[20];
+    call_offer_modules(w, g);
     token_write(w, token, sizeof(token));
     args_init(&a);
     args_add_str(&a, w->name);

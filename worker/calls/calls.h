@@ -93,6 +93,9 @@ char *step_answer_write(const struct worker *w, struct held *h, enum step_op op,
 void call_offer(struct worker *w, struct worker_group *g);
 /* Tells Redis the worker's functions, and offers no slot. */
 void call_offer_nothing(struct worker *w, struct worker_group *g);
+/* Names the modules of our functions, unless the group knows them. Call it before
+ * anything that may bring a task. */
+void call_offer_modules(struct worker *w, struct worker_group *g);
 void call_close_offer(struct worker *w, struct worker_group *g);
 /* Opens an offer. Returns its number as the scripts take it. */
 int64_t offer_begin(struct worker *w, struct worker_group *g);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Looks for a live worker of one of our groups that serves one of our function
- * names from another module: each would run the other's tasks. Only workers
- * whose children name their modules look, and only such workers are found.
+ * names from another module of the same name. Redis tells modules apart only by
+ * their names (features/namesakes.lua), so each would run the other's tasks. Only
+ * workers whose children name their modules look, and only such are found.
  *
  * Modules of one name may be two releases or two applications. They count as two
  * applications if they have few functions in common, or if their code differs
@@ -94,18 +95,16 @@ static void record_compare(struct worker *w, const json_t *record)
         const struct task_type *t = &c->types[i];
         const char *theirs =
             json_string_value(json_object_get(modules, t->name));
-        if (theirs == NULL || t->module[0] == '\0')
+        if (theirs == NULL || strcmp(theirs, t->module) != 0)
             continue;
-        int is_same = strcmp(theirs, t->module) == 0;
-        const char *doubt = is_same ? module_doubt(w, t, record) : "";
+        const char *doubt = module_doubt(w, t, record);
         n->has_found = doubt != NULL;
         if (n->has_found)
             trouble_set(w, "modules",
                         "it serves %s from %s, and worker %s serves it from "
-                        "%s%s%s%s in group %s: give the tasks different names "
-                        "or groups",
-                        t->name, t->module, name, is_same ? "a module " : "",
-                        theirs, is_same ? " " : "", doubt, group);
+                        "a module %s %s in group %s: give the tasks different "
+                        "names or groups",
+                        t->name, t->module, name, theirs, doubt, group);
     }
 }
 

@@ -27,7 +27,7 @@ static void offer_end(struct worker_group *g)
 void offer_forget(struct worker_group *g)
 {
     g->must_list |= g->offer.stage != OFFER_NONE;
-    g->offer.has_functions = 0;
+    g->offer.has_functions = g->offer.has_modules = 0;
     if (g->offer.stage == OFFER_OPEN)
         offer_end(g);
 }
@@ -64,6 +64,7 @@ static void on_offer(const struct redisReply *reply,
 static void offer_send(struct worker *w, struct worker_group *g, int64_t number)
 {
     struct args a;
+    call_offer_modules(w, g);
     args_init(&a);
     args_add_str(&a, w->name);
     args_add_i64(&a, number);

@@ -216,7 +216,9 @@ static void wait_hear_signal(struct worker_wait *wait, const char *key,
                           w->name);
         if (strcmp(key, own) != 0)
             continue;
-        if (!offer_hear(&w->groups.at[i], text, len))
+        if (strcmp(text, "w") == 0) /* A task is parked for our module. */
+            w->groups.at[i].is_hungry = 1;
+        else if (!offer_hear(&w->groups.at[i], text, len))
             w->groups.at[i].is_nudged = 1;
         else /* to block again at once would compete with the run for the CPU */
             wait->rest_mono_ms = w->clock.mono_ms() + OFFER_PAUSE_MS;

@@ -244,7 +244,9 @@ struct worker_group {
         int64_t mono_ms; /* when it began or ended */
         /* Redis knows the functions of our present configuration. */
         int has_functions;
-        int is_denied; /* Our Redis user may not offer. */
+        int has_modules; /* It knows their modules, too. */
+        int had_modules; /* We have ever named one. */
+        int is_denied;   /* Our Redis user may not offer. */
     } offer;
 
     /* The lease, which heartbeats renew. */

@@ -37,6 +37,7 @@ local damage = require 'features.damage'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
+local namesakes = require 'features.namesakes'
 local offers = require 'features.offers'
 
 local find, format = string.find, string.format
@@ -182,6 +183,7 @@ return function(KEYS, ARGV)
     writer.flush(w, now)
     for k = 1, #leases, 2 do
         offers.forget(base, leases[k])
+        namesakes.forget(base, leases[k], now)
     end
     return {num(now_us), num(handled), has_more and '1' or '0'}
 end

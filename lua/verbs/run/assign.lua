@@ -45,6 +45,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local breaker = require 'features.breaker'
+local namesakes = require 'features.namesakes'
 local assignment = require 'assigning.assignment'
 local hand_out = require 'assigning.hand_out'
 local pick = require 'assigning.pick'
@@ -72,6 +73,9 @@ return function(KEYS, ARGV)
         pick.of_one_function(a)
     else
         pick.in_order(a)
+    end
+    if a.left then
+        namesakes.pass_on(a)
     end
     if a.breakers then
         breaker.save_changes(a.w, a.breakers, now)

@@ -47,6 +47,7 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local damage = require 'features.damage'
 local hooks = require 'features.hooks'
+local namesakes = require 'features.namesakes'
 local offers = require 'features.offers'
 
 local byte, find, format, match = string.byte, string.find, string.format, string.match
@@ -244,6 +245,9 @@ return function(KEYS, ARGV)
         -- A worker withdraws its offer to run a task (features/offers.lua) before it sends its
         -- list or leaves. So delete what Redis still has of that offer.
         offers.forget(base, worker)
+    end
+    if leaves then
+        namesakes.forget(base, worker, now)
     end
     return reply
 end

@@ -6,6 +6,8 @@ const {SYNONYMS} = require('./generated.js');
 
 // An option of this package: the arguments that make a task's unique key.
 const UNIQUE_ARGS = Symbol('unique arguments');
+// Among the options of a task: the module that defines its function.
+const MODULE = Symbol('module');
 // Methods of Client that only tasks/delay.js calls.
 const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
 const AWAIT_YOUNG = Symbol('await a young task');
@@ -92,5 +94,6 @@ function idText(v) {
     return typeof v === 'bigint' || Number.isSafeInteger(v) ? String(v) : v;
 }
 
-module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, QUEUE_MADE, QUEUES, UNIQUE_ARGS,
+module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, MODULE, QUEUE_AWAITED, QUEUE_MADE, QUEUES,
+                  UNIQUE_ARGS,
                   groupOf, idText, inSnakeCase, namesCheck, snakeName, unknownName};

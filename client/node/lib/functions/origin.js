@@ -8,6 +8,7 @@ const path = require('node:path');
 const {fileURLToPath} = require('node:url');
 
 const SOURCE_FOLDERS = /^((src|dist|build|lib|out)\/)+/;
+const moduleNames = new Map(); // by file
 
 /** Returns the file that called `callee`, or '' if there is none.
  * @param {Function} callee @returns {string} */
@@ -39,6 +40,13 @@ function packageName(folder) {
  * a package with a name it returns mail.
  * @param {string} file @returns {string} */
 function moduleName(file) {
+    if (!moduleNames.has(file))
+        moduleNames.set(file, moduleNameRead(file));
+    return moduleNames.get(file);
+}
+
+/** @param {string} file @returns {string} */
+function moduleNameRead(file) {
     let name = path.basename(file);
     for (let at = path.dirname(file); at !== path.dirname(at); at = path.dirname(at)) {
         const owner = packageName(at);

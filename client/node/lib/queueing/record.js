@@ -9,7 +9,7 @@ const {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
        STORED} = require('../base/generated.js');
 const {idJoin, idMake, limitStored, uniqueStored} = require('../base/ids.js');
 const {jsonRead, jsonSorted, jsonWrite, realWrite} = require('../base/json.js');
-const {UNIQUE_ARGS} = require('../base/option_names.js');
+const {MODULE, UNIQUE_ARGS} = require('../base/option_names.js');
 const {cronNextMs, cronParse} = require('./cron.js');
 const {seal, sealDigest} = require('./encryption.js');
 const {optionsRead, valueRead} = require('./options.js');
@@ -84,7 +84,7 @@ function rulesWrite(given) {
         f = {...f, immediate: false, priority: (f.priority ?? 0) + 0.5};
     for (const name of Object.keys(f)) {
         const field = FIELDS[name];
-        if (field.rule && (f[name] !== field.usual || field.isAsGiven))
+        if (field?.rule && (f[name] !== field.usual || field.isAsGiven))
             rules.push(`${field.rule}=${ruleValue(field, f[name])}`);
     }
     for (const [name, key] of ANNOUNCED)
@@ -110,7 +110,12 @@ function argumentsWrite({args = '[]', vars = '{}', context = '{}'}) {
 // Writes the options that the stored JSON has.
 function membersWrite(f) {
     let members = '';
-    for (const name of STORED.filter((one) => f[one] != null)) {
+    for (const name of STORED) {
+        // A batch has to stay the last member: see batch_of in lua/base/payloads.lua.
+        if (name === 'batch' && f.module !== undefined)
+            members = joined(members, `"module":"${f.module}"`);
+        if (f[name] == null)
+            continue;
         const value = f[name], {kind, usual} = FIELDS[name];
         const isUsual = value === usual ||
             value.length === 0 || (name === 'task_name' && value === f.function);
@@ -131,7 +136,7 @@ function textWrite(f, members = membersWrite(f)) {
  * @returns {Form} */
 function formMake(options, read) {
     // With all members, so that the copies have one shape.
-    const f = {args: undefined, vars: undefined, context: undefined};
+    const f = {args: undefined, vars: undefined, context: undefined, module: options[MODULE]};
     let isSimple = true;
     for (const name of Object.keys(read))
         if (!OWN.includes(name)) {
@@ -165,7 +170,7 @@ function formFits({names, values}, options) {
 // Returns what optionsRead returns, and the form if there are no errors.
 function formRead(options) {
     const kept = forms.get(options?.function);
-    if (kept !== undefined && formFits(kept, options)) {
+    if (kept !== undefined && kept.f.module === options[MODULE] && formFits(kept, options)) {
         const f = {...kept.f}, errors = {};
         for (const name of kept.names)
             if (OWN.includes(name))

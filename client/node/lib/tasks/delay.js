@@ -5,11 +5,12 @@ const {setImmediate} = require('node:timers/promises');
 
 const {Refused} = require('../base/errors.js');
 const {FIELDS, SYNONYMS} = require('../base/generated.js');
-const {CALLEE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
+const {CALLEE, MODULE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
        snakeName} = require('../base/option_names.js');
 const {notOfOneRun} = require('../client/declared_schedules.js');
 const {Job, RowJob, YOUNG_MS} = require('../client/job.js');
 const {memory} = require('../connection/testing_switch.js');
+const {moduleName} = require('../functions/origin.js');
 const {argsRead, argsShorten, argsTrim, argsWrite,
        Mismatch} = require('../functions/typed_values.js');
 const {adapterOf, afterCommit} = require('../outbox/adapters.js');
@@ -75,6 +76,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
     const isShortened = schemas && (options.unique || options.unique_for);
     const withKey = async (args) =>
         ({...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))});
+    const withModule = (all) => ({...all, [MODULE]: moduleName(definition.file)});
     const prepared = async (given) => {
         const args = schemas ? await checked(given) : argsTrim(given);
         return [args, isShortened ? await withKey(args) : options];
@@ -86,7 +88,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
     const methods = {
         [CALLEE]: {options, schemas, result, direct, async task(given) {
             const [args, keyed] = await prepared(given);
-            return {...keyed, function: name, args};
+            return withModule({...keyed, function: name, args});
         }},
         options: (more) =>
             methodsMake(definition, optionsJoin(declared, more), clientGet,
@@ -103,8 +105,8 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;
             habit.isAwaited = false;
             const {id, ended} = isAwaited
-                ? await client[QUEUE_AWAITED](name, args, all, YOUNG_MS)
-                : {id: await client.queueTask(name, args, all), ended: undefined};
+                ? await client[QUEUE_AWAITED](name, args, withModule(all), YOUNG_MS)
+                : {id: await client.queueTask(name, args, withModule(all)), ended: undefined};
             // A wake-up for an earlier task with a given id may still be on its way.
             return new Job(client, id, options.group ?? 'main', result,
                            all.id ? undefined : {atMs: performance.now(), habit, ended});

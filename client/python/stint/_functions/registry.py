@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import os
 import pathlib
+import re
 import sys
 import traceback
 from collections.abc import Callable
@@ -53,7 +54,8 @@ class Handler:
         self.is_async = inspect.iscoroutinefunction(fn)
         self.origin = Origin(fn)
         #: What the worker gets to know in the hello.
-        self.settings = {"module": self.origin.module[-200:], **settings}
+        self.settings = {"module": re.sub(
+            r"[^A-Za-z0-9_.-]", "_", self.origin.module)[-200:], **settings}
         self.bare_name: str = fn.__name__ if name is None else name
         self._is_named = name is not None
         self.name = self.bare_name

@@ -15,6 +15,7 @@ from .._base.errors import Refused
 from .._base.generated import (ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX,
                                CRONLINE_DEFAULTS, FIELDS, STORED, TAGS_MAX,
                                Field)
+from .._base.module_key import MODULE, without_module
 from . import cron
 from .encryption import Keys
 from .options import CHECKS, Options, Wrong, options_read
@@ -34,6 +35,8 @@ _SIMPLE = frozenset((
 # With these, it still takes one call, which it may share with other tasks.
 _SHARED = _SIMPLE | {"id", "limits", "unique", "unique_for", "on_duplicate"}
 _OWN = ("args", "vars", "traceparent", "context")  # differ from task to task
+# A batch has to stay the last member: see batch_of in lua/base/payloads.lua.
+_BATCH_AT = STORED.index("batch")
 _ARGS, _VARS, _TRACE, _CONTEXT = (CHECKS[name][1] for name in _OWN)
 
 
@@ -97,9 +100,15 @@ def _rules(f: Options) -> str:
     return " ".join(rules)
 
 
-def _members(f: Options) -> str:
+def _members(f: Options, module: str) -> str:
     """Writes the options that the stored JSON has, each behind a comma."""
-    return "".join(',"%s":%s' % (name, _json.dumps(f[name])) for name in STORED
+    named = ',"module":"%s"' % module if module else ""
+    return (_written(f, STORED[:_BATCH_AT]) + named
+            + _written(f, STORED[_BATCH_AT:]))
+
+
+def _written(f: Options, names: tuple[str, ...]) -> str:
+    return "".join(',"%s":%s' % (name, _json.dumps(f[name])) for name in names
                    if name in f and f[name] != FIELDS[name].default
                    and (name != "task_name" or f[name] != f["function"]))
 
@@ -109,8 +118,9 @@ class Form:
     Tasks share it, so nobody may change it. Raises Refused."""
 
     def __init__(self, options: Mapping[str, Any]) -> None:
-        f = self.options = options_read(options, 0)
-        self.members = _members(f)
+        f = self.options = options_read(without_module(options), 0)
+        self.module: str = options.get(MODULE, "")
+        self.members = _members(f, self.module)
         self.has_key = bool(f.get("unique") or f.get("unique_for"))
         level, _, replicas = str(f.get("durability", 1)).partition("replicas=")
         #: The attributes with which each Task begins.
@@ -136,7 +146,7 @@ def _form(given: Mapping[str, Any]) -> Form:
     for name in _OWN:
         options.pop(name, None)
     for name, value in options.items():
-        if type(value) in _KEPT_TYPES and name in CHECKS:
+        if type(value) in _KEPT_TYPES and (name in CHECKS or name == MODULE):
             continue
         if type(value) in (list, tuple) and len(value) <= TAGS_MAX and \
                 name in CHECKS and all(type(one) is str for one in value):
@@ -190,7 +200,8 @@ class Task:
                 _CONTEXT(options["context"], 0, 0)
                 context = {**(context or {}), **options["context"]}
         except (Wrong, Refused):
-            options_read(options, index)  # it names all that is wrong
+            # This names all that is wrong.
+            options_read(without_module(options), index)
             raise
         self.__dict__ = form.fields.copy()
         self.form, self._trace = form, trace
@@ -220,7 +231,7 @@ class Task:
     def _members(self, **changed: Any) -> str:
         if self._trace:
             changed["traceparent"] = self._trace
-        return _members({**self.form.options, **changed})
+        return _members({**self.form.options, **changed}, self.form.module)
 
     def _text_set(self, members: str) -> None:
         """Writes what Redis keeps: the function, and the rest as JSON."""

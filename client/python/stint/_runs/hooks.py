@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from .._base.module_key import without_module
 from .._functions.registry import Origin, registry
 from .._functions.signature import signature_of
 
@@ -121,7 +122,8 @@ def context_of(options: Mapping[str, Any]) -> dict[str, Any]:
     """Returns what the on_queue hooks add to a task."""
     context: dict[str, Any] = {}
     for hook in queueings:
-        values = hook(MappingProxyType({"args": [], "vars": {}, **options}))
+        values = hook(MappingProxyType(
+            {"args": [], "vars": {}, **without_module(options)}))
         if not isinstance(values, (Mapping, type(None))):
             raise TypeError("the on_queue hook %s must return a dict or None"
                             % getattr(hook, "__name__", hook))

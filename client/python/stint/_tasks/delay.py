@@ -12,6 +12,7 @@ import typing
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
+from .._base.module_key import MODULE
 from .._client import aio_calls
 from .._client.client import Client, _task_options
 from .._client.declared_schedules import not_of_one_run
@@ -71,6 +72,11 @@ class Call(Generic[P, R]):
         return Call(self._handler, {**self._declared, **more},
                     self._given.union(more))
 
+    def _task(self, call: Arguments,
+              options: Mapping[str, Any]) -> dict[str, Any]:
+        return {**_task_options(self.name, *call, options),
+                MODULE: self._handler.settings["module"]}
+
     def _queue(self, client: Client, call: Arguments,
                is_awaited: bool = False) -> tuple[str, Watch | None]:
         """Returns the id, and the watch if Redis has noted one."""
@@ -82,7 +88,7 @@ class Call(Generic[P, R]):
                 self._handler.signature.shortest(*call))}
         form, of, named = self._prepared
         if of != options:  # The program may have changed a list in them.
-            form, named = None, _task_options(self.name, (), None, options)
+            form, named = None, self._task(((), {}), options)
         t = client._queue_one({**named, "args": call[0], "vars": call[1]}, form,
                               watch := Watch(link) if is_awaited else None)
         if form is None and not self._has_default_key:
@@ -119,8 +125,7 @@ class Call(Generic[P, R]):
         if self._has_default_key:
             id, _ = await aio_calls.call(client, lambda c: self._queue(c, call))
         else:
-            id = await aio_calls.queue(
-                client, _task_options(self.name, *call, self._options))
+            id = await aio_calls.queue(client, self._task(call, self._options))
         return self._job(client, id)
 
     def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:

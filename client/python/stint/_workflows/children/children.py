@@ -24,6 +24,7 @@ from ..._base.errors import ChildFailed, Error, Refused, StepFailed, Unreachable
 from ..._base.generated import (CHUNK_TASKS_MAX, ERROR_BYTES_MAX,
                                 RESULT_BYTES_MAX)
 from ..._base.ids import id_join, id_text
+from ..._base.module_key import MODULE
 from ..._client.client import Client, _task_options
 from ..._connection import testing_switch
 from ..._connection.routing import Link
@@ -97,6 +98,8 @@ class Callee:
     def task(self, link: Link, id: str, call: Arguments) -> dict[str, Any]:
         """Returns the options of one child."""
         task = _task_options(self.name, *call, self.options)
+        if self.handler is not None:
+            task[MODULE] = self.handler.settings["module"]
         key = id_text(task.get("unique"))
         if _unique_key.has_default_key(task):
             key = _unique_key.key_of(link, self.group, self.name, call,
