@@ -1,6 +1,6 @@
 -- Keeps the index of tags (features/tags.lua) in step with the payloads, and knows whether the indexes
--- of a group are *complete*: whether they have all its tasks. A search relies on an index only then,
--- because an action must never miss a task.
+-- of a group are *complete*: whether that one and the index of failed tasks (task/failures.lua) have
+-- all its tasks. A search relies on an index only then, because an action must never miss a task.
 --
 -- A *walk* puts the stored tasks into the indexes. The reaper takes its steps, and the call that
 -- gives a group more than SMALL tasks takes the first. A smaller group needs no walk, because
@@ -17,12 +17,15 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local records = require 'base.records'
+local writer = require 'base.writer'
+local failures = require 'task.failures'
 local tags = require 'features.tags'
 
 local find, match = string.find, string.match
 
 local SMALL = 100 -- tasks
-local STEP = 400  -- a step ends when it has met so many tasks and tags
+local STEP = 400  -- a step ends when it has met so many tasks, failures and tags
 
 local indexes = {}
 
@@ -62,8 +65,23 @@ end
 
 -- ---- The walk ------------------------------------------------------------------------------
 
--- The stages of a walk. Each scans a hash, and `visit` gets each page. It returns how many tags it has
--- written, or nil if it could not write them.
+-- Indexes the failed ones of a page's tasks, and returns their number, or nil if it cannot.
+local function index_failures(base, ids, found)
+    local w, n = writer.new(base), 0
+    for i, text in ipairs(reads.fetch(base .. keys.STATE, ids)) do
+        if text and found[2 * i] ~= '-' and failures.counts_text(text) then
+            failures.index(w, ids[i], records.decode(text))
+            n = n + 1
+        end
+    end
+    if n == 0 or type(redis.pcall('ZCARD', base .. keys.FAILED)) == 'number' then
+        writer.write(w)
+        return n
+    end
+end
+
+-- The stages of a walk. Each scans a hash, and `visit` gets each page. It returns how many entries it
+-- has written, or nil if it could not write them.
 local STAGES = {
     {key = keys.TAGGED, visit = function(base, found) -- Drops the tasks that are gone.
         local gone = {}
@@ -74,11 +92,11 @@ local STAGES = {
     end},
     {key = keys.TASK, visit = function(base, found)
         local ids, texts = read_tags(found)
-        local n = 0
-        for _, text in pairs(texts) do
+        local n = index_failures(base, ids, found)
+        for _, text in pairs(n and texts or {}) do
             n = n + #string.gsub(text, '%S', '') -- one for each tag after the first
         end
-        return write_tags(base, ids, texts) and n or nil
+        return n and write_tags(base, ids, texts) and n or nil
     end},
 }
 

@@ -1,7 +1,8 @@
--- Checks that the index of tags (features/tags.lua) agrees with the payloads. It does so only while
--- searches rely on the index. Until then, the walk of features/indexes.lua corrects it.
+-- Checks that the indexes of tags and of failed tasks have all tasks. It does so only while searches
+-- rely on them. Until then, the walk of features/indexes.lua corrects them.
 local keys = require 'base.keys'
 local put = require('base.writer').put
+local failures = require 'task.failures'
 local indexes = require 'features.indexes'
 local tags = require 'features.tags'
 local faults = require 'fsck.faults'
@@ -23,8 +24,15 @@ local function is_checked(f)
     return f.checks_index
 end
 
--- Checks that the index has the tags of a task.
-function index_checks.check_task(f, id, task)
+-- Checks that the indexes have a task, if it has failed or has tags.
+function index_checks.check_task(f, id, r, task)
+    if failures.counts(r) and task ~= '-' and is_checked(f) and has_type(f, keys.FAILED, 'zset')
+        and not redis.call('ZSCORE', f.base .. keys.FAILED, id) then
+        faults.report(f, id .. ': has failed, but is not in the index ' .. f.base .. keys.FAILED)
+        if f.w then
+            failures.index(f.w, id, r)
+        end
+    end
     local text = is_checked(f) and not find(id, '@', 1, true) and tags.of(task)
     local is_right = not text or redis.call('HGET', f.base .. keys.TAGGED, id) == text
     for tag in gmatch(text or '', '%S+') do

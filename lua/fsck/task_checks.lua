@@ -146,7 +146,7 @@ local function check_task(f, id, text, r, task)
     if r.unique and unique.owns_key(r, f.now) then
         unique_checks.check_key(f, id, r)
     end
-    index_checks.check_task(f, id, task)
+    index_checks.check_task(f, id, r, task)
     check_worker(f, id, r)
 end
 

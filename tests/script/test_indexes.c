@@ -186,6 +186,19 @@ TEST(test_fsck_finds_and_repairs_a_wrong_index)
     REDIS("150", "ZCARD {stint:main}:tags");
 }
 
+TEST(test_the_walk_and_fsck_index_failed_tasks)
+{
+    rules_bring("a", "FAILED", "");
+    rules_bring("b", "COMPLETED", "");
+    many_queue("t", 150, "{}");
+    REDIS("1", "DEL {stint:main}:failed");
+    assert_int_equal(faults_with("repair", "has failed, but is not in"), 1);
+    REDIS("1", "DEL {stint:main}:failed");
+    library_reload();
+    walk_finish();
+    REDIS("a", "ZRANGE {stint:main}:failed 0 -1");
+}
+
 TEST(test_an_index_of_a_wrong_type_keeps_no_task_out)
 {
     many_queue("t", 150, "{}");
