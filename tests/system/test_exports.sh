@@ -56,11 +56,13 @@ task_is() { # WHAT, the cell limits, the cell start_time, a part of the task
     contains "is read" "$4" "$out"
 }
 task_is "a key with blanks" 'db api/Müller & Söhne, mail/a' now '["db","api/Müller & Söhne","mail/a"]'
-equal "without a doubt" "" "$(grep warning <<<"$errout")"
-task_is "a name behind a key" 'api/Acme Corp' 46450.39583 '["api/Acme","Corp"]'
-contains "is named" 'row.csv:2: warning: Corp is read as a limit of its own' "$errout"
+equal "without a doubt" "" "$(grep -e --yes <<<"$errout")"
+task_is "a name behind a key" 'api/Acme Corp' now '["api/Acme","Corp"]'
+contains "is named" 'row.csv:2: Corp is read as a limit of its own' "$errout"
 contains "with the remedy" 'name the column limit' "$errout"
-contains "and so is a spreadsheet's number for a date" "seconds since 1970" "$errout"
+printf 'function,start_time\nsay,46450.39583\n' >row.csv
+exits "a spreadsheet's number for a date" 2 "$STINT" queue-task --file row.csv
+contains "is named" "seconds since 1970" "$errout"
 task_is "a blank between two keys" 'api/Novo A/S' now '["api/Novo","A/S"]'
 contains "is named, too" 'A/S is read as a limit of its own' "$errout"
 printf 'function,limit,limit\nsay,"api/Smith, Bank of New York",db\nsay,api/Novo A/S,\n' >row.csv
@@ -82,7 +84,7 @@ exits "one id for all rows" 2 "$STINT" queue-task say --file customers.csv --id 
 exits "a wrong option for all rows" 2 "$STINT" queue-task say --file customers.csv --vars '[1]'
 printf 'Name,sum\nAnn,1\nTotal,1\n' >sum.csv
 exits "an export with a sum" 0 "$STINT" queue-task say --file sum.csv --dry-run
-contains "is warned of" 'sum.csv:3: warning: the row "Total"' "$errout"
+contains "is warned of" 'sum.csv:3: the row "Total"' "$errout"
 printf 'Amount (EUR, net);Name\n1,50;Ann\n' >mixed.csv
 exits "two kinds of separators" 0 "$STINT" queue-task say --file mixed.csv --dry-run
 contains "are warned of" "separators of two kinds" "$errout"
@@ -132,11 +134,21 @@ for file in none.csv /dev/null; do
     contains "and says so" "the file has no tasks" "$errout"
 done
 printf 'function,vars.Name\nsay,a\nTotal,1\n' >total.csv
-exits "a last row Total" 0 "$STINT" queue-task --file total.csv
+printf 'Name,Weight\n,kg\nAnn,60\nBob,"7,5"\n' >units.csv
+printf 'ann@example.org\nbob@example.org\n' >headless.csv
+printf 'Name\nAnn\nBob\n' >names.csv
+for doubtful in "--file total.csv" "say --file sum.csv" "say --file units.csv" \
+    "say --file headless.csv" "say --file names.csv --unique k"; do
+    # shellcheck disable=SC2086
+    exits "$doubtful" 2 "$STINT" queue-task $doubtful --group doubted
+    contains "is refused" "nothing was queued; if the file is meant like this, pass --yes" "$errout"
+done
+equal "and queues nothing" "" "$("$STINT" list --group doubted --json)"
+exits "a last row Total" 0 "$STINT" queue-task --file total.csv --yes
 equal "is warned of" \
     "stint: total.csv:3: warning: no live worker of the group main knows the function Total" "$errout"
 
-exits "one unique key for all rows" 0 "$STINT" queue-task say --file sum.csv --unique k --disabled
+exits "one unique key for all rows" 0 "$STINT" queue-task say --file sum.csv --unique k --disabled --yes
 contains "is warned of" "1 of 2 tasks are duplicates" "$errout"
 
 exits "a misspelt group" 0 "$STINT" group mian --pause

@@ -35,6 +35,8 @@ const char cmd_queue_task_usage[] =
     "                        of later lines.\n"
     "  --dry-run             Check the tasks and print them as JSON, but\n"
     "                        queue nothing.\n"
+    "  --yes                 Queue a file of which Stint has doubts, such as\n"
+    "                        one without a header, or with a row of totals.\n"
     "  --replace             Create the task of that id, or change it if it "
     "differs,\n"
     "                        and say which. It also works with --file.\n"
@@ -58,7 +60,7 @@ struct queue_options {
     const char *numbers[FIELDS_N]; /* indexed like option_table */
     struct words lists[FIELDS_N];
     const char *file;
-    int waits, replaces, dry_run;
+    int waits, replaces, dry_run, yes;
     char times[2][TIME_TEXT_LEN]; /* see times_rewrite */
 };
 
@@ -453,7 +455,8 @@ static int file_run(const struct common *common, struct queue_options *q)
                            .batch = q->task.batch,
                            .is_export = q->task.function != NULL,
                            .replaces = q->replaces,
-                           .dry_run = q->dry_run};
+                           .dry_run = q->dry_run,
+                           .yes = q->yes};
     q->task.batch = NULL;
     f.options = options_members(q, &errors);
     int status = errors.n ? task_refused(common, &errors, &err)
@@ -500,6 +503,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         {"function", OPTION_WORDS, &common.words},
         {"replace", OPTION_FLAG, &q.replaces},
         {"dry-run", OPTION_FLAG, &q.dry_run},
+        {"yes", OPTION_FLAG, &q.yes},
         {"wait", OPTION_FLAG, &q.waits},
         {"spool", OPTION_TEXT, &common.spool},
         {"spool-max", OPTION_COUNT, &common.spool_max},

@@ -11,11 +11,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include <jansson.h>
 
+#include "input/doubts.h"
 #include "input/entries.h"
 #include "schedules.h"
 #include "text/time_text.h"
@@ -50,6 +50,7 @@ struct bulk {
     const char *batch; /* of --batch, or NULL */
     bool replaces;     /* --replace */
     struct entries in;
+    struct doubts doubts;
     stint *s;     /* opened when first needed */
     size_t lines; /* how many lines hold a task */
     size_t bytes; /* the size of these lines */
@@ -203,35 +204,6 @@ static void line_bad_option(struct bulk *b, size_t len, const char *key,
     json_decref(o);
 }
 
-/* Warns of a row of an export that looks like a total, because that is hardly
- * meant as a task. */
-static void total_warn(const struct bulk *b)
-{
-    static const char *const words[] = {
-        "total", "totals", "total:", "subtotal", "grand total", "sum"};
-    if (!b->in.is_export || b->in.form != ENTRIES_CSV)
-        return;
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (!strcasecmp(b->in.csv.text, words[i]))
-            message("%s:%zu: warning: the row \"%s\" becomes a task, too",
-                    b->name, b->in.number, b->in.csv.text);
-}
-
-/* An option such as --limit 'api/{customer}' looks as if each row filled it in. */
-static void braces_warn(json_t *options)
-{
-    const char *name;
-    json_t *value;
-    json_object_foreach (options, name, value) {
-        const char *text = json_string_value(value);
-        if (text && strchr(text, '{') && strchr(text, '}') &&
-            strcmp(name, "args") && strcmp(name, "vars"))
-            message("warning: %s: all tasks get %s as it is written; to give "
-                    "each its own, use the columns function, %s and vars.NAME",
-                    name, text, name);
-    }
-}
-
 /* A spreadsheet saves a date without a format as a number of days. */
 static void time_warn(struct bulk *b, const json_t *task, const char *name)
 {
@@ -260,7 +232,7 @@ static bool line_look(struct bulk *b, size_t len, const stint_task *task)
     if (function)
         function_note(b->functions, stint_task_group(task), function,
                       b->in.number);
-    total_warn(b);
+    doubts_see_row(&b->doubts, &b->in);
     time_warn(b, o, "start_time");
     time_warn(b, o, "stop_time");
     json_decref(o);
@@ -612,19 +584,17 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     b.in.is_export = f->is_export;
     b.functions = json_new_object();
     b.asked = memory_new(ASKED_AT_ONCE, sizeof *b.asked);
-    braces_warn(f->options);
+    b.doubts = (struct doubts){.name = b.name, .yes = f->yes};
     int status = file_check(&b);
     free(b.seen);
     free(b.asked);
     b.seen = NULL;
-    if (b.in.doubt)
-        message("%s: warning: %s", b.name, b.in.doubt);
-    else if (!status && b.in.head.is_export && isatty(STDERR_FILENO))
+    doubts_see_file(&b.doubts, &b.in, b.lines);
+    if (!status)
+        status = doubts_judge(&b.doubts, f->dry_run);
+    if (!status && !b.doubts.n && b.in.head.is_export && isatty(STDERR_FILENO))
         message("%s: the first row names the vars, beginning with %.60s",
                 b.name, csv_head_first_name(&b.in.head));
-    if (*b.in.cell_doubt)
-        message("%s:%zu: warning: %s", b.name, b.in.doubt_number,
-                b.in.cell_doubt);
     if (csv_head_has_index(&b.in.head))
         message("%s: warning: the first column has no name, so it is left out",
                 b.name);

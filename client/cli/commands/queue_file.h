@@ -12,6 +12,7 @@ struct queue_file {
     bool is_export;    /* the file has only the vars */
     bool replaces;     /* all tasks are declarations */
     bool dry_run;
+    bool yes; /* Queue the tasks in spite of doubts. */
 };
 
 /* Queues the tasks of a file, and returns the exit status. */

@@ -6,6 +6,7 @@ target_sources(stint-cli PRIVATE
   csv.c
   csv_task.c
   empty_url.c
+  doubts.c
   entries.c
   entry_options.c
   filter.c
