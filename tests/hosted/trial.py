@@ -129,7 +129,8 @@ class Trial(unittest.TestCase):
                 self.apps[name] = self.start(argv)
             elif folder := fetched(name):
                 self.apps[name] = self.start(
-                    argv, NODE_PATH=os.path.join(folder, "node_modules"),
+                    argv,
+                    NODE_PATH=f"{folder}/node_modules:{ENV['NODE_PATH']}",
                     PYTHONPATH=ENV["PYTHONPATH"] + ":" + folder)
             else:
                 with self.subTest(name):

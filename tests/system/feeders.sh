@@ -7,7 +7,7 @@
 export STINT_LIBRARY
 python=${PYTHON:-/usr/bin/python3}
 export PYTHONPATH=$here/../../client/python${PYTHONPATH:+:$PYTHONPATH}
-export PYTHONDONTWRITEBYTECODE=1 NODE_PATH=${NODE_PATH:-/usr/share/nodejs}
+export PYTHONDONTWRITEBYTECODE=1 NODE_PATH=${NODE_PATH:+$NODE_PATH:}/usr/share/nodejs
 node_program=$(type -P node || type -P nodejs || echo false)
 feeder_names=() feeder_pids=()
 
