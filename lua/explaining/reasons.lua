@@ -179,7 +179,7 @@ local function explain_workers(e, group)
     if r.parked == PARKED_FOR_WORKER and r.zone_was_missing then
         say(e, 'needs_zone')
     elseif r.parked == PARKED_FOR_WORKER and r.module then
-        say(e, 'needs_module', {module = r.module})
+        say(e, 'needs_module', {fn = e.fn, module = r.module})
     elseif r.parked == PARKED_FOR_WORKER and r.seal then
         say(e, 'needs_key', {key = r.seal})
     end

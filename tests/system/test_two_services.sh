@@ -71,7 +71,7 @@ for changes in '{"args": [2]}' '{"start_time": "+0s"}'; do
         -H 'Content-Type: application/json' "$(<broker.url)/api/v1/tasks/stray"
 done
 names_module() {
-    [[ $(stint why stray) == *"module gone"* ]]
+    [[ $(stint why stray) == *"function delete "*"module gone"* ]]
 }
 until_true 10 "the task waits, and why names its module" names_module
 fsck_clean

@@ -108,7 +108,7 @@ def setUpModule():
     os.environ.pop("VIRTUAL_ENV", None)
     os.environ["STINT_HEARTBEAT"] = "20"  # No lease ends on a busy machine.
     os.environ["STINT_HOME"] = tempfile.mkdtemp()
-    subprocess.run([STINT, "embedded", "start"], capture_output=True, check=True)
+    subprocess.check_output([STINT, "embedded", "start"])
 
 
 def tearDownModule():

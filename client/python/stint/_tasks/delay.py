@@ -88,7 +88,7 @@ class Call(Generic[P, R]):
                 self._handler.signature.shortest(*call))}
         form, of, named = self._prepared
         if of != options:  # The program may have changed a list in them.
-            form, named = None, self._task(((), {}), options)
+            form, named = None, self._task(([], {}), options)
         t = client._queue_one({**named, "args": call[0], "vars": call[1]}, form,
                               watch := Watch(link) if is_awaited else None)
         if form is None and not self._has_default_key:
