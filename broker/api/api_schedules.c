@@ -6,6 +6,8 @@
 
 #include "api.h"
 #include "api_json.h"
+#include "sync_schedules.h"
+#include "task/option_table.h"
 #include "task/public_json.h"
 
 /* ---- Listing -------------------------------------------------------------- */
@@ -84,13 +86,20 @@ static void change_add(const struct stint_sync_change *change, void *changes)
     json_add(changes, sync_change_json(change));
 }
 
+/* Redis writes an entry of the audit log for each schedule that changes. */
 static int tasks_sync(stint *s, struct http_call *c, stint_task *const *tasks,
                       size_t n, const struct stint_sync_options *o,
                       struct stint_err *err)
 {
+    char method[FIELDS_N * 32] = "PUT";
+    for (size_t i = 0, len = strlen(method); i < FIELDS_N; i++)
+        if (call_hides(c, option_table[i].name))
+            len +=
+                (size_t)snprintf(method + len, 32, " %s", option_table[i].name);
+    const char *who[] = {method, call_user(c), call_address(c), NULL};
     json_t *changes = json_new_array();
-    int rc = stint_sync_schedules(s, call_segment(c, "owner"), tasks, n, o,
-                                  change_add, changes, err);
+    int rc = stint_private_sync_as(s, who, call_segment(c, "owner"), tasks, n,
+                                   o, change_add, changes, err);
     if (rc < 0) {
         json_decref(changes);
         return -1;

@@ -67,8 +67,9 @@ const char *call_line(struct http_call *c, size_t *len);
 /* The Accept header, "" when there is none. */
 const char *call_accept(const struct http_call *c);
 enum role call_role(const struct http_call *c);
-const char *role_name(enum role role);            /* "read"; "" for none */
-const char *call_user(const struct http_call *c); /* "" : nobody */
+const char *role_name(enum role role);               /* "read"; "" for none */
+const char *call_user(const struct http_call *c);    /* "" : nobody */
+const char *call_address(const struct http_call *c); /* of the client */
 const char *call_csrf(const struct http_call *c); /* of the session; "": none */
 const char *call_namespace(const struct http_call *c);
 const char *call_base_path(const struct http_call *c); /* "/stint", or "" */

@@ -89,59 +89,6 @@ static json_t *details_of(const struct http_call *c)
     return details;
 }
 
-struct owned {
-    stint *s;
-    const char *owner;
-    json_t *all; /* the settings of its schedules, each as ID/NAME */
-    bool has_failed;
-};
-
-static void owned_add(struct owned *o, const char *group, const char *id)
-{
-    json_t *own = settings_read(o->s, "tasks", group, id);
-    o->has_failed |= own == NULL;
-    if (json_object_size(own) > 0)
-        json_object_set_new(own, "group_name", json_string(group));
-    settings_merge(o->all, id, own);
-}
-
-/* Adds a schedule of the owner that the request moves or removes. */
-static int owned_meet(const struct stint_schedule *c, void *arg)
-{
-    struct owned *o = arg;
-    char key[STINT_ID_LEN + 64];
-    snprintf(key, sizeof(key), "%s/group_name", c->task->id);
-    if (c->owner != NULL && strcmp(c->owner, o->owner) == 0 &&
-        c->move == NULL && json_object_get(o->all, key) == NULL)
-        owned_add(o, c->task->group_name, c->task->id);
-    return o->has_failed;
-}
-
-/* Returns the settings of the schedules in a list and of the owner's other
- * ones, each as ID/NAME. */
-static json_t *schedules_read(stint *s, const char *owner,
-                              const json_t *schedules)
-{
-    if (!json_is_array(schedules) ||
-        json_array_size(schedules) > STINT_SYNC_MAX)
-        return NULL;
-    struct owned o = {s, owner, json_object(), false};
-    for (size_t i = 0; i < json_array_size(schedules) && !o.has_failed; i++) {
-        const json_t *one = json_array_get(schedules, i);
-        const char *group =
-            json_string_value(json_object_get(one, "group_name"));
-        owned_add(&o, group ? group : "main",
-                  json_string_value(json_object_get(one, "id")));
-    }
-    if (!o.has_failed &&
-        stint_schedules(s, NULL, STINT_SHORT_SEARCH, owned_meet, &o, NULL,
-                        NULL) == 0 &&
-        !o.has_failed)
-        return o.all;
-    json_decref(o.all);
-    return NULL;
-}
-
 static json_t *named_read(stint *s, const json_t *named)
 {
     const char *ids[SETTINGS_MANY_MAX];
@@ -152,15 +99,14 @@ static json_t *named_read(stint *s, const json_t *named)
     return settings_read_many(s, NULL, ids, n);
 }
 
-/* Returns the settings of the tasks, limit, group or schedules that the request is
+/* Returns the settings of the tasks, limit or group that the request is
  * about, or NULL. */
 static json_t *settings_of(stint *s, const struct http_call *c)
 {
     const char *id = call_segment(c, "id"), *group = call_segment(c, "group");
     handler_fn run = c->route->run;
     if (call_segment(c, "owner") != NULL)
-        return schedules_read(s, call_segment(c, "owner"),
-                              json_object_get(c->body, "schedules"));
+        return NULL;
     if (json_is_array(json_object_get(c->body, "ids")))
         return named_read(s, json_object_get(c->body, "ids"));
     if (run == api_limit_set || run == api_limit_delete ||
@@ -198,6 +144,8 @@ static void change_record(stint *s, const struct change *change)
                log_text("path", change->path),
                log_text("action", action != NULL ? action : ""),
                log_n("status", change->status), log_n("tasks", change->tasks));
+    if (c->route->run == api_owner_sync) /* It has stored its own entries. */
+        return;
     if (secret_make(id) == 0)
         entry = json_pack(
             "{s:s#, s:s, s:s, s:s, s:s, s:o, s:i, s:o, s:b}", "id", id, 16,

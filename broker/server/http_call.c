@@ -252,6 +252,11 @@ struct trends *call_trends(const struct http_call *c)
     return &c->server->trends;
 }
 
+const char *call_address(const struct http_call *c)
+{
+    return c->address;
+}
+
 const char *call_namespace(const struct http_call *c)
 {
     return c->server->name_space;

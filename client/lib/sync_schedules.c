@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Makes the schedules of an owner match a list. The procedure sync_schedules has
  * the rules. */
+#include "sync_schedules.h"
+
 #include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -99,9 +101,10 @@ static const char *env_or_empty(const char *name)
     return value != NULL ? value : "";
 }
 
-int stint_sync_schedules(stint *s, const char *owner, stint_task *const *tasks,
-                         size_t n, const struct stint_sync_options *o,
-                         stint_sync_fn fn, void *arg, struct stint_err *err)
+int stint_private_sync_as(stint *s, const char *const *who, const char *owner,
+                          stint_task *const *tasks, size_t n,
+                          const struct stint_sync_options *o, stint_sync_fn fn,
+                          void *arg, struct stint_err *err)
 {
     ERR_OWN(err);
     struct stint_sync_options how = STINT_SYNC_OPTIONS_INIT;
@@ -128,10 +131,17 @@ int stint_sync_schedules(stint *s, const char *owner, stint_task *const *tasks,
         count,
         NULL};
     struct sync y = {.fn = fn, .arg = arg};
-    struct declaring d = {s, sorted, n, change_report, &y};
+    struct declaring d = {s, sorted, n, change_report, &y, who};
     int rc = declare_all(&d, request, err);
     free(sorted);
     return rc ? -1 : y.is_superseded;
+}
+
+int stint_sync_schedules(stint *s, const char *owner, stint_task *const *tasks,
+                         size_t n, const struct stint_sync_options *o,
+                         stint_sync_fn fn, void *arg, struct stint_err *err)
+{
+    return stint_private_sync_as(s, NULL, owner, tasks, n, o, fn, arg, err);
 }
 
 int stint_forget_owner(stint *s, const char *owner, struct stint_err *err)

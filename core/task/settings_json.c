@@ -109,6 +109,19 @@ json_t *settings_read(stint *s, const char *kind, const char *group,
     return NULL;
 }
 
+/* Adds the settings `own` of one task to `all`, and frees them. */
+static void settings_merge(json_t *all, const char *id, json_t *own)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach (own, name, value) {
+        char key[STINT_NAME_LEN + STINT_ID_LEN + 64];
+        snprintf(key, sizeof(key), "%s/%s", id, name);
+        json_put(all, key, json_incref(value));
+    }
+    json_decref(own);
+}
+
 json_t *settings_read_many(stint *s, const char *group, const char *const *ids,
                            size_t n)
 {
@@ -122,18 +135,6 @@ json_t *settings_read_many(stint *s, const char *group, const char *const *ids,
         settings_merge(all, ids[i], own);
     }
     return all;
-}
-
-void settings_merge(json_t *all, const char *id, json_t *own)
-{
-    const char *name;
-    json_t *value;
-    json_object_foreach (own, name, value) {
-        char key[STINT_NAME_LEN + STINT_ID_LEN + 64];
-        snprintf(key, sizeof(key), "%s/%s", id, name);
-        json_put(all, key, json_incref(value));
-    }
-    json_decref(own);
 }
 
 /* ---- A change of all tasks that fit a filter ----------------------------- */

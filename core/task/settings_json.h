@@ -22,9 +22,6 @@ enum { SETTINGS_MANY_MAX = 20 };
 json_t *settings_read_many(stint *s, const char *group, const char *const *ids,
                            size_t n);
 
-/* Adds the settings `own` of one task to `all` in that form, and frees them. */
-void settings_merge(json_t *all, const char *id, json_t *own);
-
 /* Notes a task that stint_act is about to change. `noted` becomes the member
  * "changes" of an entry, whose "old" lists the different old values. */
 void settings_bulk_note(json_t *noted, const struct stint_act_options *o,

@@ -3,7 +3,7 @@
 --
 --   try       in the task's part. If Redis has the same declaration, this is the only step
 --   groups    in the fleet, if the task is going to start: no other group may have its id
---   write     in the task's part, once the client has worked out the cronline and read the stored task
+--   write     in the task's part, once the client has worked out the cronline and read the payload
 --   leave     in each group from which the schedule moves or is removed (features/owners.lua)
 --   finish    after the audit log has got its entry, and the owner's empty places are forgotten
 --

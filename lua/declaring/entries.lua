@@ -45,14 +45,15 @@ function entries.options_of(group, r, task)
     return all
 end
 
-local function shown(name, value)
-    return HIDDEN[name] and value and value ~= 'null' and '"(hidden)"' or value or 'null'
+local function shown(value, is_hidden)
+    return is_hidden and value and value ~= 'null' and '"(hidden)"' or value or 'null'
 end
 
 -- Returns the entry about a job of declaring/declaration.lua, or nil if the client keeps its own log.
 -- A task that is created or removed shows only the options that differ from their defaults.
 function entries.write(p, job, action, old, new)
-    local method, user, address = unpack(p.request, 1, 3)
+    local method, hidden = match(p.request[1], '^(%S*)(.*)$')
+    local user, address = p.request[2], p.request[3]
     if method == '' then
         return nil
     end
@@ -66,8 +67,9 @@ function entries.write(p, job, action, old, new)
     for _, name in ipairs(options.STATUS_ORDER) do
         local usual = options.BY_NAME[name] and options.BY_NAME[name].usual
         if (old[name] or usual) ~= (new[name] or usual) then
-            local change = format('"%s":{"old":%s,"new":%s}', name, shown(name, old[name]),
-                                  shown(name, new[name]))
+            local is_hidden = HIDDEN[name] or string.find(format('%s ', hidden), format(' %s ', name), 1, true)
+            local change = format('"%s":{"old":%s,"new":%s}', name, shown(old[name], is_hidden),
+                                  shown(new[name], is_hidden))
             if #change < room then
                 changes[#changes + 1], room = change, room - #change - 1
             end

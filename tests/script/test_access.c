@@ -86,11 +86,10 @@ TEST(test_declarations_push_no_other_entry_out)
     static const char *const declared[] = {
         "{\"details\":{\"action\":\"declare\"}}",
         "{\"details\":{\"action\":\"sync-remove\"}}",
-        "{\"method\":\"PUT\",\"path\":\"/tasks/a\"}",
-        "{\"method\":\"PUT\",\"path\":\"/owners/a/schedules\"}"};
+        "{\"method\":\"PUT\",\"path\":\"/tasks/a\"}"};
     fill("{stint}:audit:declared", 10000, "0");
     EXPECT("", "fleet_add_audit", "stop");
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < 3; i++)
         EXPECT("", "fleet_add_audit", declared[i]);
     REDIS("stop", "ZRANGE {stint}:audit 0 -1");
     REDIS("10000", "ZCARD {stint}:audit:declared");

@@ -89,11 +89,12 @@ synchronize '{"id":"s","function":"f","cronline":"0 1 * * *"}'
 synchronize '{"id":"s","function":"f","cronline":"0 2 * * *"}'
 synchronize '{"id":"s","function":"f","cronline":"0 9 * * *"}' --dry-run
 contains "schedules sync" 'cronline: "0 1 * * *" -> "0 2 * * *"' "$(changes)"
-http PUT owners/shop/schedules '{"schedules":[{"id":"s","function":"f","cronline":"0 5 * * *","args":["private"]}]}'
-contains "the same over HTTP" 's/cronline: "0 2 * * *" -> "0 5 * * *"' "$(changes)"
+http PUT owners/shop/schedules '{"schedules":[{"id":"s","function":"f","cronline":"0 5 * * *","args":["private"],"task_name":"private"}]}'
+contains "a synchronization over HTTP hides, too" 'task_name: null -> "(hidden)"' "$(changes)"
+contains "the same over HTTP" 'cronline: "0 2 * * *" -> "0 5 * * *"' "$(changes)"
 http PUT owners/shop/schedules '{"schedules":[{"id":"s","function":"f","cronline":"0 6 * * *","group_name":"far"}]}'
-contains "a move over HTTP" 's/group_name: "main" -> "far"' "$(changes)"
-contains "has the old values" 's/cronline: "0 5 * * *" -> "0 6 * * *"' "$(changes)"
+contains "a move over HTTP" 'group_name: "main" -> "far"' "$(changes)"
+contains "has the old values" 'cronline: "0 5 * * *" -> "0 6 * * *"' "$(changes)"
 synchronize '{"id":"s","function":"f","cronline":"0 7 * * *"}'
 contains "a move by the command" 'group_name: "far" -> "main"' "$(changes)"
 contains "has them, too" 'cronline: "0 6 * * *" -> "0 7 * * *"' "$(changes)"

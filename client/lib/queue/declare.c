@@ -76,15 +76,14 @@ static int ask_answer(struct procedure *p, const struct redisReply *ask,
     return 0;
 }
 
-/* Begins the request with who the caller is. */
-static int request_begin(struct procedure *p, struct stint_err *err)
+/* Adds who this process is to the request. */
+static int process_add(struct procedure *p, struct stint_err *err)
 {
     json_t *entry = audit_entry_new("", "", "", NULL);
     const char *who[] = {p->s->learnt->audit_as,
                          json_string_value(json_object_get(entry, "user")),
                          json_string_value(json_object_get(entry, "address")),
                          NULL};
-    p->request = json_array();
     int rc = entry != NULL ? words_add(p->request, who, err)
                            : err_set(err, STINT_NOMEM, "out of memory");
     json_decref(entry);
@@ -101,7 +100,10 @@ static int procedure_run(struct declaring *d, const char *part,
                           .answer = ask_answer,
                           .arg = d};
     snprintf(p.part, sizeof(p.part), "%s", part);
-    int rc = request_begin(&p, err) || words_add(p.request, request, err) ||
+    p.request = json_array();
+    int rc = (d->who != NULL ? words_add(p.request, d->who, err)
+                             : process_add(&p, err)) ||
+             words_add(p.request, request, err) ||
              (*part && task_add(p.request, d->tasks[0], 0, 0, err));
     while (rc == 0 && !p.is_done) {
         const struct redisReply *told = procedure_step(&p, err);
@@ -159,7 +161,7 @@ int declare_one(struct queueing *q, stint_task *t, struct stint_err *err)
 {
     group_name part;
     struct outcome o = {.task = t, .errors = q->errors};
-    struct declaring d = {q->s, &t, 1, outcome_note, &o};
+    struct declaring d = {q->s, &t, 1, outcome_note, &o, NULL};
     const char *request[] = {t->group, NULL};
     parts_route(q->s, t->group, t->id, part);
     q->sent = t->sent = 1;

@@ -26,6 +26,7 @@ struct declaring {
     size_t n;
     void (*on_row)(const struct redisReply *row, void *arg);
     void *arg;
+    const char *const *who; /* see stint_private_sync_as */
 };
 
 /* Runs sync_schedules. `request` has its words from the owner on, and ends with

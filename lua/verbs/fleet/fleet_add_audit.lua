@@ -17,7 +17,7 @@ local ENTRIES_KEPT = 10000
 
 -- What the entries of declarations contain: those of programs, and those of the broker.
 local DECLARATIONS = {'"details":{"action":"declare"', '"details":{"action":"sync',
-                      '"method":"PUT","path":"/tasks/', '"method":"PUT","path":"/owners/'}
+                      '"method":"PUT","path":"/tasks/'}
 
 local function key_for(base, entry)
     for _, text in ipairs(DECLARATIONS) do

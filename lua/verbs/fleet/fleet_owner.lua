@@ -1,8 +1,9 @@
 -- fleet_owner: begins or ends the synchronization of an owner's schedules. KEYS[1] is the base of
--- the fleet. No script can touch two groups, so a client takes these steps:
+-- the fleet. No script can touch two groups, so sync_schedules takes these steps, and
+-- so do clients of the previous release:
 --   1. begin. The fleet notes the place of each schedule, which is its id and its group. It returns
 --      a token, and the places that the owner has had before and does not want any more.
---   2. The client declares each schedule with queue_task, and passes that token.
+--   2. It declares each schedule with queue_task, and passes that token.
 --   3. It calls retire_schedule for each unwanted place (features/owners.lua).
 --   4. end. The fleet forgets the places that are empty.
 -- A place is noted before a schedule is written there, and forgotten only after the schedule is
