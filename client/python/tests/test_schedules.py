@@ -81,7 +81,7 @@ class Schedules(unittest.TestCase):
             {"id": "b", "function": "f", "cronline": LEAP}])
         self.client.delete_task("a")
         self.client.queue_task("f", id="a")  # and so may a plain task
-        self.assertEqual(self.client.schedule("a", "f", period=5, group="other"),
+        self.assertEqual(self.client.schedule("a", "f", period=5, group="far"),
                          "created")
 
     def test_a_declared_period_repeats(self):
@@ -120,15 +120,16 @@ class Schedules(unittest.TestCase):
         with mock.patch.object(declaring, "own_worker", "w"):
             self.sync({"backup": "main", "report": "main"})
         with mock.patch.dict(os.environ, STINT_WORKER="w"):  # a task's program
-            self.assertEqual(changes(self.sync({"new": "main", "report": "main"})),
-                             "backup:kept new:created report:unchanged")
+            self.assertEqual(
+                changes(self.sync({"new": "main", "report": "main"})),
+                "backup:kept new:created report:unchanged")
         self.assertEqual(changes(self.sync({"report": "main"})),
                          "backup:kept report:unchanged new:removed")
 
     def test_an_unchanged_schedule_takes_at_most_one_call(self):
         subprocess.run([PROGRAM, "group", "wide", "--parts", "3", "--url",
                         self.server.url], check=True, capture_output=True)
-        places = {"s%03d" % i: "main" if i < 200 else "wide" for i in range(230)}
+        places = {f"s{i:03}": "main" if i < 200 else "wide" for i in range(230)}
         self.sync(places)
         self.assertEqual(self.places(), places)
         self.client.schedule("a", "f", cronline=LEAP)

@@ -73,7 +73,7 @@ def _words(t: Task) -> list[str]:
 
 def _head(t: Task) -> str:
     id, _, _, stop, rules, _, named, meaning, _ = _words(t)
-    return " ".join([id, t.group, str(len(t.text)), named, meaning, stop, rules])
+    return f"{id} {t.group} {len(t.text)} {named} {meaning} {stop} {rules}"
 
 
 def _run(link: Link, verb: Verb, part: str, tasks: Sequence[Task],
@@ -131,8 +131,8 @@ def synchronize(link: Link, owner: str, schedules: Iterable[Mapping[str, Any]],
              "from_group": old or None, "after_run": bool(after_run),
              "error": error or None}
             for id, group, change, old, after_run, error, *_ in _run(
-                link, "sync_schedules", "", tasks, owner, release, flags, worker,
-                str(len(tasks)))]
+                link, "sync_schedules", "", tasks, owner, release, flags,
+                worker, str(len(tasks)))]
     except Error as why:
         if why.code != "INVALID" or isinstance(why, Refused):
             raise
