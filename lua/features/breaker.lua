@@ -202,6 +202,24 @@ local function forget_failures(w, key, now)
     end
 end
 
+-- Returns what the call knows of one ring buffer: see count_failure. `times` has the times that the
+-- call has set, by position, and list[at] is the score that it will write for the member "KIND".
+local function ring_of(w, fn, digest, now)
+    local name = string.format('%s %s', fn, digest)
+    if not w.rings then
+        w.rings = {}
+        forget_failures(w, w.base .. keys.FAILURES, now)
+    end
+    if not w.rings[name] then
+        local l = writer.list(w, 'ZADD', w.base .. keys.FAILURES)
+        local kind = name .. ' ' .. num(w.failures_max)
+        w.rings[name] = {name = kind, position = turns.turn_in(l.key, kind), times = {},
+                         list = l, at = #l + 1}
+        l[#l + 1], l[#l + 2] = '0', kind
+    end
+    return w.rings[name]
+end
+
 -- Notes a failure. Returns true if it is the Nth of its kind within the window, where N is
 -- the number that opens a breaker.
 --
@@ -211,29 +229,19 @@ end
 -- which of them was written last: its score is the time of the last failure, and the fraction of
 -- that score is the position in the buffer.
 local function count_failure(w, fn, digest, now)
-    local key, most = w.base .. keys.FAILURES, w.failures_max
-    if not w.failures then
-        w.failures = {} -- the scores that this call has set, not yet in Redis
-        forget_failures(w, key, now)
-    end
-    local function get(name)
-        return tonumber(w.failures[name] or redis.call('ZSCORE', key, name) or 0)
-    end
-    local function set(name, score)
-        w.failures[name] = score
-        put(w, 'ZADD', key, score, name)
-    end
-    local kind = table.concat({fn, digest, num(most)}, ' ')
-    local position = (turns.turn_of(get(kind)) + 1) % most
-    set(kind, turns.score_of(now, position))
-    set(kind .. ' ' .. num(position), num(now))
-    local oldest = get(kind .. ' ' .. num((position + 1) % most))
+    local ring, most, now_text = ring_of(w, fn, digest, now), w.failures_max, num(now)
+    local l, times, position = ring.list, ring.times, (ring.position + 1) % most
+    ring.position, times[position], l[ring.at] = position, now, turns.score_of(now, position)
+    l[#l + 1], l[#l + 2] = now_text, ring.name .. ' ' .. num(position)
+    position = (position + 1) % most
+    local oldest = times[position]
+        or tonumber(redis.call('ZSCORE', l.key, ring.name .. ' ' .. num(position)) or 0)
     if oldest <= now - w.window or oldest > now then
         return false
     end
     for i = 0, most - 1 do
         -- Clear the buffer, so that these same failures cannot open the breaker a second time.
-        set(kind .. ' ' .. num(i), '0')
+        times[i], l[#l + 1], l[#l + 2] = 0, '0', ring.name .. ' ' .. num(i)
     end
     return true
 end

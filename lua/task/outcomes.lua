@@ -86,7 +86,11 @@ function outcomes.cut_alike(w, id, r, digest, outcome)
     if #mark < #NO_MARK or r.copy_of or r.discard_results then
         return
     end
-    r.failed_as, w.outcomes_read = mark, (w.outcomes_read or 0) - 2 * math.max(#outcome, READ_COST)
+    r.failed_as = mark
+    if marks == '' then
+        return
+    end
+    w.outcomes_read = (w.outcomes_read or 0) - 2 * math.max(#outcome, READ_COST)
     for at = 1, #marks, #NO_MARK do
         if sub(marks, at, at + #NO_MARK - 1) == mark and w.outcomes_read <= bounds.ROOM then
             cut_entry(w, id, (at - 1) / #NO_MARK, LIKE_LATER)

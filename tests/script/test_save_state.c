@@ -80,7 +80,7 @@ TEST(test_the_state_goes_with_its_task)
     ENDS("CONTINUED !9", "1:x");
     EXPECT("OK", "delete_task", "a");
     REDIS("0", "EXISTS {stint:main}:step:a");
-    rules_bring("a", "RUNNING", "ttl=1");
+    rules_bring("a", "RUNNING", "fttl=1");
     SAVES("x");
     ENDS("FAILED", "");
     rules_now += 2;

@@ -113,6 +113,7 @@ def every_option():
         "batch": "own", "after_batch": "other",
         "on_failure": "end", "unique": "key/1", "unique_for": 1.5,
         "caller": "g/w@1", "detached": True, "context": {"tenant": 7},
+        "failed_ttl": 12,
         "on_duplicate": "replace", "traceparent":
             "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
         "args": [1], "vars": {"a": 2}, "task_name": "A name",

@@ -160,16 +160,19 @@ completed count-run status-run || fail "count-run is not COMPLETED"
 contains "on_dependency run: it sees that" '"output":"GONE\n"' \
     "$("$STINT" task-status status-run --output --json)"
 
-# Its time is over: the id and the record are still there.
+# Its time is over, but its child needs it.
 queue number one --args '[21]' --result-ttl 1 --disabled
 queue double late --depends-on one --disabled
 exits "the parent may run" 0 "$STINT" enable-task one
-completed one # or it is gone already
+completed one || fail "one is not COMPLETED"
+queue number unneeded --args '[21]' --result-ttl 1
+completed unneeded # or it is gone already
 start_reaper
-has_no_result() { [ "$(field result one --output 2>/dev/null)" != 21 ]; }
-until_true 10 "its result goes" has_no_result
-exits "and then its child" 0 "$STINT" enable-task late
-fails late "$gone"
+has_no_result() { [ "$(field result unneeded --output 2>/dev/null)" != 21 ]; }
+until_true 20 "a later result goes" has_no_result
+exits "and then the child runs" 0 "$STINT" enable-task late
+completed late || fail "late is not COMPLETED"
+equal "with the result of its parent" 42 "$(field result late --output)"
 
 # An id alone may be of another group.
 queue number far --group-name side --args '[3]'

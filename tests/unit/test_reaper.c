@@ -4,7 +4,7 @@
 #include <hiredis/hiredis.h>
 
 #include "../test.h"
-#include "reaper.h"
+#include "reaper_group.h"
 #include "redis/connection/store.h"
 #include "redis/script.h"
 #include "text/log.h"
@@ -69,6 +69,8 @@ static void answer(struct setting *s, const char *const *words, size_t n)
     redisReply reply = {.type = REDIS_REPLY_ARRAY, .elements = n};
     redisReply parts[12], *at[12];
     assert_true(n <= 12);
+    for (int i = 0; i < s->reaper.n_groups; i++) /* No test is about samples. */
+        s->reaper.groups[i]->sample_mono_ms = INT64_MAX / 2;
     for (size_t i = 0; i < n; i++) {
         parts[i] = (redisReply){.type = REDIS_REPLY_STRING,
                                 .str = (char *)(uintptr_t)words[i],

@@ -30,8 +30,8 @@ _SIMPLE = frozenset((
     "function", "task_name", "group_name", "start_time", "stop_time", "timeout",
     "repeats", "period", "prevent_drift", "retry_failed", "retry_delay",
     "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled",
-    "result_ttl", "discard_results", "max_crashes", "sync_output", "tags",
-    "on_failure"))
+    "result_ttl", "failed_ttl", "discard_results", "max_crashes", "sync_output",
+    "tags", "on_failure"))
 # With these, it still takes one call, which it may share with other tasks.
 _SHARED = _SIMPLE | {"id", "limits", "unique", "unique_for", "on_duplicate"}
 _OWN = ("args", "vars", "traceparent", "context")  # differ from task to task
