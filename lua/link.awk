@@ -157,10 +157,8 @@ function loader() {
         "end\n"
 }
 
-function source(name, form,    code) {
-    code = text[name]
-    gsub(/@FORM@/, form, code)
-    return "sources['" name "'] = function()\n" code "end\n"
+function source(name) {
+    return "sources['" name "'] = function()\n" text[name] "end\n"
 }
 
 # Returns the body of a verb's function, and leaves its modules in `reached`.
@@ -176,7 +174,7 @@ function body(name,    i, list) {
 function print_library(    i, name) {
     printf "#!lua name=stint\n%s", loader()
     for (i = 1; i <= n_modules; i++)
-        printf "%s", source(modules[i], "library")
+        printf "%s", source(modules[i])
     for (i = 1; i <= n_modules; i++)
         if (verb_of(name = modules[i]) != "")
             printf "redis.register_function{function_name='stint_%s', " \
@@ -190,7 +188,7 @@ function write_script(name,    path, call, i) {
     printf "%s", loader() > path
     for (i = 1; i <= n_modules; i++)
         if (modules[i] in reached)
-            printf "%s", source(modules[i], "script") > path
+            printf "%s", source(modules[i]) > path
     printf "return (function(KEYS, ARGV)\n%s\nend)(KEYS, ARGV)\n", call > path
     close(path)
 }
