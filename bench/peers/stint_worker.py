@@ -54,7 +54,7 @@ def main(notes: str) -> None:
         return subprocess.check_output([stint, *words], env=env)
 
     # Like the peers, the worker loads before the turn begins.
-    run("group", "bench", "--pause")
+    run("group", "bench", "--pause", "--new")
     worker = subprocess.Popen(
         [stint, "worker", "--group", "bench", "--log-level", "error",
          *options], cwd=HERE, env=env, stdin=subprocess.DEVNULL,

@@ -189,7 +189,11 @@ static int group_answer(struct http_call *c, const char *key, json_t *v)
 
 int api_group_pause(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (stint_pause_group(s, call_segment(c, "group"), err))
+    int is_new;
+    if (!member_flag(c, call_body(c), "new", &is_new))
+        return 0;
+    if ((is_new ? stint_pause_new_group
+                : stint_pause_group)(s, call_segment(c, "group"), err))
         return -1;
     return group_answer(c, "paused", json_boolean(true));
 }

@@ -25,7 +25,7 @@ const struct route_arguments route_arguments[] = {
     {"POST", "/api/v1/workers/resume", "", "worker group_name limit all"},
     {"POST", "/api/v1/workers/terminate", "", "worker group_name limit all"},
     {"POST", "/api/v1/workers/kill", "", "worker group_name limit all"},
-    {"POST", "/api/v1/groups/{group}/pause", "", ""},
+    {"POST", "/api/v1/groups/{group}/pause", "", "new"},
     {"POST", "/api/v1/groups/{group}/resume", "", ""},
     {"POST", "/api/v1/groups/{group}/events", "", "keep"},
     {"POST", "/api/v1/groups/{group}/parts", "", "parts"},

@@ -1246,8 +1246,8 @@ export class Client {
             which: OfGroup & {worker?: string; limit?: number; all?: boolean}):
         Promise<Pick<WorkerStatus, 'name' | 'host' | 'pid' | 'groups'>[]>;
     /** Gives no more tasks of the group to workers. The tasks that are already running
-     * go on. */
-    pauseGroup(group: string): Promise<void>;
+     * go on. It refuses a group that nobody has used, unless you say that the group is `new`. */
+    pauseGroup(group: string, options?: {new?: boolean}): Promise<void>;
     /** Lets workers take the tasks of a paused group again. */
     resumeGroup(group: string): Promise<void>;
     /** Makes the group keep about `keep` entries of events. With 0, the default, it keeps

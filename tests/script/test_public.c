@@ -349,6 +349,7 @@ static int is_missing(int kind)
     X(stint_notify_watchdog_ms, -(stint_notify_watchdog_ms() != 0))            \
     X(stint_open, closed(stint_open(O(&opened), E)))                           \
     X(stint_parts, stint_parts(N(s), N("g"), N(on_part), O(NULL), E))          \
+    X(stint_pause_new_group, stint_pause_new_group(N(s), N("g"), E))           \
     X(stint_pause_group, stint_pause_group(N(s), N("g"), E))                   \
     X(stint_quarantine, stint_quarantine(N(s), N(on_aside), O(NULL), E))       \
     X(stint_queue_and_wait, status_freed(stint_queue_and_wait(                 \

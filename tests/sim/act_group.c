@@ -28,7 +28,7 @@ static void group_pause(struct sim_client *c, int named)
     struct stint_err err = {0};
     int rc;
     do
-        rc = stint_pause_group(&c->s, sim_groups[named], &err);
+        rc = stint_pause_new_group(&c->s, sim_groups[named], &err);
     while (rc != 0 && sim_client_again(c, &err));
     if (s->n_resuming[named] == 0 && s->n_resumes[named] == n_resumes &&
         s->back_at_ms == back_at_ms)

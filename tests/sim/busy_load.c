@@ -291,7 +291,7 @@ static void by_crash(struct sim_client *c, struct busy_task *t)
 static void by_resuming(struct sim_client *c, struct busy_task *t)
 {
     struct stint_err err = {0};
-    must(c, stint_pause_group(&c->s, sim_groups[t->named], &err), &err);
+    must(c, stint_pause_new_group(&c->s, sim_groups[t->named], &err), &err);
     task_queue(c, t, OPTIONS);
     sim_client_sleep(c, 500, 3000);
     must(c, stint_resume_group(&c->s, sim_groups[t->named], &err), &err);

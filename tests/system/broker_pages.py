@@ -49,7 +49,7 @@ def steps_of(pages):
     for _ in range(pages):
         for path in SEARCHES:
             get(path, PAGE)
-        post("/groups/g/pause", {})  # somebody else's change
+        post("/groups/g/pause", {"new": True})  # somebody else's change
     return len(re.findall(r"(?im)^fcall\w*\n.*search",
                           redis("SLOWLOG", "GET", "-1")))
 

@@ -48,7 +48,7 @@ S queue-task stay --id both --limit customer/acme --limit gpu --start-time -5m
 S queue-task stay --id tomorrow --limit customer/acme --start-time +1d
 queue 3 renamed renamed
 queue 4 idle stay ',"group_name":"idle"'
-S group paused --pause
+S group paused --pause --new
 queue 1 paused stay ',"group_name":"paused"'
 S limit vip --running 1
 S queue-task asks --id asks --limit vip/a

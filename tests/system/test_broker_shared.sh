@@ -42,7 +42,7 @@ ok "Age tells"
 contains "it is not paused" '"paused":false' "$(cat answer)"
 
 # In the same second: what was kept is from before the change.
-curl -s -X POST -H 'Content-Type: application/json' -d '{}' -o answer \
+curl -s -X POST -H 'Content-Type: application/json' -d '{"new":true}' -o answer \
     "$url/api/v1/groups/g/pause" || fail "pause"
 ask 1 /api/v1/groups/g
 contains "a change is seen at once" '"paused":true' "$(cat answer)"

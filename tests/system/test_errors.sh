@@ -68,7 +68,7 @@ until_true 10 "it has looked" noted '"at"'
 broker b --config broker.json --hide error
 contains "--hide" '"error":"(hidden)"' "$(curl -s "$url/api/v1/errors")"
 
-exits "a group is paused" 0 "$STINT" group paused --pause
+exits "a group is paused" 0 "$STINT" group paused --pause --new
 exits "a task waits there" 0 "$STINT" queue-task fine --group paused
 exits "and one has no worker" 0 "$STINT" queue-task fine --group unserved --id waits
 fails pay "no route"

@@ -151,7 +151,12 @@ equal "is warned of" \
 exits "one unique key for all rows" 0 "$STINT" queue-task say --file sum.csv --unique k --disabled --yes
 contains "is warned of" "1 of 2 tasks are duplicates" "$errout"
 
-exits "a misspelt group" 0 "$STINT" group mian --pause
+! "$STINT" group mian --pause --retention 60 2>refusal || fail "a misspelt group is paused"
+contains "pausing a misspelt group is refused" "nobody has used the group mian" "$(cat refusal)"
+! "$STINT" group mian --pause 2>refusal || fail "the refused call has changed the group"
+exits "unless it is new" 0 "$STINT" group fresh --pause --new
+equal "which needs no warning" "" "$errout"
+exits "a misspelt group" 0 "$STINT" group mian
 contains "the nearest one is named" "the group mian before; the nearest one is main" "$errout"
 exits "a limit in a misspelt group" 0 "$STINT" limit api --running 1 --group mailz
 contains "has the same warning" "the nearest one is mails" "$errout"
@@ -160,7 +165,7 @@ contains "has it, too" "the nearest one is mails" "$errout"
 exits "a task for a misspelt group, at a terminal" 0 python3 -c \
     'import pty, sys; pty.spawn(sys.argv[1:])' "$STINT" queue-task say --group mials
 contains "has it as well" "the nearest one is mails" "$out"
-exits "a name that is like no other" 0 "$STINT" group video --pause
+exits "a name that is like no other" 0 "$STINT" group video
 equal "gets no suggestion" "stint: warning: nobody has used the group video before" "$errout"
 exits "a new group in parts" 0 "$STINT" group wide --parts 2
 [[ $errout != *warning* ]] || fail "it is warned of: $errout"

@@ -94,7 +94,7 @@ contains "and is listed" "slow main STOPPED" "$(row slow)"
 
 exits "disable the late one" 0 "$STINT" disable-task alone
 until_true 30 "its alert says why it is resolved" received 'no longer late: it was disabled'
-exits "pause a group" 0 "$STINT" group resting --pause
+exits "pause a group" 0 "$STINT" group resting --pause --new
 exits "with a schedule" 0 "$STINT" queue-task backup --id rests --group resting \
     --start-time -10m --repeats 0 --period 3600
 until_true 30 "the alert names the pause" received 'is late: the group is paused'

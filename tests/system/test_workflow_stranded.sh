@@ -31,7 +31,7 @@ doctor_says() {
 }
 child='[a-z]+/[0-9a-f-]+'
 
-s group still --pause
+s group still --pause --new
 s group shrunk --parts 4
 worker w --group main --group still
 strand off '{"function": "nothing", "disabled": true}'

@@ -16,6 +16,7 @@ const char cmd_group_usage[] =
     "\n"
     "  --pause           Give no more of its tasks to workers. Those that\n"
     "                    are running go on, and you can still queue tasks.\n"
+    "  --new             Pause it although nobody has used it yet.\n"
     "  --resume          Let workers take its tasks again.\n"
     "  --breaker N/SECONDS\n"
     "                    Hold the tasks of a function after N failures with\n"
@@ -218,7 +219,7 @@ struct group_options {
     int64_t failures;
     double window_s;
     const char *close; /* the function whose breaker is to close, or NULL */
-    int pause, resume, purge;
+    int pause, is_new, resume, purge;
     struct matching m; /* for purge */
 };
 
@@ -254,6 +255,11 @@ static int group_show(const struct common *common,
     if (!rc && g->parts > 1)
         message("order and priority of tasks apply only within a part of the "
                 "group");
+    /* This comes first, because any setting makes the group a used one. */
+    if (!rc && g->pause)
+        rc = group_record(s, &r, "pause",
+                          (g->is_new ? stint_pause_new_group
+                                     : stint_pause_group)(s, g->group, &err));
     if (!rc && g->keep >= 0)
         rc = group_record(s, &r, "events",
                           stint_keep_events(s, g->group, g->keep, &err));
@@ -267,8 +273,6 @@ static int group_show(const struct common *common,
     if (!rc && g->close)
         rc = group_record(s, &r, "close-breaker",
                           breaker_close(s, g->group, g->close, &err));
-    if (!rc && g->pause)
-        rc = group_record(s, &r, "pause", stint_pause_group(s, g->group, &err));
     if (!rc && g->resume)
         rc = group_record(s, &r, "resume",
                           stint_resume_group(s, g->group, &err));
@@ -277,7 +281,7 @@ static int group_show(const struct common *common,
         rc = parts_show(s, g->group, common->json, colour_on(common), &err);
     if (rc)
         status = error_print(&err);
-    else
+    else if (!g->pause)
         unused_group_warn(s, g->group, 0);
     if (rc && err.code == STINT_STATE)
         message("choose the number generously before tasks are queued: parts "
@@ -315,6 +319,8 @@ static int group_check(const struct command *c, struct group_options *g,
         return usage_fail(c, "--purge changes no retention");
     if (g->purge && (g->breaker || g->close))
         return usage_fail(c, "--purge changes no breaker");
+    if (g->is_new && !g->pause)
+        return usage_fail(c, "--new goes with --pause");
     if (!!g->parts + g->pause + g->resume + g->purge > 1)
         return usage_fail(c, "--parts, --pause, --resume, --purge: one at a "
                              "time");
@@ -348,6 +354,7 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
         {"breaker", OPTION_TEXT, &g.breaker},
         {"close-breaker", OPTION_TEXT, &g.close},
         {"pause", OPTION_FLAG, &g.pause},
+        {"new", OPTION_FLAG, &g.is_new},
         {"resume", OPTION_FLAG, &g.resume},
         {"purge", OPTION_FLAG, &g.purge},
         {"status", OPTION_TEXT, &g.m.filter.status},

@@ -1205,9 +1205,14 @@ STINT_API STINT_CHECKED int stint_stats(stint *s, const char *group,
  * still queue tasks, and they still expire at their stop_time. It is no error
  * if the group is paused already.
  *
- * Errors: INVALID (the name is wrong). */
+ * Errors: INVALID (the name is wrong), NOT_FOUND (nobody has used the group, so
+ * its name may be misspelt). */
 STINT_API STINT_CHECKED int stint_pause_group(stint *s, const char *group,
                                               struct stint_err *err);
+
+/* Works like stint_pause_group, but also for a group that nobody has used. */
+STINT_API STINT_CHECKED int stint_pause_new_group(stint *s, const char *group,
+                                                  struct stint_err *err);
 
 /* Lets workers take the tasks of a paused group again. It is no error if the
  * group is not paused.

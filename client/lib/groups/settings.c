@@ -134,14 +134,16 @@ static int group_check(struct stint *s, const char *group,
 }
 
 static int pause_change(struct stint *s, enum script_id script,
-                        const char *group, struct stint_err *err)
+                        const char *group, int is_new, struct stint_err *err)
 {
-    struct args none;
-    args_init(&none);
-    int rc = group_check(s, group, err) || client_register(s, group, err) ||
-             part_tell(s, script, group, 0, &none, err) ||
-             settings_spread(s, group, err);
-    args_close(&none);
+    struct args a;
+    args_init(&a);
+    if (is_new)
+        args_add_i64(&a, 1);
+    int rc = group_check(s, group, err) ||
+             part_tell(s, script, group, 0, &a, err) ||
+             client_register(s, group, err) || settings_spread(s, group, err);
+    args_close(&a);
     return rc ? -1 : 0;
 }
 
@@ -150,7 +152,15 @@ int stint_pause_group(stint *s, const char *group, struct stint_err *err)
     ERR_OWN(err);
     if (s == NULL)
         return err_null(err, "s");
-    return pause_change(s, SCRIPT_PAUSE_GROUP, group, err);
+    return pause_change(s, SCRIPT_PAUSE_GROUP, group, 0, err);
+}
+
+int stint_pause_new_group(stint *s, const char *group, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    return pause_change(s, SCRIPT_PAUSE_GROUP, group, 1, err);
 }
 
 int stint_resume_group(stint *s, const char *group, struct stint_err *err)
@@ -158,7 +168,7 @@ int stint_resume_group(stint *s, const char *group, struct stint_err *err)
     ERR_OWN(err);
     if (s == NULL)
         return err_null(err, "s");
-    return pause_change(s, SCRIPT_RESUME_GROUP, group, err);
+    return pause_change(s, SCRIPT_RESUME_GROUP, group, 0, err);
 }
 
 int stint_keep_events(stint *s, const char *group, int64_t keep,

@@ -80,6 +80,14 @@ withClient('a number before 1990 as a time, except 0', async (client) => {
     assert.equal((await client.taskStatus(id)).status, 'QUEUED');
 });
 
+withClient('pausing a group that nobody has used', async (client) => {
+    await assert.rejects(client.pauseGroup('mial'), {code: 'NOTFOUND'});
+    await client.pauseGroup('mail', {new: true});
+    await client.pauseGroup('mail');
+    assert.match(await server.cli('HGET', '{stint:mail}:settings', 'paused'), /^\d+/);
+    assert.match(await server.cli('EXISTS', '{stint:mial}:settings'), /^0/);
+});
+
 withClient('null as the data of a signal', async (client) => {
     const id = await client.queueTask('f');
     await assert.rejects(client.signalTask(id, null), /must not be null/);

@@ -33,7 +33,7 @@ def ids_with(text):
 
 class Paused:
     def __enter__(self):
-        client.pause_group("celery")
+        client.pause_group("celery", new=True)
 
     def __exit__(self, *_):
         client.resume_group("celery")

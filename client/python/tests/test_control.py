@@ -121,6 +121,7 @@ class Control(WithServer):
         c.queue_task("f", id="z", after_batch="B")
         for id in "g0", "g7", "g4", "g8", "g5":
             c.stop_task(id)
+        self.assertRaises(stint.NotFound, c.pause_group, "misspelt")
         c.pause_group("g")
         for id in "a", "ab", "g0", "g1", "g2", "z":
             self.alike([c.why(id)], "why", id)

@@ -79,7 +79,7 @@ def of_a_module():
 
 class Running(unittest.TestCase):
     def test_the_guide(self):
-        client.pause_group("mail")  # a list may show a task that moves twice
+        client.pause_group("mail", new=True)  # a list may show a task that moves twice
         importlib.import_module("example")
         (receipt,) = client.list(group="mail")
         client.resume_group("mail")
@@ -155,7 +155,7 @@ class Running(unittest.TestCase):
                          (1, 1, []))
 
     def test_a_higher_priority_goes_first(self):
-        client.pause_group("default")
+        client.pause_group("default", new=True)
         results = {n: jobs.lines_up.using(priority=n).enqueue()
                    for n in (0, -100, 100, -1, 7)}
         client.resume_group("default")

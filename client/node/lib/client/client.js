@@ -696,8 +696,8 @@ class Client {
         return commandSend(this.#caller, await this.workers(), verb, options);
     }
 
-    pauseGroup(group) {
-        return settingsChange(this.#caller, this.#groups, group, 'pause_group');
+    pauseGroup(group, options = {}) {
+        return settingsChange(this.#caller, this.#groups, group, 'pause_group', [options.new ? '1' : '0']);
     }
 
     resumeGroup(group) {

@@ -39,7 +39,7 @@ const CALLS = {
     "releases": {"first": [], "named": {}},
     "command": {"first": ["value"], "named": {"worker": "value", "group": "value",
         "limit": "most", "all": "flag"}},
-    "pauseGroup": {"first": ["value"], "named": {}},
+    "pauseGroup": {"first": ["value"], "named": {"new": "flag"}},
     "resumeGroup": {"first": ["value"], "named": {}},
     "keepEvents": {"first": ["value"], "named": {"group": "value"}},
     "setParts": {"first": ["value"], "named": {"group": "value"}},

@@ -518,10 +518,12 @@ class Client:
         return [row for name in sorted(self._link.groups_wanted(group))
                 for row in backlog_read(self._link, name)]
 
-    def pause_group(self, group: str) -> None:
+    def pause_group(self, group: str, *, new: bool = False) -> None:
         """Gives no more tasks of the group to workers. The tasks that are
-        already running go on."""
-        fleet.setting_change(self._link, "pause_group", group)
+        already running go on. It raises NotFound for a group that nobody has
+        used, unless you say that the group is `new`."""
+        fleet.setting_change(self._link, "pause_group", group,
+                             "1" if new else "0")
 
     def resume_group(self, group: str) -> None:
         """Lets workers take the tasks of a paused group again."""

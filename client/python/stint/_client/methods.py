@@ -32,7 +32,7 @@ CALLS: dict[str, dict[str, str]] = {
     "releases": {},
     "command": {"verb": "value", "worker": "value", "group": "value",
         "limit": "most", "all": "flag"},
-    "pause_group": {"group": "value"},
+    "pause_group": {"group": "value", "new": "flag"},
     "resume_group": {"group": "value"},
     "keep_events": {"keep": "value", "group": "value"},
     "set_limit": {"limit": "value", "running": "value", "rate": "value",
