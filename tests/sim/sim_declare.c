@@ -224,6 +224,8 @@ static void model_declare(struct sim *s, const char *id, const char *const *a,
     model_change(s, t, a, is_restarted);
     t->is_early |= s->back_ms > 0; /* "+1s" may be before its old start now */
     t->repeats = 0;
+    if (t->options.on_failure == NULL)
+        t->options.on_failure = "next";
     t->cronline = *line;
     t->timezone = t->options.missed = NULL;
     if (t->ended != NULL && !stays_stopped)
