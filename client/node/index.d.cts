@@ -335,6 +335,8 @@ export function around(hook: (run: Run, next: () => Promise<unknown>) => unknown
 export function onQueue(hook: (task: Readonly<{
     function: string; args: readonly unknown[]; vars: Record<string, unknown>;
     options: TaskOptions;
+    /** Adds as many tags as fit, and the limits whose NAME the task does not name yet. */
+    add(more: {tags?: string[], limits?: string[]}): void;
 }>) => (Record<string, unknown> & {then?: never}) | undefined | void): () => void;
 
 /** Gives each run a scope of its own, and reports each failed run as one event. Pass

@@ -11,7 +11,7 @@
 #include "text/json_plain.h"
 #include "text/time_text.h"
 
-#define ADDED_BYTES 620 /* what keys, numbers and times add */
+#define ADDED_BYTES 660 /* what keys, numbers and times add */
 
 /* Returns 1 if the text can stand between quotes as it is. */
 static int needs_no_escape(const char *text)
@@ -24,10 +24,10 @@ static int needs_no_escape(const char *text)
 static int has_key_of_run(const struct json_members *queued)
 {
     static const char *const keys[] = {
-        "function",    "id",          "group_name", "fence",
-        "attempt",     "run_id",      "times_run",  "times_failed",
-        "start_time",  "queued_time", "workflow",   "is_last_attempt",
-        "retry_failed"};
+        "function",     "id",          "group_name", "fence",
+        "attempt",      "run_id",      "times_run",  "times_failed",
+        "start_time",   "queued_time", "workflow",   "is_last_attempt",
+        "retry_failed", "priority"};
     for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
         if (json_member_find(queued, keys[i]) != NULL)
             return 1;
@@ -88,6 +88,8 @@ static char *run_add(char *to, const char *id, const char *group,
                 task_attempt_is_last(st) ? "true" : "false");
     if (st->retry_failed != 0)
         to = number_add(to, ",\"retry_failed\":", st->retry_failed);
+    if (st->priority != 0)
+        to = number_add(to, ",\"priority\":", st->priority);
     to = stpcpy(stpcpy(to, ",\"run_id\":\""), id);
     to = number_add(to, "@", (int64_t)st->fence);
     to = number_add(to, "\",\"times_run\":", st->times_run);

@@ -294,6 +294,8 @@ static int run_json_fill(json_t *o, const char *id, const char *group,
            (st->retry_failed != 0 &&
             json_object_set_new(o, "retry_failed",
                                 json_integer(st->retry_failed))) ||
+           (st->priority != 0 &&
+            json_object_set_new(o, "priority", json_integer(st->priority))) ||
            json_object_set_new(o, "run_id", json_string(run_id)) ||
            json_object_set_new(o, "times_run", json_integer(st->times_run)) ||
            json_object_set_new(o, "times_failed",

@@ -16,12 +16,13 @@ fields.KEYS = {
     'awaits', 'steps', 'gen', 'unsched', 'bytes', 'stepkey', 'at', 'until', 'broke',
     'retryat', 'hurried', 'replay', 'waking', 'unmet', 'met', 'round', 'reround',
     'redone', 'joins', 'forks', 'listens', 'life', 'cuts', 'cut', 'named', 'kept',
-    'caller', 'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of',
-    'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late', 'latestop', 'errors',
-    'brief', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared',
-    'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module',
-    'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'owner', 'arrives',
-    'move', 'leaves', 'began', 'failing', 'trials', 'woke', 'wasat', 'unsent', 'refused'
+    'caller', 'callrest', 'detached', 'called', 'freed', 'disowned', 'gone', 'blame',
+    'match', 'of', 'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late',
+    'latestop', 'errors', 'brief', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
+    'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch',
+    'zoned', 'module', 'recent', 'good', 'owed', 'continued', 'skip', 'dropped',
+    'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials', 'woke', 'wasat',
+    'unsent', 'refused'
 }
 
 -- The names, in the same order.
@@ -43,10 +44,10 @@ fields.NAMES = {
     'is_waking', 'open_failure', 'kept_failure', 'round', 'requeued_round', 'requeues',
     'joins', 'has_branches', 'listens', 'life', 'cuts', 'cut_index', 'named_sent',
     'named_kept', 'caller', 'caller_rest', 'detached', 'called_at', 'is_released',
-    'copies_lost', 'blame', 'next_match', 'copy_of', 'action_mark', 'signal_key',
-    'requeue_mark', 'waiting_since', 'continue_after_failure', 'earlier_failures',
-    'late', 'late_stop', 'whole_errors', 'is_cut', 'limits', 'slot', 'keeps_place',
-    'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
+    'is_dropped', 'copies_lost', 'blame', 'next_match', 'copy_of', 'action_mark',
+    'signal_key', 'requeue_mark', 'waiting_since', 'continue_after_failure',
+    'earlier_failures', 'late', 'late_stop', 'whole_errors', 'is_cut', 'limits', 'slot',
+    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
     'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
     'watch', 'zone_was_missing', 'module', 'recent_runs', 'succeeded_at', 'owed_since',
     'continued_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',

@@ -37,16 +37,16 @@ function call_stops.stop(w, id, from, life, at, now)
     return cost
 end
 
--- Stops tasks of the calls with the numbers `low` to `high` in one life of a workflow, and takes
--- them out of its set. The newest calls go first, because the tasks of older ones have probably
--- ended. Returns what is left of `budget`.
+-- Stops tasks of the calls with the numbers `low` to `high` in one life of a workflow, and marks
+-- them as SETTLED. The newest calls go first, because the tasks of older ones have probably ended.
+-- Returns what is left of `budget`.
 local function stop_some(w, id, life, low, high, now, budget)
     local key, own = callers.key(w.base, id, life), dependencies.own_group(w.base)
     local from = format('%s/%s', own, id)
     local found = redis.call('ZRANGE', key, high, low, 'BYSCORE', 'REV', 'LIMIT', '0', num(budget))
     for _, member in ipairs(found) do
         local ref, part, task, at = match(member, '^(([^/ ]+)/([^/ ]+)) (%d+)$')
-        put(w, 'ZREM', key, member)
+        put(w, 'ZADD', key, callers.SETTLED, member)
         if part == own then
             budget = budget - call_stops.stop(w, task, from, life, at, now)
         else
@@ -84,7 +84,7 @@ function call_stops.settle(w, now)
         local id, life = unpack(w.abandoned[i])
         local r = callers.find(w.base, id, life)
         if callers.is_over(r) then
-            budget = stop_some(w, id, life, '-inf', '+inf', now, budget)
+            budget = stop_some(w, id, life, callers.first_unwanted(r), '+inf', now, budget)
         elseif r.cuts then
             budget = stop_forgotten(w, id, r, now, budget)
         end
@@ -94,6 +94,10 @@ function call_stops.settle(w, now)
             put(w, 'ZADD', w.base .. keys.ENDINGS, num(now), callers.entry(id, life))
         end
         writer.write(w) -- The next workflow may be one of the tasks that were just stopped.
+        if budget > 0 and not r
+            and not redis.call('ZSCORE', w.base .. keys.ENDINGS, callers.deletion_entry(id, life)) then
+            redis.call('UNLINK', callers.key(w.base, id, life))
+        end
         budget, i = budget - 1, i + 1
     end
 end

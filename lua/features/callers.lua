@@ -3,10 +3,13 @@
 --
 -- A called task has the field `caller`, PART/ID@LIFE[.CALL]. LIFE is the caller's field `life`,
 -- which the caller loses with its journal. CALL is the number of the call (see call_number), and is
--- left out if it is 0. The link serves two rules:
+-- left out if it is 0. The link serves three rules:
 -- - A called task is stopped with its caller, or when a requeue cuts its call out of the journal,
 --   unless it is detached. For that it *announces* itself whenever it is queued. The caller then adds
---   "PART/ID TIME" to the set :called:ID@LIFE, with the time of the announcement. The score is CALL.
+--   "PART/ID TIME" to the set :called:ID@LIFE, with the time of the announcement. The score is CALL,
+--   SETTLED or LATE.
+-- - A user's deletion of the caller deletes the tasks in that set (features/deleting.lua). So the set
+--   stays for as long as that life lasts.
 -- - A called task is not pruned while its caller may still need its result. prune asks the caller.
 --
 -- A caller in another part is reached by the messages "called" and "needed", and answers with
@@ -30,6 +33,10 @@ local callers = {}
 -- A workflow that ends in one of these states stops its called tasks. After a failure they go on,
 -- so that a requeue finds their results.
 callers.STOPPING = {STOPPED = true, EXPIRED = true}
+
+-- The score of a task that its caller has stopped already, and that of one which was announced after
+-- its caller had completed.
+callers.SETTLED, callers.LATE = '-1', '100000000'
 
 -- Returns the number of the call at `index` of a journal that has been cut so many times. A call
 -- that takes the index of a forgotten one gets another number.
@@ -74,6 +81,12 @@ function callers.entry(id, life)
     return format('%s CALLED %s', id, life)
 end
 
+-- Returns the entry of :endings that stands for the called tasks that are to be deleted. Without
+-- `life`, it stands for the called task `id` itself.
+function callers.deletion_entry(id, life)
+    return format('%s DROPPED %s', id, life or '0')
+end
+
 -- Returns the record of the workflow `id` if it is in that life, or else a false value.
 function callers.find(base, id, life)
     local text = redis.call('HGET', base .. keys.STATE, id)
@@ -84,6 +97,11 @@ end
 -- Takes what find() has returned. Returns true if that workflow wants no called task to run.
 function callers.is_over(r)
     return not r or r.status == 'COMPLETED' or callers.STOPPING[r.status]
+end
+
+-- For such a workflow, returns the lowest score of the tasks that it still has to stop.
+function callers.first_unwanted(r)
+    return r and r.status == 'COMPLETED' and callers.LATE or '0'
 end
 
 -- Returns PART/ID of the task's caller, its life, its id if it is in this part, and CALL.
@@ -116,6 +134,8 @@ end
 function callers.abandon(w, id, r)
     if r.life and r.status ~= 'COMPLETED' then
         stop_all(w, id, r.life)
+    elseif r.life then
+        callers.forget(w, id, r)
     end
 end
 
@@ -134,9 +154,10 @@ function callers.is_forgotten(r, call)
         and call % bounds.STEPS_MAX >= tonumber(r.cut_index)
 end
 
--- Called when a run of the workflow has completed. The tasks that it has called go on.
+-- Called when a life of the workflow is over whose run has completed. The tasks that it has called
+-- go on.
 function callers.forget(w, id, r)
-    if r.life then
+    if r.life and not w.deletes_called then
         put(w, 'UNLINK', callers.key(w.base, id, r.life))
     end
 end
@@ -160,7 +181,8 @@ function callers.note(w, id, life, call, refs, at, is_new)
     if is_over and not stops_latecomer(r, tonumber(at), is_new) then
         return
     end
-    local key, score = callers.key(w.base, id, life), num(call)
+    local key = callers.key(w.base, id, life)
+    local score = r and r.status == 'COMPLETED' and callers.LATE or num(call)
     for _, ref in ipairs(refs) do
         put(w, 'ZADD', key, score, format('%s %s', ref, at))
     end
@@ -191,6 +213,7 @@ end
 -- Announces a called task that is being requeued, with a later time than ever before.
 function callers.announce_again(w, id, r, now)
     r.called_at, r.is_released = num(math.max(now, tonumber(r.called_at or 0)) + 1), nil
+    r.is_dropped = nil
     callers.announce(w, {id}, r, now)
 end
 

@@ -222,6 +222,10 @@ function hooks.after_end(w, id, r)
         w.ended[#w.ended + 1] = {id, r.status}
         w.must_settle = true
     end
+    if r.is_dropped then -- Its caller has been deleted: see features/deleting.lua.
+        writer.put(w, 'ZADD', w.base .. keys.ENDINGS, '0', callers.deletion_entry(id))
+        w.must_settle = true
+    end
 end
 
 -- Called when a task is deleted.

@@ -210,14 +210,14 @@ end
 -- with `status`. `ended` is the task's end state, or nil if the series goes on. A COMPLETED
 -- workflow keeps its journal and its state, for people to look at.
 function workflows.end_run(w, id, r, status, ended)
-    if status == 'COMPLETED' then
-        callers.forget(w, id, r)
-    end
     if ended == 'COMPLETED' and not r.discard_results then
         local forget = r.step_count and steps.forget_signal or steps.forget_state
         forget(w, id, r)
         r.failed_step = nil
     else
+        if status == 'COMPLETED' then
+            callers.forget(w, id, r)
+        end
         steps.restart(w, id, r)
     end
 end

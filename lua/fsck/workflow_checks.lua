@@ -54,7 +54,7 @@ function workflow_checks.check_journal(f, id, r, task)
 end
 
 -- Checks the key :called:ID@LIFE, of which `rest` is the end. Its tasks must belong to a workflow
--- that may go on, or must be about to be stopped.
+-- that may go on or has stopped them, or must be about to be stopped or deleted.
 function workflow_checks.check_called(f, key, rest)
     local id, life = string.match(rest, '^([^ ]+)@(%d+)$')
     local r = id and faults.check_type(f, f.base .. keys.STATE, 'hash')
@@ -62,6 +62,8 @@ function workflow_checks.check_called(f, key, rest)
     if not id then
         faults.orphan(f, key, 'belongs to no workflow')
     elseif callers.is_over(r)
+        and (not r or redis.call('ZCOUNT', key, callers.first_unwanted(r), '+inf') > 0)
+        and not faults.score_in(f, f.base .. keys.ENDINGS, callers.deletion_entry(id, life))
         and not faults.score_in(f, f.base .. keys.ENDINGS, callers.entry(id, life)) then
         faults.report(f, key .. ': holds tasks that would never be stopped with their workflow')
         if f.w then

@@ -657,6 +657,8 @@ static const struct one ones[] = {
      .args = {"r1", "=s2"}},
     {"stop_task", "with 1,000 called tasks", .prepare = many_called,
      .args = {"q1"}},
+    {"delete_task", "with 1,000 called tasks", .prepare = many_called,
+     .args = {"q1"}},
     {"stop_task", "with parked called tasks of 1 MiB", .prepare = large_called,
      .args = {"q1"}},
     {"load_state", "of a task of 1 MiB",

@@ -161,11 +161,13 @@ TEST(test_they_are_stopped_with_their_caller)
             ways[i]();
             flow_queue(group, "late", rule);
             flow_deliver_all();
-            CHILD_IS(group, "k", "STOPPED");
+            if (ways[i] != by_deletion)
+                CHILD_IS(group, "k", "STOPPED");
+            else
+                assert_false(is_there(group, "k"));
             CHILD_IS(group, "late", "STOPPED");
             CHILD_IS(group, "free", "QUEUED");
-            REDIS("0", "EXISTS {stint:main}:endings {stint:main}:called:%s",
-                  strchr(rule, '/') + 1);
+            REDIS("0", "EXISTS {stint:main}:endings");
         }
 }
 
@@ -178,8 +180,6 @@ TEST(test_they_go_on_after_a_failure_or_a_success_of_their_caller)
         ENDS(i ? "COMPLETED" : "FAILED");
         STATUS_IS("k", "QUEUED");
     }
-    EXPECT("OK", "delete_task", "a");
-    STATUS_IS("k", "QUEUED");
 }
 
 TEST(test_one_that_is_queued_after_the_success_does_not_run)
@@ -404,6 +404,66 @@ TEST(test_a_replaced_one_is_kept_but_not_stopped)
     by_stop();
     STATUS_IS("k", "QUEUED");
     assert_string_equal(rules_field("k", "caller"), strchr(rule, '=') + 1);
+}
+
+static void settle_in(const char *group)
+{
+    for (int i = 0; i < 4; i++) {
+        rules_group = i % 2 ? group : "main";
+        ASK("settle", "100");
+        rules_group = "main";
+        flow_deliver_all();
+    }
+}
+
+TEST(test_they_are_deleted_with_their_caller_however_it_has_ended)
+{
+    static const char *const ends[] = {"COMPLETED", "FAILED", "STOPPED"};
+    for (size_t i = 0; i < sizeof(ends) / sizeof(*ends); i++)
+        IN_EACH_GROUP(group)
+        {
+            flow_start("");
+            const char *rule = flow_call("c");
+            flow_queue(group, "done", rule);
+            flow_run(group, "done", "COMPLETED");
+            for (int k = 0; k < 20; k++)
+                flow_queue(group, rules_text("k%d", k), rule);
+            flow_queue(group, "free", rules_text("%s detached=1", rule));
+            flow_deliver_all();
+            ENDS(ends[i]);
+            flow_deliver_all();
+            ASK("delete_task", "a");
+            settle_in(group);
+            REDIS("1", "HLEN {stint:%s}:task", group);
+            assert_true(is_there(group, "free"));
+            REDIS("", "KEYS *:called:*");
+            REDIS("", "KEYS *:endings");
+        }
+}
+
+TEST(test_a_running_one_is_deleted_when_its_run_has_ended)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "k");
+    sleep_long();
+    ASK("delete_task", "a");
+    STATUS_IS("k", "RUNNING");
+    assert_string_equal(rules_field("k", "stopping"), "1");
+    EXPECT_START("OK", "report", "w1", "k", rules_ticket("k"), "STOPPED", "");
+    settle_in("main");
+    assert_false(is_there("main", "k"));
+}
+
+TEST(test_they_outlast_the_retention_of_their_caller)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    ENDS("COMPLETED");
+    prune_in("main", "0");
+    assert_false(is_there("main", "a"));
+    STATUS_IS("k", "QUEUED");
+    REDIS("", "KEYS *:called:*");
 }
 
 RULES_MAIN()

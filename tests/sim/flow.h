@@ -83,6 +83,7 @@ struct flow_task {
     /* Of a child: */
     struct sim_task *caller;
     int64_t life;     /* of the caller, when it called */
+    int is_doomed;    /* a user has deleted the caller, in that life */
     int is_cared_for; /* the caller was under way in that life at the last look */
     int is_left;      /* the caller has let go of it */
     int may_stop;     /* the caller has been over at some time */
@@ -156,6 +157,11 @@ void flow_waits_look(struct sim *s, struct sim_task *t);
 /* flow_children.c */
 /* Has every message arrived, and has settle nothing left to do? */
 int flow_is_all_told(struct sim *s);
+/* Notes that a user deletes the workflow, and so its children. */
+void flow_children_doom(struct sim *s, const struct sim_task *caller);
+/* Takes a task that is gone. Returns 1 if it was deleted with its workflow. */
+int flow_child_is_deleted(struct sim *s, const struct sim_call_view *c,
+                          struct sim_task *t);
 /* Returns the tasks of the call with this key. When the spare tasks are used up,
  * there are fewer than wanted. */
 struct flow_call flow_children_of(struct sim *s, int64_t key, int n_wanted);

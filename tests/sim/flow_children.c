@@ -5,6 +5,7 @@
  * - A child is queued once, unless somebody has deleted it.
  * - A child is stopped if its caller is stopped, expires, is deleted, starts
  *   over or forgets the call, and for no other reason. One that is detached goes on.
+ * - A child is deleted if a user deletes its caller, unless it is detached.
  * - A child stays while its caller needs it, and is pruned afterwards. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -41,6 +42,7 @@ void flow_child_queued(struct sim *s, struct sim_task *t, const char *rules)
     word = strchr(word, '/') + 1;
     snprintf(id, sizeof(id), "%.*s", (int)strcspn(word, "@"), word);
     t->flow.caller = sim_task_find(s, id);
+    t->flow.is_doomed = 0;
     t->flow.life = strtoll(strchr(word, '@') + 1, NULL, 10);
     t->flow.is_cared_for = 1;
     t->acked = 1;
@@ -118,6 +120,29 @@ int flow_child_is_stopped_too(const struct sim *s, struct sim_task *t)
         return 0;
     t->is_to_stop = 1;
     t->flow.stopped = s->n_calls;
+    return 1;
+}
+
+void flow_children_doom(struct sim *s, const struct sim_task *caller)
+{
+    for (struct sim_task *t = s->tasks; t < s->tasks + s->n_tasks; t++)
+        if (t->flow.caller == caller && has_caller(t) && !t->options.detached) {
+            t->flow.is_doomed = 1;
+            flow_children_doom(s, t);
+        }
+}
+
+int flow_child_is_deleted(struct sim *s, const struct sim_call_view *c,
+                          struct sim_task *t)
+{
+    if (!t->flow.is_doomed || strcmp(t->rec.status, "RUNNING") == 0 ||
+        strstr("delete_task settle deliver", c->verb) == NULL)
+        return 0;
+    enum { STOPPED = 3 };
+    s->n_ended[t->group][STOPPED] += t->ended == NULL;
+    t->exists = t->acked = 0;
+    t->deleted = t->is_reborn = 1;
+    sim_family_ended(s, t, t->ended != NULL ? t->ended : "STOPPED");
     return 1;
 }
 
@@ -221,7 +246,7 @@ int flow_children_rest(const struct sim *s, const struct sim_task *t)
     return 0;
 }
 
-/* Only a workflow that may yet be stopped has a set of its children. */
+/* A set of children lasts no longer than the life of their workflow. */
 void flow_children_end(struct sim *s)
 {
     redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:called:*");
@@ -231,7 +256,7 @@ void flow_children_end(struct sim *s)
         snprintf(name, sizeof(name), "%.*s", (int)strcspn(id, "@"), id);
         struct sim_task child = {.flow.caller = sim_task_find(s, name),
                                  .flow.life = atoll(strchr(id, '@') + 1)};
-        if (!is_needed(&child) || !sim_task_is_there(s, child.flow.caller))
+        if (!has_caller(&child) || !sim_task_is_there(s, child.flow.caller))
             sim_fail(s, "all have left, but there is %s", key);
     }
     sim_redis_free(s, r);

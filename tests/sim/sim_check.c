@@ -314,6 +314,8 @@ static int check_is_here(struct sim *s, const struct sim_call_view *c,
 {
     if (t->seen == s->n_calls)
         return 1;
+    if (flow_child_is_deleted(s, c, t))
+        return 0;
     if (t->of != NULL)
         sim_cast_gone(s, c, t);
     else if (t->ended == NULL)

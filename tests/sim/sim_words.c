@@ -248,6 +248,7 @@ static void change_deleted(struct sim *s, const struct sim_call_view *c,
         sim_retention_check_needs(s, t, 1);
     if (sim_is_held(&t->rec))
         sim_fail(s, "%s was deleted, but is %s", t->id, t->rec.status);
+    flow_children_doom(s, t);
     t->exists = t->acked = 0;
     t->deleted = t->is_reborn = 1;
     sim_family_ended(s, t, t->ended != NULL ? t->ended : "DELETED");

@@ -12,8 +12,8 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
 import required from '../index.cjs';
-import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
-        testing} from '../index.js';
+import {around, ChildFailed, Client, NoRetry, onQueue, Refused, Retry, StepFailed, StintError,
+        task, testing} from '../index.js';
 import {Journal, Trouble} from '../lib/workflows/journal/journal.js';
 
 const DAY = {'~standard': {validate: (value) =>
@@ -695,6 +695,35 @@ scenario('unique children share a task', async () => {
     const job = await queue((run) => run.call('c', double.options({unique: 'k'}), 1),
                             {unique: 'k'});
     assert.match((await failureOf(job)).error, /wait for itself/);
+});
+
+scenario('a customer follows its work', async () => {
+    const many = Array.from({length: 15}, (_, i) => `t${i}`);
+    const job = await queue(async (run) => [
+        await run.call('a', double, 1),
+        await run.call('b', double.options({priority: 0, tags: many}), 2),
+        await run.call('c', double.options({detached: true}), 3),
+    ], {priority: 7, tags: ['acme', 'import']});
+    await job.result();
+    const children = await Promise.all((await childrenOf(job)).map((id) => t.client.taskStatus(id)));
+    assert.deepEqual(children.slice(0, 2).map(({priority = 0, tags}) => [priority, tags]),
+                     [[7, ['acme', 'import']], [0, [...many, 'acme']]]);
+    await t.client.deleteTask(job.id);
+    assert.deepEqual((await t.client.list()).map(({id}) => id), [children[2].id]);
+});
+
+scenario('a hook adds tags and limits', async () => {
+    const names = ['b', 'a'], call = double.options({tags: ['own'], limits: ['api']}), found = [];
+    const remove = onQueue(({add}) => {
+        const name = names.pop();
+        if (name)
+            add({tags: [name], limits: [`tenant/${name}`, 'api/other']});
+    });
+    for (let i = 0; i < 3; i++)
+        found.push(await (await call.delay(1)).status());
+    remove();
+    assert.deepEqual(found.map(({tags, limits}) => [tags, limits]), [
+        [['own', 'a'], ['api', 'tenant/a']], [['own', 'b'], ['api', 'tenant/b']], [['own'], ['api']]]);
 });
 
 scenario('result() inside a task warns once', async (context) => {

@@ -326,6 +326,39 @@ class Children(Case):
         self.assertEqual(job.get(), [2, 4])
         self.assertEqual(self.client.batch("b")["completed"], 3)
 
+    def test_a_customer_follows_its_work(self):
+        many = ["t%d" % i for i in range(15)]
+        job = self.queue(lambda run: [
+            run.call("a", double, 1), run.call("b", nested, 2),
+            run.call("c", double.options(priority=0, tags=many), 3),
+            run.call("d", double.options(detached=True), 4)],
+            priority=7, tags=["acme", "import"])
+        job.get()
+        children = [self.client.task_status(id) for id in self.children(job)]
+        self.assertEqual([(one.get("priority", 0), one["tags"])
+                          for one in children[1:3]],
+                         [(7, ["acme", "import"]), (0, [*many, "acme"])])
+        self.client.delete_task(job.id)
+        self.assertEqual([one["id"] for one in self.client.list()],
+                         [children[3]["id"]])
+
+    def test_a_hook_adds_tags_and_limits(self):
+        customers = ["b", "a"]
+
+        def hook(task):
+            if customers:
+                name = customers.pop()
+                task.add(tags=[name], limits=["tenant/" + name, "api/other"])
+
+        call = double.options(tags=["own"], limits=["api"])
+        with stint._runs.hooks.queueings.suspended():
+            stint.on_queue(hook)
+            tasks = [self.client.task_status(call.delay(1).id) for _ in "abc"]
+        self.assertEqual([(one["tags"], one["limits"]) for one in tasks],
+                         [(["own", "a"], ["api", "tenant/a"]),
+                          (["own", "b"], ["api", "tenant/b"]),
+                          (["own"], ["api"])])
+
     def test_get_inside_a_task_warns_once(self):
         stint._client.job._warn_of_waiting.cache_clear()
         with self.assertLogs("stint") as logs:

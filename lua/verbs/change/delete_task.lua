@@ -1,6 +1,7 @@
 -- delete_task: deletes a task that is QUEUED or has ended, together with its runs. Its id
 -- is free at once. For the children of a QUEUED task, the deletion counts as a failure. A bulk
--- deletion asks the verb to leave a task that something needs (features/needs.lua).
+-- deletion asks the verb to leave a task that something needs (features/needs.lua). The tasks
+-- that a workflow has called are deleted with it (features/deleting.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -20,20 +21,14 @@
 --            - LEFT: the call has `queued`, and the task has left the queue or is gone.
 -- Refuses: NOTFOUND, STATE
 -- end generated: call
-local keys = require 'base.keys'
 local num = require('base.numbers').num
-local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
-local put = require('base.writer').put
-local moves = require 'task.moves'
-local batches = require 'features.batches'
-local dependencies = require 'features.dependencies'
-local events = require 'features.events'
+local callers = require 'features.callers'
+local deleting = require 'features.deleting'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
 local needs = require 'features.needs'
 
 return function(KEYS, ARGV)
@@ -59,24 +54,10 @@ return function(KEYS, ARGV)
         writer.flush(w, now)
         return {num(now_us), need}
     end
-    moves.leave(w, id, r, task)
-    if r.limits and not ENDED[r.status] then
-        limits.free_slots(w, id, r)
+    local life = r.life
+    deleting.delete(w, id, r, task, now, now_us)
+    if life then
+        deleting.go_on(base, {callers.deletion_entry(id, life)}, now, now_us)
     end
-    if r.batch and not ENDED[r.status] then
-        batches.end_member(w, r, 'DELETED')
-    end
-    events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence},
-                payloads.function_of(task))
-    batches.drop_held(w, id, r)
-    moves.erase(w, id, r)
-    put(w, 'UNLINK', base .. keys.RUN_OF .. id)
-    put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
-    if r.has_children then
-        dependencies.end_life(w, id, ENDED[r.status] and r.status or 'DELETED', now, now_us, true)
-    end
-    writer.flush(w, now)
-    -- flush() needs the set of children to tell them of the end, so delete that set last.
-    redis.call('UNLINK', base .. keys.CHILDREN_OF .. id)
     return {num(now_us), 'OK'}
 end

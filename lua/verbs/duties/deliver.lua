@@ -29,9 +29,9 @@
 --                 - It sends `@BORN@MARK` if a failure counts only after the parent was requeued
 --                   with that mark (see `requeue_task`).
 --                 - For `needed` and `freed`, it is the workflow's LIFE. For `stop`, it is
---                   `LIFE@MS`, with the time of the announcement. For `called`, it is
---                   `LIFE.CALL@MS`, with the number of the call. `@again` follows if a requeued
---                   task announces itself.
+--                   `LIFE@MS`, with the time of the announcement, or `LIFE@delete` if a user has
+--                   deleted the workflow. For `called`, it is `LIFE.CALL@MS`, with the number of
+--                   the call. `@again` follows if a requeued task announces itself.
 -- Reply: <now_us> <handled>
 --   handled  How many messages the call has applied.
 -- end generated: call
@@ -47,6 +47,7 @@ local moves = require 'task.moves'
 local batches = require 'features.batches'
 local call_stops = require 'features.call_stops'
 local callers = require 'features.callers'
+local deleting = require 'features.deleting'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
@@ -112,9 +113,11 @@ local function note_called(w, id, from, word)
     end
 end
 
-local function stop_called(w, id, from, word, now)
-    local life, at = match(word, '^(%d+)@(%d+)$')
-    if life then
+local function stop_called(w, id, from, word, now, now_us)
+    local life, at = match(word, '^(%d+)@(%w+)$')
+    if at == 'delete' then
+        deleting.follow_caller(w.base, id, from, life, now, now_us)
+    elseif tonumber(at or '') then
         call_stops.stop(w, id, from, life, at, now)
     end
 end
@@ -125,12 +128,12 @@ local APPLIED_ALONE = {moved = owners.arrive, called = note_called, stop = stop_
                        needed = callers.answer, freed = callers.release,
                        wanted = needs.answer, unwanted = needs.release}
 
-local function apply_alone(base, argv, now)
+local function apply_alone(base, argv, now, now_us)
     for i = 3, #argv, 4 do
         local apply = APPLIED_ALONE[argv[i]]
         if apply and (argv[i] == 'moved' or find(argv[i + 2], '^[^/ ]+/[^/ ]+$')) then
             local w = hooks.writer(base, 'deliver')
-            apply(w, argv[i + 1], argv[i + 2], argv[i + 3], now)
+            apply(w, argv[i + 1], argv[i + 2], argv[i + 3], now, now_us)
             writer.flush(w, now)
         end
     end
@@ -139,7 +142,7 @@ end
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    apply_alone(base, ARGV, now)
+    apply_alone(base, ARGV, now, now_us)
     local own = dependencies.own_group(base)
     local w, decoded, n = hooks.writer(base, 'deliver'), {}, 0
     for i = 3, #ARGV, 4 do

@@ -1,6 +1,7 @@
 -- settle: tells children that their parent has ended. The call that ends a parent tells only some
 -- of the children. If there are more, that call notes the parent in keys.ENDINGS for this verb.
--- The verb also goes on stopping the tasks that a workflow has called (features/call_stops.lua).
+-- The verb also goes on stopping and deleting the tasks that a workflow has called
+-- (features/call_stops.lua, features/deleting.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -19,6 +20,7 @@ local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local callers = require 'features.callers'
+local deleting = require 'features.deleting'
 local hooks = require 'features.hooks'
 
 local match = string.match
@@ -26,7 +28,7 @@ local match = string.match
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    local w = hooks.writer(base, 'settle')
+    local w, deletions = hooks.writer(base, 'settle'), {}
     local entries = redis.call('ZRANGE', base .. keys.ENDINGS, 0, tonumber(ARGV[3]) - 1)
     local states = reads.fetch(base .. keys.STATE, entries)
     -- An entry is the id of a parent. If the parent has been requeued or deleted since its end,
@@ -37,6 +39,8 @@ return function(KEYS, ARGV)
         local parent, status = match(entry, '^(%S+) (%u+~?%d*) %d')
         if status == 'CALLED' then
             callers.go_on_stopping(w, parent, match(entry, '%d+$'))
+        elseif status == 'DROPPED' then
+            deletions[#deletions + 1] = entry
         elseif parent then
             w.ended[#w.ended + 1] = {parent, status, entry}
             w.demands[base .. keys.ENDING_OF .. entry] = 'zset'
@@ -49,5 +53,6 @@ return function(KEYS, ARGV)
         end
     end
     writer.flush(w, now)
+    deleting.go_on(base, deletions, now, now_us)
     return {num(now_us), num(#entries), num(redis.call('EXISTS', base .. keys.ENDINGS))}
 end

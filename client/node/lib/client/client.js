@@ -40,7 +40,7 @@ const {deliver, parentsAreFar, parentsOrder} = require('../queueing/parents.js')
 const {cronStart, taskMake, taskSeal, taskTrace} = require('../queueing/record.js');
 const {flightQueue} = require('../queueing/send.js');
 const {Gatherer, resume} = require('../queueing/send_together.js');
-const {contextMake} = require('../runs/hooks.js');
+const {hooksQueue} = require('../runs/hooks.js');
 const {traceQueue} = require('../runs/tracing.js');
 const {checksAdd} = require('./arguments.js');
 
@@ -184,7 +184,7 @@ class Client {
     // README. Throws Refused.
     async queueTask(fn, args, options = {}, hooks = {}) {
         const keys = keysLoad();
-        const task = taskMake(optionsOf(fn, args, options), 0, keys, contextMake);
+        const task = taskMake(optionsOf(fn, args, options), 0, keys, hooksQueue);
         return (await this.#sendTraced(this.#groups.timed(), [task], keys, hooks))[0];
     }
 
@@ -197,7 +197,7 @@ class Client {
         const keys = keysLoad();
         // Read at once: the caller may change its objects while this waits.
         const given = Array.from(list, (options, i) =>
-            taskMake(options, i, keys, contextMake));
+            taskMake(options, i, keys, hooksQueue));
         return this.#sendTraced(this.#groups.timed(), given, keys, hooks);
     }
 
@@ -479,7 +479,7 @@ class Client {
      * @param {string} fn @param {unknown[]} args @param {object} options @param {number} ms */
     async [QUEUE_AWAITED](fn, args, options, ms) {
         const keys = keysLoad();
-        const task = taskMake(optionsOf(fn, args, options), 0, keys, contextMake);
+        const task = taskMake(optionsOf(fn, args, options), 0, keys, hooksQueue);
         const listener = task.isSimple
             ? this.#watches.listener(this.#groups.route(task.group, task.id)) : undefined;
         task.watch = listener?.name ?? '';
@@ -541,7 +541,7 @@ class Client {
     async queueAndWait(fn, args, options = {}, waiting = {}) {
         const ms = (waiting.timeout ?? Infinity) * 1000;
         const until = performance.now() + ms, keys = keysLoad();
-        const task = taskMake(optionsOf(fn, args, options), 0, keys, contextMake);
+        const task = taskMake(optionsOf(fn, args, options), 0, keys, hooksQueue);
         const send = async () => {
             await this.#sendTraced(this.#groups.timed(), [task], keys, {});
         };

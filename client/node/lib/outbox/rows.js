@@ -12,7 +12,7 @@ const {notOfOneRun} = require('../client/declared_schedules.js');
 const {registry} = require('../functions/registry.js');
 const {keysLoad} = require('../queueing/encryption.js');
 const {taskMake} = require('../queueing/record.js');
-const {contextMake} = require('../runs/hooks.js');
+const {hooksQueue} = require('../runs/hooks.js');
 
 const TIMES = ['start_time', 'stop_time'];
 const TREES = ['args', 'vars', 'context']; // A checked task has them as JSON.
@@ -35,9 +35,9 @@ function withDefaults(definition, own) {
 
 /** Returns a task whose id is made of the token, unless it has its own. Throws Refused.
  * @param {Record<string | symbol, any>} options @param {string} token */
-function taskOf(options, token, keys, contextOf = null) {
+function taskOf(options, token, keys, callHooks = null) {
     const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== null));
-    const task = taskMake({...given, [UNIQUE_ARGS]: options[UNIQUE_ARGS]}, 0, keys, contextOf);
+    const task = taskMake({...given, [UNIQUE_ARGS]: options[UNIQUE_ARGS]}, 0, keys, callHooks);
     const {id, unique} = task.options;
     task.id = id ?? (typeof unique === 'string' ? idJoin(token, unique) : token);
     return task;
@@ -47,7 +47,7 @@ function taskOf(options, token, keys, contextOf = null) {
  * @param {Record<string | symbol, any>} options */
 function rowMake(options) {
     const token = idMake();
-    return {task: taskOf(options, token, keysLoad(), contextMake), token};
+    return {task: taskOf(options, token, keysLoad(), hooksQueue), token};
 }
 
 /** Returns the JSON of a task. An option that the task has dropped is null, so that the relay adds

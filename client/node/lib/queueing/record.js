@@ -198,11 +198,15 @@ function contextAdd(ofHooks, given, f, errors) {
 }
 
 // Makes a task as the script takes it out of its options. Throws Refused.
-// With keys, taskSeal must follow. contextOf(options) returns its context.
-function taskMake(options, index = 0, keys = null, contextOf = null) {
-    const {f, errors, form} = formRead(options);
-    if (Object.keys(errors).length === 0)
-        contextAdd(contextOf?.(options), options.context, f, errors);
+// With keys, taskSeal must follow. callHooks is hooksQueue of runs/hooks.js.
+function taskMake(options, index = 0, keys = null, callHooks = null) {
+    let {f, errors, form} = formRead(options);
+    if (Object.keys(errors).length === 0) {
+        const hooked = callHooks?.(options);
+        if (hooked !== undefined && hooked.options !== options)
+            ({f, errors, form} = formRead(hooked.options));
+        contextAdd(hooked?.context, options.context, f, errors);
+    }
     const id = typeof options?.id === 'string' ? options.id : null;
     if (Object.keys(errors).length > 0)
         throw new Refused('INVALID', errors, index, id);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Adds the hooks of the process, and calls them. index.d.cts says what each does.
 'use strict';
+const {TAGS_MAX} = require('../base/generated.js');
 const {registry} = require('../functions/registry.js');
 
 /** Returns a function that removes the hook.
@@ -83,21 +84,40 @@ function hooksAround(run, body) {
     return hooks.length === 0 ? body() : from(0);
 }
 
-/** Returns the values of the queueing hooks for a task, or undefined.
+/** Adds as many tags as fit, and the limits whose NAME the options do not name yet.
+ * @param {Record<string, any>} options @param {{tags?: string[], limits?: string[]}} more */
+function optionsAdd(options, {tags = [], limits = [], ...others}) {
+    if (!Array.isArray(tags) || !Array.isArray(limits) || Object.keys(others).length > 0)
+        throw new TypeError('a hook of onQueue() can add the arrays tags and limits');
+    const nameOf = (/** @type {string} */ limit) => String(limit).split('/')[0];
+    const own = options.limits ?? [], names = own.map(nameOf);
+    if (tags.length > 0)
+        options.tags = [...new Set([...options.tags ?? [], ...tags])].slice(0, TAGS_MAX);
+    if (limits.length > 0)
+        options.limits = [...own, ...limits.filter((limit) => !names.includes(nameOf(limit)))];
+}
+
+/** Calls the queueing hooks for a task, if there are any. Returns its context, and its options.
+ * Those are `given` unless a hook has added to them.
  * @param {Record<string, any>} given its options, with function and args */
-function contextMake(given) {
+function hooksQueue(given) {
     if (registry.hooks.onQueue.length === 0)
         return undefined;
     const {function: name, args = [], vars = {}, ...options} = given;
-    const task = Object.freeze({function: name, args, vars, options});
-    return Object.assign({}, ...registry.hooks.onQueue.map((hook) => {
+    const add = (/** @type {any} */ more) => optionsAdd(options, more);
+    const task = Object.freeze(Object.defineProperty({function: name, args, vars, options},
+                                                     'add', {value: add}));
+    const context = Object.assign({}, ...registry.hooks.onQueue.map((hook) => {
         const values = hook(task) ?? {};
         if (Object.prototype.toString.call(values) !== '[object Object]')
             throw new TypeError('a hook of onQueue() must return an object or nothing, ' +
                                 'and cannot be async');
         return values;
     }));
+    const added = ['tags', 'limits'].filter((one) => options[one] !== given[one]);
+    return {context, options: added.length === 0 ? given
+        : {...given, ...Object.fromEntries(added.map((one) => [one, options[one]]))}};
 }
 
-module.exports = {around, contextMake, hookAdd, hooksAround, hooksStart, hooksStop, onQueue,
+module.exports = {around, hookAdd, hooksAround, hooksQueue, hooksStart, hooksStop, onQueue,
                   onStart, onStop};

@@ -54,6 +54,8 @@ class Held {
             times_failed: failed, start_time: timeWrite(begin)};
         if (retry !== 0)
             task.retry_failed = retry;
+        if (Math.floor(rules.level ?? 0) !== 0)
+            task.priority = Math.floor(rules.level);
         if (rules.planned || rules.cron || 'repeats' in rules)
             task.scheduled_time = timeWrite(rules.planned ?? next);
         if (idTime(id) === 0)

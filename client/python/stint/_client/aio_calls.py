@@ -18,7 +18,7 @@ from .._queueing.record import Task
 from .._queueing.send import resume
 from .._queueing.send_together import Gatherer
 from .._runs import tracing
-from .._runs.hooks import context_of
+from .._runs.hooks import hooked
 from .client import Client as _Sync, Duplicate, _ids_told
 
 T = TypeVar("T")
@@ -71,7 +71,8 @@ async def queue(client: _Sync, options: Mapping[str, Any],
     link, why, start = twin._link, None, time.monotonic()
     number = call_order.next_number()
     with tracing.sending([options]) as (traced,):
-        t = Task(traced, 0, keys_load(), context_of(traced))
+        whole, context = hooked(traced)
+        t = Task(whole, 0, keys_load(), context)
         if t.is_simple:
             gatherer = link.gatherer = link.gatherer or Gatherer(link)
             why = await gatherer.send(t)

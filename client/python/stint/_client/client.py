@@ -43,7 +43,7 @@ from .._queueing.record import Form, Task
 from .._queueing.send import Flight, Progress, resume
 from .._queueing.send_shared import try_once
 from .._runs import tracing
-from .._runs.hooks import context_of
+from .._runs.hooks import hooked
 from .arguments import checking
 
 if TYPE_CHECKING:
@@ -99,7 +99,7 @@ def _task_make(options: Mapping[str, Any], index: int,
                keys: Keys | None) -> Task:
     """An option that is None counts as not given. That is rare, so this looks
     for such options only after a refusal."""
-    context = context_of(options)
+    options, context = hooked(options)
     try:
         return Task(options, index, keys, context)
     except Refused:
@@ -215,7 +215,10 @@ class Client:
         """Queues the task of a `delay`. It has the name of the watch if Redis
         has noted that, too."""
         with tracing.sending((options,)) as (traced,):
-            t = Task(traced, 0, keys_load(), context_of(traced), form)
+            whole, context = hooked(traced)
+            t = Task(whole, 0, keys_load(), context,
+                     form if whole is traced else None)
+            t.has_additions = whole is not traced
             if watch is not None and t.is_simple and watch.may_block():
                 t.watch = watch.name
             with self._link.deadline.call():
@@ -635,7 +638,7 @@ class Client:
         watch = Watch(self._link)
         wanted = _task_options(function, args, vars, options)
         with tracing.sending([wanted]) as (traced,):
-            t = Task(traced, 0, keys_load(), context_of(traced))
+            t = _task_make(traced, 0, keys_load())
             if not t.rules and watch.may_block():
                 t.watch = watch.name
             with self._link.deadline.call():

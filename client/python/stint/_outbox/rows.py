@@ -17,7 +17,7 @@ from .._client.declared_schedules import not_of_one_run
 from .._functions.registry import Handler, handlers
 from .._queueing.encryption import Keys, keys_load
 from .._queueing.record import Task
-from .._runs.hooks import context_of
+from .._runs.hooks import hooked
 
 _TOKEN = re.compile("[A-Za-z0-9-]{8,64}")
 
@@ -37,8 +37,7 @@ def _given(options: Mapping[str, Any]) -> dict[str, Any]:
 def row_write(options: Mapping[str, Any]) -> tuple[Task, str, str]:
     """Checks a task, and calls the hooks. Returns the task, its token and its
     JSON. An option that is None stays, so that the relay adds no default."""
-    given, token = _given(options), ids.id_make()
-    context = context_of(given)
+    (given, context), token = hooked(_given(options)), ids.id_make()
     t = Task(given, 0, keys_load(), context, new_id=token)
     row = {**dict.fromkeys(options), **t.form.options}
     for name in row.keys() & given.keys() & {"start_time", "stop_time"}:

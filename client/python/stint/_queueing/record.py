@@ -177,6 +177,7 @@ class Task:
     level: int
     replicas: int
     may_exist = False  # it has been sent, perhaps with success
+    has_additions = False  # A hook has added options, so its form is its own.
     watch = ""  # who waits for it, if its first try may tell Redis
     # KEPT or REPLACED, and the id of the other task
     duplicate: tuple[str, str] | None = None

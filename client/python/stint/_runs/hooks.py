@@ -6,10 +6,10 @@ from __future__ import annotations
 import contextlib
 import inspect
 import operator
-from collections.abc import Callable, Iterator, Mapping
-from types import MappingProxyType
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from .._base.generated import TAGS_MAX
 from .._base.module_key import without_module
 from .._functions.registry import Origin, registry
 from .._functions.signature import signature_of
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 Simple = TypeVar("Simple", bound=Callable[[], Any])
 Around = TypeVar("Around", bound="Callable[[Run], Any]")
-OnQueue = TypeVar("OnQueue", bound="Callable[[Mapping[str, Any]], "
+OnQueue = TypeVar("OnQueue", bound="Callable[[NewTask], "
                                    "Mapping[str, Any] | None]")
 
 _FUNCTION = operator.itemgetter(1)
@@ -63,6 +63,43 @@ class Hooks:
         self._all.insert(0 if first else len(self._all), (origin, fn))
 
 
+class NewTask(Mapping[str, Any]):
+    """What an on_queue hook gets: the function, args, vars and options of a
+    task."""
+
+    def __init__(self, options: Mapping[str, Any]) -> None:
+        self._options = {"args": [], "vars": {}, **options}
+        self._added: dict[str, list[str]] = {}
+
+    def __getitem__(self, name: str) -> Any:
+        return self._options[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._options)
+
+    def __len__(self) -> int:
+        return len(self._options)
+
+    def add(self, *, tags: Sequence[str] = (),
+            limits: Sequence[str] = ()) -> None:
+        """Adds as many tags as fit, and the limits whose NAME the task does not
+        name yet."""
+        if isinstance(tags, str) or isinstance(limits, str):
+            raise TypeError("tags and limits are lists")
+        own = self.get("tags") or []
+        if tags and isinstance(own, (list, tuple)):  # Others are refused later.
+            self._added["tags"] = [*own, *(
+                tag for tag in dict.fromkeys(tags) if tag not in own)
+            ][:max(TAGS_MAX, len(own))]
+        own = self.get("limits") or []
+        if limits and isinstance(own, (list, tuple)):
+            names = {str(limit).partition("/")[0] for limit in own}
+            self._added["limits"] = [*own, *(
+                limit for limit in limits
+                if str(limit).partition("/")[0] not in names)]
+        self._options.update(self._added)
+
+
 starts, stops = Hooks(), Hooks()
 arounds, queueings = Hooks("run"), Hooks("task")
 
@@ -98,7 +135,8 @@ def around(fn: Around) -> Around:
 def on_queue(fn: OnQueue) -> OnQueue:
     """Calls the function for each task that this process queues, with its
     function, args, vars and options. The dict that it returns travels with the
-    task, and the run has it as `context`."""
+    task, and the run has it as `context`. With `task.add(tags=[…], limits=[…])`
+    it adds to those of the task."""
     if inspect.iscoroutinefunction(fn):
         raise TypeError("an on_queue hook cannot be async def")
     queueings.add(fn)
@@ -118,14 +156,18 @@ def manager_of(hook: Callable[..., Any], run: Run) -> Any:
     return made
 
 
-def context_of(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Returns what the on_queue hooks add to a task."""
+def hooked(options: Mapping[str, Any]
+           ) -> tuple[Mapping[str, Any], dict[str, Any]]:
+    """Calls the on_queue hooks. Returns the task's options and its context. The
+    options are the same object unless a hook has added to them."""
     context: dict[str, Any] = {}
+    if not queueings:
+        return options, context
+    task = NewTask(without_module(options))
     for hook in queueings:
-        values = hook(MappingProxyType(
-            {"args": [], "vars": {}, **without_module(options)}))
+        values = hook(task)
         if not isinstance(values, (Mapping, type(None))):
             raise TypeError("the on_queue hook %s must return a dict or None"
                             % getattr(hook, "__name__", hook))
         context.update(values or {})
-    return context
+    return {**options, **task._added} if task._added else options, context

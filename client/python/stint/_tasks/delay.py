@@ -91,7 +91,7 @@ class Call(Generic[P, R]):
             form, named = None, self._task(([], {}), options)
         t = client._queue_one({**named, "args": call[0], "vars": call[1]}, form,
                               watch := Watch(link) if is_awaited else None)
-        if form is None and not self._has_default_key:
+        if form is None and not (self._has_default_key or t.has_additions):
             self._prepared = t.form, {
                 name: value.copy() if isinstance(value, list) else value
                 for name, value in options.items()}, named

@@ -62,6 +62,8 @@ class Held:
             "start_time": time_write(st.rule("begin") or st.next_ms)}
         if st.rule("retry"):
             task["retry_failed"] = st.rule("retry")
+        if priority := int(float(st.rules.get("level", 0)) // 1):
+            task["priority"] = priority
         if st.rule("planned") or st.rule("cron") or "repeats" in st.rules:
             task["scheduled_time"] = time_write(st.rule("planned")
                                                 or st.next_ms)

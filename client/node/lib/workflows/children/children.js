@@ -14,7 +14,7 @@ const {createHash} = require('node:crypto');
 const {setTimeout: sleep} = require('node:timers/promises');
 
 const {ChildFailed, Refused, StepFailed, StintError} = require('../../base/errors.js');
-const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../../base/generated.js');
+const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX, TAGS_MAX} = require('../../base/generated.js');
 const {idJoin} = require('../../base/ids.js');
 const {jsonWrite, lostRead} = require('../../base/json.js');
 const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../../base/option_names.js');
@@ -68,6 +68,13 @@ function calleeRead(given) {
     if ((f.repeats ?? (f.cronline ? 0 : 1)) === 0)
         throw new TypeError('a child that repeats without end has no result');
     return callee;
+}
+
+/** Gives a child the workflow's priority, unless it has its own, and as many of the workflow's tags
+ * as fit. @param {Record<string, any>} workflow its task @param {Record<string, any>} task */
+function asChildOf({priority, tags}, task) {
+    return {...task, ...(priority && {priority: task.priority ?? priority}),
+            ...(tags && {tags: [...new Set([...task.tags ?? [], ...tags])].slice(0, TAGS_MAX)})};
 }
 
 /** @param {string} name of the step @param {string} field */
@@ -318,7 +325,8 @@ class Children {
      * @param {Record<string, any>[]} tasks @param {number} k @param {string[]} known */
     async #queue(client, groups, tasks, k, known) {
         const chunk = this.#chunk(tasks, k), caller = this.#journal.callers.get(this.#name);
-        const missing = chunk.flatMap((task, i) => known[i] ? [] : [{...task, caller}]);
+        const missing = chunk.flatMap((task, i) =>
+            known[i] ? [] : [{...asChildOf(this.#run.task, task), caller}]);
         let queued;
         try {
             if (this.#refusal === undefined)

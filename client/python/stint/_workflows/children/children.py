@@ -22,7 +22,7 @@ from typing import Any, NoReturn
 from ..._base import json as _json
 from ..._base.errors import ChildFailed, Error, Refused, StepFailed, Unreachable
 from ..._base.generated import (CHUNK_TASKS_MAX, ERROR_BYTES_MAX,
-                                RESULT_BYTES_MAX)
+                                RESULT_BYTES_MAX, TAGS_MAX)
 from ..._base.ids import id_join, id_text
 from ..._base.module_key import MODULE
 from ..._client.client import Client, _task_options
@@ -110,6 +110,18 @@ class Callee:
         if isinstance(key, str):  # it must be in the part of its key
             return dict(task, id=id_join(id + "-0000", key), unique=key)
         return dict(task, id=id)
+
+
+def _as_child_of(workflow: Mapping[str, Any],
+                 task: dict[str, Any]) -> dict[str, Any]:
+    """Gives a child the workflow's priority, unless it has its own, and as many
+    of the workflow's tags as fit."""
+    if "priority" in workflow:
+        task.setdefault("priority", workflow["priority"])
+    if "tags" in workflow:
+        task["tags"] = list(dict.fromkeys(
+            [*task.get("tags", ()), *workflow["tags"]]))[:TAGS_MAX]
+    return task
 
 
 # ---- What the client does ---------------------------------------------------
@@ -472,7 +484,8 @@ class Children:
     def _tasks(self, link: Link, k: int) -> list[dict[str, Any]]:
         """Returns the options of the children of the kth chunk."""
         first = k * CHUNK_TASKS_MAX
-        return [self._callee.task(link, self._child_id(i), call)
+        return [_as_child_of(self._run.task,
+                             self._callee.task(link, self._child_id(i), call))
                 for i, call in enumerate(
                     self._arguments[first:first + CHUNK_TASKS_MAX], first)]
 
