@@ -25,10 +25,14 @@ class Case:
     n_functions: int = 1  # the tasks take turns among these
     n_children: int = 0  # each parent is followed by so many children
     is_handed: bool = False  # the worker offers its slot before each task
+    # The options of the functions. With None, no worker has declared them.
+    declared: str | None = ''
 
 
 CASES = {
     'plain': Case(),
+    'undeclared': Case(declared=None),
+    'inherited': Case(declared='retry=3'),
     'retry_failed': Case('retry=3'),
     'result_ttl': Case('ttl=7200000'),
     'discard_results': Case('discard=1'),
@@ -69,12 +73,14 @@ class Lives:
         self.n_ended = 0
         call('FLUSHALL', 'SYNC')
         call('ZADD', BASE + ':workers', 2 * NOW_MS, WORKER)
-        self.header = '0'
+        self.header = '0i'
+        for function in self.functions if case.declared is not None else ():
+            self.verb('declare_functions', function, case.declared)
         if 'limit=' in case.rules:
             self.verb('set_limit', 'api', 'running', 5)
         if 'batch=' in case.rules:
             self.header = (
-                '0 1' + self.verb('join_batch', 'main', 0, case.rules)[1][1:]
+                '0i 1' + self.verb('join_batch', 'main', 0, case.rules)[1][1:]
             )
         if case.is_handed:
             self.verb('offer', WORKER, -1, *self.functions)

@@ -25,6 +25,7 @@
                                              walkers recurse */
 #define CRON_TEXT_LEN       500           /* bytes of a cronline: all minutes,
                                              hours, days by name take 400 */
+#define ASKED_RETRIES_MAX   20            /* without `retry_failed` */
 #define TEN_YEARS_S         315576000.0   /* `timeout` and `sync_output` */
 #define LONG_S              1e10          /* `period`, `retry_delay`,
                                              `retry_max_delay`, `result_ttl`,

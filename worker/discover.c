@@ -60,7 +60,11 @@ int discover_read(stint_worker *sw, struct config *c, struct stint_err *err)
     }
     if (functions_add(c, &news, err) < 0 ||
         config_fits_keys(c, sw->w.keys.n, err) < 0) {
-        c->n_types = before;
+        while (c->n_types > before) {
+            struct task_type *t = &c->types[--c->n_types];
+            json_decref(t->options);
+            t->options = NULL;
+        }
         return load_fail(sw, c, err->text);
     }
     if (c->awaits_functions)

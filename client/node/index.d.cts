@@ -461,8 +461,9 @@ export function currentRun(): Run | undefined;
  * Outside a run, the object is empty. */
 export function logFields(): {stint_task_id?: string, stint_attempt?: number};
 
-/** Throw this to fail the run, and to start the next retry `after` that many seconds. It
- * adds no retries to those that retry_failed allows. */
+/** Throw this to fail the run, and to start the next retry `after` that many seconds. A task
+ * that has retry_failed gets no more retries than that allows. Any other task is retried up to
+ * 20 times in a row. */
 export class Retry extends Error {
     constructor(options?: {after?: number; reason?: string; cause?: unknown});
     readonly after: number;

@@ -4,6 +4,7 @@ target_sources(stintcore PRIVATE
   audit_entry.c
   changes.c
   durability.c
+  function_options.c
   journal.c
   keyed_digest.c
   keyring.c

@@ -65,6 +65,8 @@ struct field {
     const char *needs_text;
     const char *rule; /* its key in the state record; NULL: it is in the JSON */
     const char *announce;
+    const char *declined; /* the rule of a task that names its default */
+    bool is_inherited;
     bool is_as_given; /* its default is stored like any other value */
     bool is_shown;    /* a status has it among its options */
     bool is_editable, is_copied, is_harmless;

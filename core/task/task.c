@@ -39,6 +39,7 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
     all.unique = *key != '\0' ? key : NULL;
     all.seal = seal;
     rules_add_options(&r, &all);
+    rules_add_declined(&r, f);
     if (*former != '\0' && strcmp(former, key) != 0)
         rules_add(&r, "former", former);
     t->rules = strdup(text);
@@ -205,6 +206,7 @@ static int task_fill(struct stint_task *t, const struct task_fields *f,
     t->obstacle = task_obstacle(f, key);
     if (t->obstacle == NULL)
         task_note_named(t, f);
+    t->has_made_id = f->id == NULL;
     if (f->id != NULL)
         snprintf(t->id, sizeof(t->id), "%s", f->id);
     else

@@ -35,6 +35,9 @@ struct stint_task {
     /* This is 0 if the same call queues none of its parents. Otherwise it is
      * above the generations of all its parents. */
     size_t generation;
+    int has_made_id; /* Its id may still change, to fit a unique key. */
+    /* It comes from a spool of 0.3.0, and so may lack options that it names. */
+    int inherits_nothing;
     int sent; /* It was sent, so Redis may have it. */
     /* The id of another task that has its unique key. */
     char holder[STINT_ID_LEN + 1];
@@ -85,6 +88,12 @@ int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,
  * its function and arguments. */
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err);
+
+/* Makes the task unique, as its function demands. `rules` is what queue_task has
+ * answered with UNIQUE, and `parts` says how many its group has. Errors: SYSTEM,
+ * NOMEM. In task_meaning.c. */
+int task_inherit_unique(struct stint_task *t, const char *rules, int parts,
+                        struct stint_err *err);
 
 /* Reads the keys of STINT_KEY_FILE, if that is set. Errors: SYSTEM, NOMEM. */
 int task_keys_load(struct keyring *keys, struct stint_err *err);

@@ -124,6 +124,21 @@ void rules_add_options(struct rules *r, const struct task_fields *f)
             rule_add(r, f, *d);
 }
 
+static bool is_empty(const struct task_fields *f, const struct field *d)
+{
+    return d->kind == FIELD_UNIQUE   ? f->unique == NULL
+           : d->kind == FIELD_LIMITS ? json_array_size(tree_of(f, d)) == 0
+                                     : number_of(f, d) == 0;
+}
+
+void rules_add_declined(struct rules *r, const struct task_fields *f)
+{
+    for (const struct field *d = option_table; d < option_table + FIELDS_N; d++)
+        if (d->declined != NULL && f->is_named[d - option_table] &&
+            is_empty(f, d))
+            rules_add(r, d->declined, "1");
+}
+
 /* ---- Members of the JSON ------------------------------------------------ */
 
 static bool is_usual(const struct task_fields *f, const struct field *d)

@@ -8,6 +8,8 @@
 
 #include "err.h"
 #include "keyed_digest.h"
+#include "names/key_text.h"
+#include "redis/part.h"
 #include "seal.h"
 #include "task.h"
 #include "unique_key.h"
@@ -139,4 +141,41 @@ int unique_key_follow(char key[static 41], const char *old, const char *before,
     if (bad)
         return err_set(err, STINT_NOMEM, "out of memory");
     return is_either(old, made, former);
+}
+
+static int default_key_make(char key[static 41], const char *text,
+                            struct stint_err *err)
+{
+    char unused[41];
+    struct keyring keys;
+    if (task_keys_load(&keys, err))
+        return -1;
+    int bad = key_make(key, unused, text) || keyed_digest(&keys, key);
+    keyring_close(&keys);
+    return bad ? err_set(err, STINT_SYSTEM,
+                         "unique: the task's arguments cannot be read")
+               : 0;
+}
+
+int task_inherit_unique(struct stint_task *t, const char *rules, int parts,
+                        struct stint_err *err)
+{
+    char key[KEY_STORED_CAP];
+    const char *named = rules + strcspn(rules, "=");
+    named += *named == '=';
+    size_t len = strcspn(named, " ");
+    snprintf(key, sizeof(key), "%.*s", (int)len, named);
+    if (len == 0 && default_key_make(key, t->text, err))
+        return -1;
+    size_t cap = strlen(t->rules) + strlen(key) + strlen(rules) + 10;
+    char *all = malloc(cap);
+    if (all == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    snprintf(all, cap, "%s%sunique=%s%s", t->rules, *t->rules ? " " : "", key,
+             named + len);
+    free(t->rules);
+    t->rules = all;
+    if (t->has_made_id && parts > 1)
+        part_id_join(t->id, key);
+    return 0;
 }

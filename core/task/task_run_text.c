@@ -11,7 +11,7 @@
 #include "text/json_plain.h"
 #include "text/time_text.h"
 
-#define ADDED_BYTES 660 /* what keys, numbers and times add */
+#define ADDED_BYTES 680 /* what keys, numbers and times add */
 
 /* Returns 1 if the text can stand between quotes as it is. */
 static int needs_no_escape(const char *text)
@@ -47,7 +47,7 @@ static char *number_add(char *to, const char *before, int64_t n)
 }
 
 static char *defaults_add(char *to, const struct json_members *queued,
-                          const char *name, size_t name_len)
+                          const char *name, size_t name_len, int64_t timeout_ms)
 {
     if (json_member_find(queued, "args") == NULL)
         to = stpcpy(to, ",\"args\":[]");
@@ -57,7 +57,7 @@ static char *defaults_add(char *to, const struct json_members *queued,
         to = stpcpy(mempcpy(stpcpy(to, ",\"task_name\":\""), name, name_len),
                     "\"");
     if (json_member_find(queued, "timeout") == NULL)
-        to = stpcpy(to, ",\"timeout\":60");
+        to = number_add(to, ",\"timeout\":", timeout_ms / 1000);
     return to;
 }
 
@@ -86,7 +86,7 @@ static char *run_add(char *to, const char *id, const char *group,
     to = number_add(to, ",\"attempt\":", task_attempt(st));
     to = stpcpy(stpcpy(to, ",\"is_last_attempt\":"),
                 task_attempt_is_last(st) ? "true" : "false");
-    if (st->retry_failed != 0)
+    if (st->names_retries)
         to = number_add(to, ",\"retry_failed\":", st->retry_failed);
     if (st->priority != 0)
         to = number_add(to, ",\"priority\":", st->priority);
@@ -108,7 +108,8 @@ char *task_run_text(const char *id, const char *group, const char *task,
         !needs_no_escape(group))
         return NULL;
     /* Only task_run_json adds these. */
-    if (task_scheduled_ms(st) != 0 || st->unscheduled)
+    int64_t timeout_ms = task_usual_timeout_ms(st);
+    if (task_scheduled_ms(st) != 0 || st->unscheduled || timeout_ms % 1000 != 0)
         return NULL;
     size_t len = task_len - name_len - 1;
     if (!json_plain_object(json, len, &queued) || has_key_of_run(&queued))
@@ -119,6 +120,7 @@ char *task_run_text(const char *id, const char *group, const char *task,
         return NULL;
     char *to = mempcpy(stpcpy(text, "{\"function\":\""), task, name_len);
     to = mempcpy(stpcpy(to, queued.n > 0 ? "\"," : "\""), json + 1, len - 2);
-    run_add(defaults_add(to, &queued, task, name_len), id, group, st);
+    run_add(defaults_add(to, &queued, task, name_len, timeout_ms), id, group,
+            st);
     return text;
 }

@@ -156,6 +156,7 @@ static void state_rule(struct task_state *st, const char *key, size_t len,
 {
     if (len == 5 && memcmp(key, "level", len) == 0)
         level_read(st, value);
+    st->names_retries |= len == 5 && memcmp(key, "retry", len) == 0;
     if (len == 6 && memcmp(key, "limits", len) == 0)
         for (const char *p = value; *p != '\0'; p++)
             st->n_limits += p == value || *p == '+';
@@ -204,6 +205,11 @@ int task_state_decode(struct task_state *st, const char *text, size_t len)
             state_rule(st, word, (size_t)(is - word), is + 1);
     }
     return 0;
+}
+
+int64_t task_usual_timeout_ms(const struct task_state *st)
+{
+    return st->function_timeout_ms > 0 ? st->function_timeout_ms : 60000;
 }
 
 int64_t task_attempt(const struct task_state *st)
@@ -273,6 +279,13 @@ static int workflow_add(json_t *o, const char *id, const struct task_state *st)
                                          st->unscheduled ? json_true() : NULL));
 }
 
+static json_t *timeout_make(const struct task_state *st)
+{
+    int64_t ms = task_usual_timeout_ms(st);
+    return ms % 1000 == 0 ? json_integer(ms / 1000)
+                          : json_real((double)ms / 1000);
+}
+
 static int run_json_fill(json_t *o, const char *id, const char *group,
                          const struct task_state *st)
 {
@@ -283,7 +296,7 @@ static int run_json_fill(json_t *o, const char *id, const char *group,
            set_default(o, "vars", json_object()) ||
            set_default(o, "task_name",
                        json_incref(json_object_get(o, "function"))) ||
-           set_default(o, "timeout", json_integer(60)) ||
+           set_default(o, "timeout", timeout_make(st)) ||
            json_object_set_new(o, "id", json_string(id)) ||
            json_object_set_new(o, "group_name", json_string(group)) ||
            json_object_set_new(o, "fence",
@@ -291,7 +304,7 @@ static int run_json_fill(json_t *o, const char *id, const char *group,
            json_object_set_new(o, "attempt", json_integer(task_attempt(st))) ||
            json_object_set_new(o, "is_last_attempt",
                                json_boolean(task_attempt_is_last(st))) ||
-           (st->retry_failed != 0 &&
+           (st->names_retries &&
             json_object_set_new(o, "retry_failed",
                                 json_integer(st->retry_failed))) ||
            (st->priority != 0 &&

@@ -4,6 +4,7 @@
 #define STINT_CORE_TASK_STATE_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stint/stint.h>
@@ -32,7 +33,10 @@ struct task_state {
     char worker[STINT_NAME_LEN + 1]; /* "-" without a worker */
     int64_t next_ms, start_ms, stop_ms;
     int priority, immediate; /* both from the field `level` */
-    int n_limits;            /* how many limits the task names */
+    bool names_retries;      /* It has `retry_failed`, perhaps as 0. */
+    /* The timeout of its function, or 0. A record lacks it: the worker sets it. */
+    int64_t function_timeout_ms;
+    int n_limits; /* how many limits the task names */
     /* A field that the record lacks is 0, but period_ms is 60000 and repeats 1. */
     /* clang-format off */
     /* begin generated: fields */
@@ -226,5 +230,8 @@ int64_t task_run_queued_ms(const char *id, const struct task_state *st);
 
 /* Returns 1 if the run that is due was stopped, so that a worker must skip it. */
 int task_run_is_dropped(const struct task_state *st);
+
+/* Returns the timeout of a run whose task names none. */
+int64_t task_usual_timeout_ms(const struct task_state *st);
 
 #endif

@@ -10,6 +10,7 @@ local writer = require 'base.writer'
 local simple = require 'task.simple'
 local damage = require 'features.damage'
 local events = require 'features.events'
+local functions = require 'features.functions'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
@@ -192,7 +193,8 @@ function assignment.take_simple(a, due, from)
         if has_new_tally then
             tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
             if not tally or a.breakers and a.breakers[tally.fn]
-                or a.own_modules and namesakes.own_module(a, tally.fn) then
+                or a.own_modules and namesakes.own_module(a, tally.fn)
+                or rules.inherits and functions.has_options(w, tally.fn) then
                 break
             end
             prefix, tally_rules = tally.prefix, rules

@@ -2,6 +2,7 @@
 -- expire, be parked, go back to wait for its limits, or fail because its data is damaged.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
+local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local turns = require 'base.turns'
@@ -11,6 +12,7 @@ local breaker = require 'features.breaker'
 local broadcasts = require 'features.broadcasts'
 local damage = require 'features.damage'
 local events = require 'features.events'
+local functions = require 'features.functions'
 local limits = require 'features.limits'
 local namesakes = require 'features.namesakes'
 local assignment = require 'assigning.assignment'
@@ -81,6 +83,29 @@ local function take_or_move(a, id, score, r, task)
     a.has_more = true -- The worker did not get this task, so it still has room for another.
 end
 
+-- Gives the task the options that its function has now. If that changes its limits, the task has to
+-- wait for those, and the function returns true.
+local function follow_function(a, id, score, r, task)
+    local line, places = functions.follow(a.w, r, payloads.function_of(task))
+    r.inherited_limits = places
+    if line == r.limits then
+        return false
+    end
+    local fault, turn = functions.fault_of(a.base, line), turn_of(r, score)
+    if fault then
+        r.inherited_limits = nil
+        moves.leave(a.w, id, r, task)
+        r.token, r.worker = '-', '-'
+        moves.finish(a.w, id, r, 'FAILED', a.now, '{"error":"' .. fault .. '"}')
+        return true
+    elseif r.limits then
+        limits.free_slots(a.w, id, r)
+    end
+    r.limits, r.parked = line, nil
+    moves.requeue(a.w, id, r, r.next, task, turn)
+    return true
+end
+
 -- Deals with one due task. `text` is its stored record, if there is one.
 local function decide(a, id, score, text, task)
     local r = text and records.decode(text) or records.fresh(score, task)
@@ -94,6 +119,8 @@ local function decide(a, id, score, text, task)
         -- caller removes the id from the queue.
     elseif (records.deadline(r) or a.now) < a.now then
         expire(a, id, r, task)
+        a.has_more = true
+    elseif r.inherits and follow_function(a, id, score, r, task) then
         a.has_more = true
     elseif r.limits and limits.is_tightened(a.w, r) then
         -- One of the task's limits has become stricter, so the task has to wait for its limits

@@ -25,4 +25,7 @@ bounds.COPIES_STEP = 50
 -- How many steps a workflow can have, and how many bytes they can store together.
 bounds.STEPS_MAX, bounds.JOURNAL_MAX = 10000, 16777216
 
+-- How often in a row a task without retry_failed is retried because its runs ask for that.
+bounds.ASKED_RETRIES_MAX = 20
+
 return bounds

@@ -10,19 +10,19 @@ fields.KEYS = {
     'backoff', 'cap', 'level', 'disabled', 'ttl', 'fttl', 'missed', 'planned', 'trial',
     'from', 'till', 'off', 'moved', 'edited', 'redo', 'meaning', 'prior', 'outdated',
     'origin', 'doomed', 'lenient', 'apart', 'unshared', 'asked', 'turn', 'many',
-    'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run', 'failed', 'lost',
-    'away', 'calm', 'parked', 'parents', 'wait', 'kids', 'stopping', 'live', 'stuck',
-    'inside', 'shown', 'parts', 'open', 'ran', 'bad', 'saved', 'sent', 'heard', 'woken',
-    'awaits', 'steps', 'gen', 'unsched', 'bytes', 'stepkey', 'at', 'until', 'broke',
-    'retryat', 'hurried', 'replay', 'waking', 'unmet', 'met', 'round', 'reround',
-    'redone', 'joins', 'forks', 'listens', 'life', 'cuts', 'cut', 'named', 'kept',
-    'caller', 'callrest', 'detached', 'called', 'freed', 'disowned', 'gone', 'blame',
-    'match', 'of', 'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late',
-    'latestop', 'errors', 'brief', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
-    'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch',
-    'zoned', 'module', 'recent', 'good', 'owed', 'continued', 'skip', 'dropped',
-    'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials', 'woke', 'wasat',
-    'unsent', 'refused'
+    'discard', 'crashes', 'inherit', 'taken', 'lent', 'unbound', 'retain', 'plural',
+    'cron', 'anyway', 'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked',
+    'parents', 'wait', 'kids', 'stopping', 'live', 'stuck', 'inside', 'shown', 'parts',
+    'open', 'ran', 'bad', 'saved', 'sent', 'heard', 'woken', 'awaits', 'steps', 'gen',
+    'unsched', 'bytes', 'stepkey', 'at', 'until', 'broke', 'retryat', 'hurried',
+    'replay', 'waking', 'unmet', 'met', 'round', 'reround', 'redone', 'joins', 'forks',
+    'listens', 'life', 'cuts', 'cut', 'named', 'kept', 'caller', 'callrest', 'detached',
+    'called', 'freed', 'disowned', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey',
+    'again', 'born', 'onward', 'past', 'late', 'latestop', 'errors', 'brief', 'limits',
+    'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood',
+    'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module', 'recent', 'good',
+    'owed', 'continued', 'skip', 'dropped', 'owner', 'arrives', 'move', 'leaves',
+    'began', 'failing', 'trials', 'woke', 'wasat', 'unsent', 'refused'
 }
 
 -- The names, in the same order.
@@ -34,34 +34,37 @@ fields.NAMES = {
     'restart_at', 'meaning', 'prior_declaration', 'has_outdated_state', 'origin',
     'doomed_until', 'batch_requeue_mark', 'runs_alone', 'runs_unshared',
     'key_was_missing', 'turn', 'has_many_parents', 'discard_results', 'max_crashes',
-    'has_cronline', 'run_if_parent_failed', 'broadcast', 'seal', 'times_run',
-    'times_failed', 'suspect_losses', 'losses', 'blameless_losses', 'parked', 'parents',
-    'open_parents', 'has_children', 'stopping', 'has_live_output', 'run_waits',
-    'open_step', 'keeps_progress', 'copies', 'open_copies', 'copies_run',
-    'copies_failed', 'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits',
-    'step_count', 'generation', 'began_unscheduled', 'journal_bytes', 'journal_key',
-    'waits_at', 'wait_until', 'failed_step', 'retry_at', 'hurried', 'must_replay',
-    'is_waking', 'open_failure', 'kept_failure', 'round', 'requeued_round', 'requeues',
-    'joins', 'has_branches', 'listens', 'life', 'cuts', 'cut_index', 'named_sent',
-    'named_kept', 'caller', 'caller_rest', 'detached', 'called_at', 'is_released',
-    'is_dropped', 'copies_lost', 'blame', 'next_match', 'copy_of', 'action_mark',
-    'signal_key', 'requeue_mark', 'waiting_since', 'continue_after_failure',
-    'earlier_failures', 'late', 'late_stop', 'whole_errors', 'is_cut', 'limits', 'slot',
-    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
-    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
-    'watch', 'zone_was_missing', 'module', 'recent_runs', 'succeeded_at', 'owed_since',
-    'continued_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
-    'move_generation', 'leaves_for', 'first_failure', 'was_failing', 'failed_trials',
-    'woke', 'former_slot', 'unsent_since', 'refused_rows'
+    'inherits', 'inherited', 'inherited_limits', 'declines_limits',
+    'declines_discarding', 'declines_unique', 'has_cronline', 'run_if_parent_failed',
+    'broadcast', 'seal', 'times_run', 'times_failed', 'suspect_losses', 'losses',
+    'blameless_losses', 'parked', 'parents', 'open_parents', 'has_children', 'stopping',
+    'has_live_output', 'run_waits', 'open_step', 'keeps_progress', 'copies',
+    'open_copies', 'copies_run', 'copies_failed', 'has_state', 'signals_sent',
+    'signals_heard', 'woken', 'awaits', 'step_count', 'generation', 'began_unscheduled',
+    'journal_bytes', 'journal_key', 'waits_at', 'wait_until', 'failed_step', 'retry_at',
+    'hurried', 'must_replay', 'is_waking', 'open_failure', 'kept_failure', 'round',
+    'requeued_round', 'requeues', 'joins', 'has_branches', 'listens', 'life', 'cuts',
+    'cut_index', 'named_sent', 'named_kept', 'caller', 'caller_rest', 'detached',
+    'called_at', 'is_released', 'is_dropped', 'copies_lost', 'blame', 'next_match',
+    'copy_of', 'action_mark', 'signal_key', 'requeue_mark', 'waiting_since',
+    'continue_after_failure', 'earlier_failures', 'late', 'late_stop', 'whole_errors',
+    'is_cut', 'limits', 'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since',
+    'sought_by', 'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate',
+    'renew_at', 'batch', 'counted', 'watch', 'zone_was_missing', 'module',
+    'recent_runs', 'succeeded_at', 'owed_since', 'continued_since', 'stops_run',
+    'dropped_due', 'owner', 'arrives_from', 'move_generation', 'leaves_for',
+    'first_failure', 'was_failing', 'failed_trials', 'woke', 'former_slot',
+    'unsent_since', 'refused_rows'
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.
 fields.SIMPLE = {
     begin = true, expire = true, queued = true, retry = true, delay = true,
     backoff = true, cap = true, level = true, ttl = true, fttl = true, turn = true,
-    discard = true, crashes = true, seal = true, parents = true, kids = true,
-    caller = true, callrest = true, detached = true, unique = true, hold = true,
-    since = true, dup = true, batch = true
+    discard = true, crashes = true, inherit = true, unbound = true, retain = true,
+    plural = true, seal = true, parents = true, kids = true, caller = true,
+    callrest = true, detached = true, unique = true, hold = true, since = true,
+    dup = true, batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.
@@ -70,16 +73,18 @@ fields.RULES = {
     drift = 'prevent_drift', retry = 'retry_failed', delay = 'retry_delay',
     backoff = 'retry_backoff', cap = 'retry_max_delay', level = 'priority',
     disabled = 'disabled', ttl = 'result_ttl', fttl = 'failed_ttl', missed = 'missed',
-    discard = 'discard_results', crashes = 'max_crashes', cron = 'has_cronline',
-    anyway = 'run_if_parent_failed', cast = 'broadcast', seal = 'seal',
-    detached = 'detached', onward = 'continue_after_failure', hold = 'unique_for',
-    dup = 'on_duplicate'
+    discard = 'discard_results', crashes = 'max_crashes', inherit = 'inherits',
+    unbound = 'declines_limits', retain = 'declines_discarding',
+    plural = 'declines_unique', cron = 'has_cronline', anyway = 'run_if_parent_failed',
+    cast = 'broadcast', seal = 'seal', detached = 'detached',
+    onward = 'continue_after_failure', hold = 'unique_for', dup = 'on_duplicate'
 }
 
 -- The keys of the rules that do not affect whether and where the first run begins.
 fields.HANDED = {
     period = true, drift = true, retry = true, delay = true, backoff = true, cap = true,
-    level = true, ttl = true, fttl = true, discard = true, onward = true
+    level = true, ttl = true, fttl = true, discard = true, inherit = true,
+    unbound = true, retain = true, plural = true, onward = true
 }
 
 -- The names of the fields that an edit or a new declaration sets anew.
@@ -99,6 +104,12 @@ fields.DEFAULTS = {
     period = '60000', retry_failed = '0', retry_backoff = '1',
     retry_max_delay = '3600000', result_ttl = '86400000', max_crashes = '3',
     failed_ttl = '1209600000'
+}
+
+-- The keys of the rules that a task may have from its function.
+fields.INHERITED = {
+    period = true, retry = true, delay = true, backoff = true, cap = true, ttl = true,
+    discard = true, crashes = true, unique = true, hold = true, dup = true, fttl = true
 }
 
 return fields

@@ -49,6 +49,7 @@ keys.FINISHED = ':finished'         -- zset: ended; the score says when to delet
 keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older version has kept
 
 -- The group
+keys.FUNCTIONS = ':functions'       -- hash: function -> its options (features/functions.lua)
 keys.LEVELS = ':levels'             -- zset: each LEVEL that has a set QUEUED_OF, by priority
 keys.SETTINGS = ':settings'         -- hash: the pause, retention, events and breakers
 keys.PARTS = ':parts'               -- string: how many parts the group has; a hash in the fleet

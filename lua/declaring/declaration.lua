@@ -124,7 +124,7 @@ local function queue(p, job, words, more, is_dry)
         return false
     end
     local reply = declaration.call(
-        p, queue_task, '0 ' .. num(parts_of(p, job.group)), words[ID], words[FUNCTION], words[START],
+        p, queue_task, '0i ' .. num(parts_of(p, job.group)), words[ID], words[FUNCTION], words[START],
         words[STOP], table.concat({
             rules, words[MEANING] ~= '' and ' meaning=' .. words[MEANING] or '', more,
             s.owner and format(' owner=%s sync=%s', s.owner, s.token) or '',

@@ -23,6 +23,7 @@ local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
 local events = require 'features.events'
 local indexes = require 'features.indexes'
+local FOLLOWS = require('features.functions').FOLLOWS
 local kept_ids = require 'features.kept_ids'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
@@ -226,10 +227,11 @@ function lone.queue(base, argv, now, now_us, waiter)
     end
     local fence, now_text = clock_texts(now_us)
     local at, tail = due == now and now_text or num(due), parsed.text
-    if due ~= now and (argv[8] ~= '' or stop or due < now or not queued.is_in_id(id)) then
+    local has_rules = stop or argv[8] ~= '' and argv[8] ~= FOLLOWS
+    if due ~= now and (has_rules or due < now or not queued.is_in_id(id)) then
         tail = ' queued=' .. now_text .. tail
     end
-    if argv[8] ~= '' or stop then
+    if has_rules then
         tail = ' begin=' .. at .. (stop and ' expire=' or '') .. (stop or '') .. tail
     end
     if waiter then

@@ -28,6 +28,7 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local events = require 'features.events'
+local functions = require 'features.functions'
 local measures = require 'features.measures'
 
 local match = string.match
@@ -257,6 +258,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
                 moves.finish(w, id, r, 'FAILED', now, '{"error":"the group has over '
                              .. num(bounds.COPIES_MAX) .. ' workers: no broadcast reaches all"}')
             else
+                functions.follow(w, r, payloads.function_of(task))
                 r.fence, r.worker = records.next_fence(r, now_us), '*'
                 r.status, r.start, r.stop, r.token = 'RUNNING', now, 0, 'cast'
                 r.copies, r.open_copies = num(#workers), num(#workers)

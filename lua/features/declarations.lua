@@ -10,6 +10,7 @@ local writer = require 'base.writer'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local declared = require 'features.declared'
+local functions = require 'features.functions'
 local hooks = require 'features.hooks'
 local owners = require 'features.owners'
 
@@ -71,8 +72,9 @@ end
 -- updates r.meaning, the client's digest of the declared JSON, and which defaults the task names.
 function declarations.keep(base, id, r, task, new, now)
     local has_newer_key = key_of(new.task) > key_of(task)
-    local names_others = (not ENDED[r.status] or r.status == 'STOPPED')
+    local names_others = not ENDED[r.status]
         and (declared.differs(r, new, declared.EDITABLE)
+             or declared.differs(r, new, functions.FIELDS)
              or declared.differs(r, new, declared.OTHERS) or task ~= new.task
              and declared.without_defaults(task) == declared.without_defaults(new.task))
     new.meaning = new.meaning or r.meaning
@@ -85,6 +87,7 @@ function declarations.keep(base, id, r, task, new, now)
     if names_others then
         declared.copy(r, new, declared.EDITABLE)
         declared.copy(r, new, declared.OTHERS)
+        declared.copy(r, new, functions.FIELDS)
     end
     if has_newer_key and r.status == 'QUEUED' then
         declared.change_waiting(w, id, r, task, new, now)
@@ -123,10 +126,16 @@ local function change(base, id, r, task, new, now, now_us)
     writer.flush(w, now)
 end
 
+local function has_same_rules(r, new)
+    return not declared.means_other(r, new, declared.EDITABLE)
+        and not declared.means_other(r, new, declared.OTHERS)
+end
+
 -- Applies the declaration `new` to the task `id`, whose stored payload is `task`. This
 -- writes, and returns the reply of queue_task: KEPT, REPLACED or a refusal.
 function declarations.replace(base, id, task, new, now, now_us)
     local r = reads.read_record(base, id, task)
+    functions.follow_declaration(base, r, new, payloads.function_of(new.task))
     local field, why = declarations.obstacle(r, new)
     if field then
         return {num(now_us), '0', 'STATE', field, why}
@@ -149,8 +158,7 @@ function declarations.replace(base, id, task, new, now, now_us)
     new.has_other_work = new.has_other_work and not is_same_json
     local is_same = is_same_json and not new.is_restarted
         and r.limits == new.limits and r.declared_disabled == new.declared_disabled
-        and not declared.means_other(r, new, declared.EDITABLE)
-        and not declared.means_other(r, new, declared.OTHERS)
+        and (has_same_rules(r, new) or has_same_rules(functions.own(r), functions.own(new)))
     local restarts = is_same and declarations.restarts(r.status, new, now)
     local is_kept = is_same and not restarts
     -- No declaration starts a schedule that an operator has stopped.

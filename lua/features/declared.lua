@@ -42,6 +42,7 @@ local recent = require 'task.recent'
 local series = require 'task.series'
 local dependencies = require 'features.dependencies'
 local events = require 'features.events'
+local functions = require 'features.functions'
 local journal = require 'features.journal'
 local limits = require 'features.limits'
 local schedules = require 'features.schedules'
@@ -349,10 +350,12 @@ end
 function declared.note(r, new)
     r.declared_start, r.declared_stop = new.declared_start, new.declared_stop
     r.declared_disabled, r.meaning = new.declared_disabled, new.meaning
+    declared.copy(r, new, functions.FIELDS)
 end
 
 -- Returns a whole declaration as one text. `content` is a digest of its payload.
 function declared.describe(r, content)
+    r = functions.own(r)
     local rules = {content, r.declared_start or '', r.declared_disabled or '', r.limits or '',
                    r.broadcast or ''}
     for _, name in ipairs(DESCRIBED) do

@@ -20,7 +20,7 @@ known_keys.GROUP = {
     {keys.ENDED, 'hash'}, {keys.LARGE, 'string'}, {keys.WRITTEN, 'string'},
     {keys.PARTS, 'string'}, {keys.QUARANTINE, 'hash'}, {keys.EVENTS, 'stream'},
     {keys.SETTINGS, 'hash'}, {keys.MEASURES, 'hash'},
-    {keys.BREAKERS, 'hash'}, {keys.FAILURES, 'zset'},
+    {keys.FUNCTIONS, 'hash'}, {keys.BREAKERS, 'hash'}, {keys.FAILURES, 'zset'},
     {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
     {keys.GATES, 'zset'}, {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},

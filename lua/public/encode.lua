@@ -38,6 +38,12 @@ function encode.rules(task, parents)
             end
         end
     end
+    for _, name in ipairs(options.NAMES) do
+        local declined, value = options.BY_NAME[name].declined, task[name]
+        if declined and (value == false or value == 0 or type(value) == 'table' and not value[1]) then
+            rules[#rules + 1] = declined .. '=1'
+        end
+    end
     if task.former and task.former ~= task.unique then
         rules[#rules + 1] = 'former=' .. task.former
     end

@@ -21,7 +21,7 @@ options.BY_NAME = {
     ['group_name'] = {kind = 'group', usual = 'null', error = 'must be 1 to 128 of A-Za-z0-9_.-'},
     ['start_time'] = {kind = 'time', usual = 'null',
         error = 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'},
-    ['stop_time'] = {kind = 'time', least = 631152000, usual = 'null',
+    ['stop_time'] = {kind = 'time', usual = 'null',
         error = 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'},
     ['timeout'] = {kind = 'timeout', least = 0, most = 315576000, usual = 'null',
         error = 'must be a number of seconds > 0, at most ten years'},
@@ -55,7 +55,8 @@ options.BY_NAME = {
         usual = '86400', field = 'result_ttl', rule = 'ttl', is_as_given = true,
         error = 'must be a number of seconds >= 0'},
     ['discard_results'] = {kind = 'flag', default = false, usual = 'false',
-        field = 'discard_results', rule = 'discard', error = 'must be true or false'},
+        field = 'discard_results', rule = 'discard', declined = 'retain',
+        error = 'must be true or false'},
     ['cronline'] = {kind = 'cron', usual = 'null', announce = 'cron',
         error = 'must be five fields: minute hour day month weekday'},
     ['timezone'] = {kind = 'zone', usual = 'null', needs = {'cronline'},
@@ -90,12 +91,13 @@ options.BY_NAME = {
     ['on_failure'] = {kind = 'choice', choices = {'end', 'next'}, default = 'end',
         usual = '"end"', field = 'continue_after_failure', rule = 'onward',
         error = 'must be next or end'},
-    ['limits'] = {kind = 'limits', usual = '[]', announce = 'limit',
+    ['limits'] = {kind = 'limits', usual = '[]', announce = 'limit', declined = 'unbound',
         error = 'must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes'},
     ['unique'] = {kind = 'unique', default = false, usual = 'false', field = 'unique',
-        rule = 'unique', error = 'must be true, or 1 to 512 bytes of text'},
+        rule = 'unique', declined = 'plural', error = 'must be true, or 1 to 512 bytes of text'},
     ['unique_for'] = {kind = 'seconds', least = 0, most = 10000000000, default = 0, usual = '0',
-        field = 'unique_for', rule = 'hold', error = 'must be a number of seconds >= 0'},
+        field = 'unique_for', rule = 'hold', declined = 'plural',
+        error = 'must be a number of seconds >= 0'},
     ['on_duplicate'] = {kind = 'choice', choices = {'keep', 'refuse', 'replace'},
         default = 'keep', usual = '"keep"', field = 'on_duplicate', rule = 'dup',
         error = 'must be keep, refuse or replace'},
@@ -164,11 +166,11 @@ options.SYNONYMS =
     "shadow=taskname queue=groupname routingkey=groupname queue=group " ..
     "queues=group q=group routingkey=group pause=group purge=group " ..
     "countdown=starttime eta=starttime delay=starttime startdate=starttime " ..
-    "expires=stoptime enddate=stoptime ttl=stoptime timelimit=timeout " ..
-    "softtimelimit=timeout every=period repeatevery=period runevery=period " ..
-    "crontab=cronline pattern=cronline repeat=cronline schedule=cronline " ..
-    "tz=timezone retries=retryfailed maxretries=retryfailed " ..
-    "attempts=retryfailed autoretryfor=retryon " ..
+    "expires=stoptime enddate=stoptime ttl=stoptime defaulttimeout=timeout " ..
+    "timelimit=timeout softtimelimit=timeout every=period " ..
+    "repeatevery=period runevery=period crontab=cronline pattern=cronline " ..
+    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed " ..
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon " ..
     "defaultretrydelay=retrydelay backoff=retrybackoff " ..
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " ..
     "removeoncomplete=resultttl failurettl=failedttl " ..

@@ -25,6 +25,7 @@ local simple = require 'task.simple'
 local callers = require 'features.callers'
 local old_schedules = require 'features.old_schedules'
 local events = require 'features.events'
+local FOLLOWS = require('features.functions').FOLLOWS
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 local newcomers = require 'features.newcomers'
@@ -82,9 +83,11 @@ local function pairs_if_plain(q, i, start, due)
     local rules, batch, task = q.argv[6 * i + RULES], q.batches[i], q.tasks[i]
     if q.argv[6 * i + STOP] ~= '' or q.has_children[i] then
         return nil
-    elseif rules == '' or batch and #rules == #'batch=' + #batch and #task <= bounds.LARGE
+    elseif rules == '' or rules == FOLLOWS or batch and #rules == #'batch=' + #batch and #task <= bounds.LARGE
         and payloads.batch_of(task) == batch then
-        return start ~= '+0' and needs_queued_time(q, due + 0) and ' queued=' .. num(q.now) or ''
+        local tail = rules == FOLLOWS and ' ' .. FOLLOWS or ''
+        return start ~= '+0' and needs_queued_time(q, due + 0)
+            and ' queued=' .. num(q.now) .. tail or tail
     end
     rules = q.lines[i] and admission.parse_limits(rules).rest or rules
     return rules == q.rules[i] and simple.first_pairs(rules, due, num(q.now))

@@ -38,6 +38,15 @@ function request.take_waiter(argv)
     end
 end
 
+-- If the call's header says that its tasks inherit, this removes that letter and returns true.
+function request.take_inheriting(argv)
+    local header = argv[3] or ''
+    if header == '0i' or string.sub(header, 2, 2) == 'i' then
+        argv[3] = header == '0i' and '0' or string.gsub(header, 'i', '', 1)
+        return true
+    end
+end
+
 function request.new(base, argv, now, now_us)
     local repeated, expected_parts, permits = match(argv[3] or '', '^([01]) ?(%d*)(.*)$')
     return {

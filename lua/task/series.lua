@@ -4,6 +4,7 @@
 -- r.times_failed counts the failures since the last success. If a series goes on after a run
 -- has used up its retries, that count is copied to r.earlier_failures. So the difference of the
 -- two is how often the current run has failed.
+local ASKED_RETRIES_MAX = require('base.bounds').ASKED_RETRIES_MAX
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
@@ -98,9 +99,10 @@ function series.failures(r)
     return tonumber(r.times_failed or 0) - tonumber(r.earlier_failures or 0)
 end
 
--- Returns true if the task is tried again when its current run fails.
-function series.has_retry(r)
-    local retry = tonumber(r.retry_failed or 0)
+-- Returns true if the task is tried again when its current run fails. `is_asked` says that
+-- the run asks for a retry.
+function series.has_retry(r, is_asked)
+    local retry = tonumber(r.retry_failed or is_asked and ASKED_RETRIES_MAX or 0)
     return retry == -1 or series.failures(r) < retry
 end
 
@@ -145,10 +147,10 @@ local function judge_success(r, now, next_match)
 end
 
 local function judge_failure(r, status, now, next_match, advice)
-    local has_retry = series.has_retry(r)
+    local wait = tonumber(string.sub(advice or '', 2))
+    local has_retry = series.has_retry(r, wait)
     r.times_failed = num(tonumber(r.times_failed or 0) + 1)
     if r.retry_at or has_retry and advice ~= '!never' then
-        local wait = tonumber(string.sub(advice or '', 2))
         return nil, r.retry_at and math.max(tonumber(r.retry_at), now) or wait and now + wait
             or series.next_try(r, now, series.failures(r), r)
     end

@@ -57,7 +57,22 @@ end
 
 setfenv(assert(loadstring('--' .. library_text, '=library.lua')), globals)()
 
+-- The functions of the test's worker with their rules, and the groups that have been told of them.
+local declared, is_told = {}, {}
+
+-- Takes each function and its rules, as the verb declare_functions does.
+function commands.DECLARE(...)
+    declared, is_told = {...}, {}
+end
+
 function commands.FCALL(name, _, base, ...)
+    if not is_told[base] and (name == 'stint_assign' or name == 'stint_queue_task'
+                              or name == 'stint_declare') and string.find(base, ':') then
+        is_told[base] = true
+        for i = 1, #declared, 2 do
+            must(functions.stint_declare_functions({base}, {'1', '0', declared[i], declared[i + 1]}))
+        end
+    end
     if not bases[base] and string.find(base, ':') then
         bases[base], bases[#bases + 1] = true, base
     end

@@ -589,6 +589,8 @@ static const struct one ones[] = {
      .has = {"q", 250, "-", ":queued", 100, 0},
      .args = {"w1", "token", "250", "0", "f"}, .id = "f",
      .n = FUNCTION_NAMES_MAX},
+    {"declare_functions", "with all options",
+     .args = {"f", "retry=5 delay=1 ttl=1 limit=a limit=b/c unique= hold=1"}},
     {"offer", "the most functions", .args = {"w1", "7"}, .id = "f",
      .n = FUNCTIONS_MAX},
     {"offer_modules", "the most functions", .args = {"w1"}, .id = "f=m",

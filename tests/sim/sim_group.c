@@ -48,7 +48,8 @@ void sim_group_queued(struct sim *s, const struct sim_task *t,
                       const char *words)
 {
     char name[STINT_NAME_LEN + 1];
-    int parts = words[1] == ' ' ? atoi(words + 2) : 1;
+    const char *blank = strchr(words, ' ');
+    int parts = blank != NULL ? atoi(blank) : 1;
     part_name(name, sim_groups[t->named], part_of_id(t->id, parts));
     if (strcmp(name, sim_groups[t->group]) != 0)
         sim_fail(s, "%s is queued to %s, but belongs to %s", t->id,

@@ -83,7 +83,7 @@ class Add(unittest.TestCase):
                     continue
                 self.assertNotIn("errors", v)
                 reply = redis.command("FCALL", "stint_queue_task", "1", theirs,
-                                      "1", "0", "0", id, *v["args"][1:])
+                                      "1", "0", "0i", id, *v["args"][1:])
                 self.assertEqual(reply[1:], [])
                 (rules, task), wanted = stored(ours, id), stored(theirs, id)
                 self.assertEqual(rules, wanted[0])

@@ -57,7 +57,7 @@ def words(texts: tuple[str, ...]) -> str:
 def row(o: Option) -> str:
     flags = {'is_shown': o.is_shown, 'is_editable': o.editable,
              'is_copied': o.copied, 'is_harmless': o.harmless,
-             'is_as_given': o.is_as_given,
+             'is_as_given': o.is_as_given, 'is_inherited': o.inherited,
              'follows_cronline': o.default_with_cronline is not None}
     usual = '' if o.default is None else json.dumps(json.dumps(o.default))
     members = {
@@ -71,6 +71,7 @@ def row(o: Option) -> str:
         'needs_text': o.needs and json.dumps(o.needs_error),
         'rule': o.rule and json.dumps(o.rule),
         'announce': o.announce and json.dumps(o.announce),
+        'declined': o.declined and json.dumps(o.declined),
         **{name: is_set and 'true' for name, is_set in flags.items()}}
     lines = [f'.{name} = {value}' for name, value in members.items() if value]
     lines.insert(1, f'PLACES({member(o)}, {public_member(o)})')

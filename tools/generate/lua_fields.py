@@ -50,4 +50,8 @@ def write(source: Source) -> str:
               (f"{o.field} = '{stored_default(o)}'"
                for o in options.load(source)
                if o.is_as_given and o.default is not None)),
+        table('INHERITED', 'The keys of the rules that a task may have from '
+              'its function.',
+              (f'{o.rule} = true' for o in options.load(source)
+               if o.inherited and o.rule)),
         'return fields\n'])

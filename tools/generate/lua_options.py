@@ -38,6 +38,7 @@ def row(o: options.Option) -> str:
         'usual': json.dumps(o.default), 'field': o.field or None,
         'rule': o.rule or None, 'announce': o.announce or None,
         'is_as_given': o.is_as_given or None, 'needs': o.needs or None,
+        'declined': o.declined or None,
         'needs_error': o.needs_error if o.needs else None, 'error': o.error}
     return wrapped([f'{key} = {literal(value)}'
                     for key, value in members.items() if value is not None],

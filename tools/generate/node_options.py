@@ -42,6 +42,7 @@ def tables(source: Source) -> str:
                      if o.default_with_cronline is not None}
     needs = [{'name': o.name, 'others': o.needs, 'error': o.needs_error}
              for o in every if o.needs]
+    declined = [[o.name, o.declined] for o in every if o.declined]
     counts = [[name, f.key] for name, f in status.counts(source).items()]
     numbers = ''.join(f'const {name} = {value};\n'
                       for name, value in limits.load(source).items())
@@ -59,6 +60,10 @@ const NEEDS = {json.dumps(needs)};
 const STORED = {json.dumps(options.json_order(source))};
 // Those of them that the script queue_task is told, and under which key.
 const ANNOUNCED = {json.dumps(announced)};
+// The options that a task has from its function, unless it names them.
+const INHERITED = {json.dumps([o.name for o in every if o.inherited])};
+// The rules by which a task says that it names a default that is not stored.
+const DECLINED = {json.dumps(declined)};
 // The options that a status shows after its own fields.
 const SHOWN = {json.dumps([o.name for o in every if o.is_shown])};
 // The counts of a status, and their keys in a state record.

@@ -50,6 +50,8 @@ class Entry:
     field: str = ''
     announce: str = ''
     implied: bool = False
+    inherited: bool = False
+    declined: str = ''
     editable: bool = False
     copied: bool = True
     harmless: bool = False

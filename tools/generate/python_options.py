@@ -80,6 +80,10 @@ NEEDS = {needs!r}
 STORED = {tuple(options.json_order(source))!r}
 # Those of them that the script queue_task is told, and under which key.
 ANNOUNCED = {announced!r}
+# The options that a task has from its function, unless it names them.
+INHERITED = {tuple(o.name for o in every if o.inherited)!r}
+# The rules by which a task says that it names a default that is not stored.
+DECLINED = {({o.name: o.declined for o in every if o.declined})!r}
 # The options that a status shows after its own fields.
 SHOWN = {tuple(o.name for o in every if o.is_shown)!r}
 # The counts of a status, and their keys in a state record.

@@ -6,6 +6,7 @@ target_sources(stintworker PRIVATE
   chunk.c
   data_lost.c
   fleet_heartbeat.c
+  functions.c
   groups.c
   heartbeat.c
   left_tasks.c

@@ -22,7 +22,7 @@ void worker_on_connected(struct worker *w, int connected)
         w->fleet.due_mono_ms = 0;
         for (int i = 0; i < w->groups.n; i++) {
             struct worker_group *g = &w->groups.at[i];
-            g->has_lease = 0;
+            g->has_lease = g->functions.are_sent = 0;
             g->must_list = 1;
             g->is_hungry = 1;
             g->pause_mono_ms = 0;

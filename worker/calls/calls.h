@@ -90,6 +90,9 @@ char *step_answer_write(const struct worker *w, struct held *h, enum step_op op,
 /* How long an offer waits for a report to go along with, which saves a call. */
 #define OFFER_PAUSE_MS 10
 
+/* Tells the group the options of our functions. */
+void call_declare_functions(struct worker *w, struct worker_group *g);
+
 void call_offer(struct worker *w, struct worker_group *g);
 /* Tells Redis the worker's functions, and offers no slot. */
 void call_offer_nothing(struct worker *w, struct worker_group *g);

@@ -114,6 +114,7 @@ int groups_follow(struct worker *w, struct stint_err *err)
     for (int i = 0; i < w->groups.n; i++) {
         struct worker_group *g = &w->groups.at[i];
         g->offer.has_functions = g->offer.has_modules = 0;
+        g->functions.are_sent = 0;
         if (g->head->share.weight > 0)
             group_serve(g);
         else if (g->stay == GROUP_SERVED)

@@ -34,6 +34,7 @@ static void lease_renew(struct worker_group *g, int is_new, int was_listed)
     g->leased_mono_ms = g->sent_mono_ms;
     w->record.leases_lost += is_new && g->had_lease;
     g->had_lease = 1;
+    g->functions.are_sent &= !is_new;
     if (is_new)
         offer_forget(g);
     if (is_new && !was_listed && w->held.n > 0)

@@ -148,8 +148,10 @@ int config_add_function(struct config *c, const char *name, stint_handler_fn fn,
         rc = config_read_task(c, t, spec, err);
         if (rc < 0)
             c->n_types--; /* takes it back */
-        if (rc < 0)
+        if (rc < 0) {
+            json_decref(t->options);
             memset(t, 0, sizeof(*t));
+        }
     }
     json_decref(spec);
     return rc < 0 ? err_wrap(err, "%.128s", name) : 0;
@@ -182,6 +184,7 @@ int config_add_reported(struct config *c, const char *name,
     if (t == NULL)
         return -1;
     *t = c->any;
+    json_incref(t->options);
     memcpy(t->name, name, strlen(name) + 1);
     return config_read_reported(t, settings, err) < 0
                ? err_wrap(err, "%s", name)
@@ -322,10 +325,12 @@ void config_free(struct config *c)
 void config_close(struct config *c)
 {
     for (int i = 0; i < c->n_types; i++) {
+        json_decref(c->types[i].options);
         string_list_free(c->types[i].program.argv);
         confine_close(&c->types[i].program.confine);
     }
     free(c->types);
+    json_decref(c->any.options);
     for (int i = 0; i < c->n_pools; i++) {
         string_list_free(c->pools[i]->argv);
         confine_close(&c->pools[i]->confine);

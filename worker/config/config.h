@@ -21,6 +21,8 @@ struct task_type {
     struct child_pool *pool;
     struct function function; /* for a C function, wherever it runs */
     int64_t timeout_ms;       /* 0 means that of the task. */
+    /* What its tasks inherit: task/function_options.h. It is owned, or NULL. */
+    struct json_t *options;
     struct {
         /* The most tasks in one call, or 0 if it does not collect. */
         int tasks;

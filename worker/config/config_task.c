@@ -18,6 +18,7 @@
 #include "run/base/quantity.h"
 #include "run/base/string_list.h"
 #include "run/program/placeholder.h"
+#include "task/function_options.h"
 #include "task/task.h"
 #include "text/json_text.h"
 #include "trusted.h"
@@ -306,6 +307,9 @@ static int entry_read(struct entry *e, const char *name, const json_t *v,
         e->n_kinds += key->makes != 0;
         return key->read(e, v, err) < 0 ? err_wrap(err, "%s", name) : 0;
     }
+    /* These are read together. An entry names retry_delay, and no period. */
+    if (function_option_is_known(name) && strcmp(name, "period") != 0)
+        return 0;
     int rc = confine_read(&e->confine, name, v, err);
     if (rc == 0)
         return err_set(err, STINT_INVALID, "unknown key \"%.60s\"", name);
@@ -387,6 +391,11 @@ static struct child_pool *pool_take(struct entry *e, const json_t *spec)
     json_object_del(own, "grace");
     json_object_del(own, "collect");
     json_object_del(own, "module");
+    const char *name;
+    json_t *v;
+    json_object_foreach ((json_t *)(uintptr_t)spec, name, v)
+        if (function_option_is_known(name))
+            json_object_del(own, name);
     char *settings = json_write(own, JSON_COMPACT | JSON_SORT_KEYS);
     json_decref(own);
     for (int i = 0; settings != NULL && i < c->n_pools; i++)
@@ -454,6 +463,8 @@ int config_read_task(struct config *c, struct task_type *t,
         if (rc == 0)
             rc = entry_read(&e, name, v, err);
     if (rc == 0)
+        rc = function_options_add(&t->options, spec, err);
+    if (rc == 0)
         rc = entry_judge(&e, spec, err);
     if (rc == 0)
         rc = entry_take(&e, spec, err);
@@ -485,6 +496,8 @@ int config_read_reported(struct task_type *t, const struct json_t *settings,
         if (v != NULL && entry_read(&e, names[i], v, err) < 0)
             return -1;
     }
+    if (function_options_add(&t->options, settings, err))
+        return -1;
     t->settings.max_tasks = e.pool.max_tasks;
     t->settings.max_rss_bytes = e.pool.max_rss_bytes;
     t->is_irreplaceable =

@@ -16,7 +16,8 @@ static int worker_may_offer(const struct worker *w)
 static int group_may_offer(const struct worker_group *g)
 {
     return g->stay == GROUP_SERVED && g->has_lease && !g->must_list &&
-           !g->is_listing && !g->offer.is_denied && wakeups_hear_signals(g);
+           !g->is_listing && !g->offer.is_denied && wakeups_hear_signals(g) &&
+           group_knows_functions(g);
 }
 
 static int has_waiting(const struct worker *w)

@@ -19,7 +19,7 @@
 static int is_ready(const struct worker_group *g)
 {
     return g->stay == GROUP_SERVED && g->has_lease && !g->must_list &&
-           !g->is_listing && !g->assigning;
+           !g->is_listing && !g->assigning && group_knows_functions(g);
 }
 
 /* Returns 1 if a second assign may follow the one under way, so that Redis is
@@ -29,7 +29,7 @@ static int may_follow(const struct worker_group *g, int slots)
 {
     return g->has_more && g->assigning == 1 &&
            slots >= g->worker->slots.follow_min && !g->must_list &&
-           !g->is_listing && g->has_lease;
+           !g->is_listing && g->has_lease && group_knows_functions(g);
 }
 
 int share_wants(const struct worker_group *g, int slots)

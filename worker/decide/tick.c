@@ -47,6 +47,8 @@ static int64_t group_tick_heartbeat(struct worker_group *g, int64_t now_ms)
         return INT64_MAX;
     if (now_ms < g->pause_mono_ms)
         return g->pause_mono_ms;
+    if (g->has_lease && !g->functions.are_sent && g->functions.n_calls == 0)
+        call_declare_functions(g->worker, g);
     int64_t due_ms = g->leased_mono_ms + times->heartbeat_ms;
     if (g->has_lease && !g->must_list && !g->is_nudged && now_ms < due_ms)
         return due_ms;

@@ -138,7 +138,9 @@ static json_t *options_parse(const struct held *h)
 /* Parses only tasks that have one of these options. */
 static void held_read_options(struct held *h)
 {
-    h->run.timeout_ms = h->type->timeout_ms > 0 ? h->type->timeout_ms : 60000;
+    h->record.function_timeout_ms = h->type->timeout_ms;
+    h->run.timeout_ms = task_usual_timeout_ms(&h->record);
+    h->run.has_default_timeout = h->type->timeout_ms == 0;
     if (!held_has(h, "\"timeout\":") && !held_has(h, "\"sync_output\":") &&
         !held_has(h, "\"traceparent\":"))
         return;
@@ -146,6 +148,7 @@ static void held_read_options(struct held *h)
     int64_t timeout_ms = seconds_of(task, "timeout");
     if (timeout_ms > 0)
         h->run.timeout_ms = timeout_ms;
+    h->run.has_default_timeout &= timeout_ms == 0;
     h->live_ms = seconds_of(task, "sync_output");
     h->run.may_clear = h->live_ms > 0;
     if (h->live_ms > 0 && h->live_ms < SYNC_MS_MIN)

@@ -64,6 +64,7 @@ struct collection *collection_new(struct run *const *runs, int n)
                           .fence = runs[0]->fence,
                           .attempt = runs[0]->attempt,
                           .timeout_ms = longest->timeout_ms,
+                          .has_default_timeout = longest->has_default_timeout,
                           .deadline_wall_ms = longest->deadline_wall_ms,
                           .json = c->lines.data,
                           .json_len = c->lines.len,

@@ -5,7 +5,8 @@
 
 #include "executor.h"
 
-/* RUN_TIMEOUT: "timeout after N s". RUN_STOPPED: "stopped", unless the run has
+/* RUN_TIMEOUT: "timeout after N s", with advice if that is the default.
+ * RUN_STOPPED: "stopped", unless the run has
  * set an error itself. */
 void ending_describe(const struct run *run, enum run_outcome ending,
                      char error[static ERROR_BYTES_MAX + 1]);

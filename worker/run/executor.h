@@ -138,6 +138,7 @@ struct run {
     /* The W3C trace context of the client that has queued it, or NULL. */
     const char *traceparent;
     int64_t timeout_ms;       /* > 0 */
+    int has_default_timeout;  /* Neither its task nor its function has one. */
     int64_t deadline_wall_ms; /* start + timeout by Redis's clock */
     /* How long it has waited for its process. Its timeout and its deadline
      * count from the end of that wait. */

@@ -249,6 +249,12 @@ struct worker_group {
         int is_denied;   /* Our Redis user may not offer. */
     } offer;
 
+    /* The options of our functions: calls/functions.c. */
+    struct {
+        int are_sent; /* for our present configuration and lease */
+        int n_calls;  /* under way */
+    } functions;
+
     /* The lease, which heartbeats renew. */
     int has_lease;
     /* We have had a lease, so if Redis has none now, we have lost it. */
@@ -578,5 +584,12 @@ int64_t worker_redis_ms(const struct worker *w);
 /* Returns when, by our monotonic clock, the group's Redis reaches that time. It
  * rounds up, because a call that comes too early has to be repeated. */
 int64_t worker_group_mono_ms(const struct worker_group *g, int64_t redis_ms);
+
+/* Returns 1 if Redis has the options of our functions, so that we may take
+ * tasks. */
+static inline int group_knows_functions(const struct worker_group *g)
+{
+    return g->functions.are_sent && g->functions.n_calls == 0;
+}
 
 #endif

@@ -107,7 +107,8 @@ STINT_API void stint_run_set_error(stint_run *r, const char *text);
 #define STINT_RETRY_NEVER (-1)
 
 /* Sets the delay of the next retry if this run fails, instead of the task's
- * retry_delay. It adds no retries to those that retry_failed allows. */
+ * retry_delay. A task that has retry_failed gets no more retries than that
+ * allows. Any other task is retried up to 20 times in a row for this call. */
 STINT_API void stint_run_set_retry(stint_run *r, double delay_s);
 
 /* Returns how many tasks this call of the handler has. It can be more than 1

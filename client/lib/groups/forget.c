@@ -85,8 +85,9 @@ static int forget_rest(struct stint *s, const char *name, const char *base,
                        struct stint_err *err)
 {
     static const char *const kinds[] = {
-        "ended",        "large",       "events",        "settings", "measures",
-        "history:hour", "history:day", "history:month", "breakers", "failures"};
+        "ended",     "large",        "events",      "settings",
+        "measures",  "history:hour", "history:day", "history:month",
+        "functions", "breakers",     "failures"};
     enum { KINDS_N = sizeof(kinds) / sizeof(kinds[0]) };
     char key[KINDS_N][2 * STINT_NAME_LEN + 24], wake[2 * STINT_NAME_LEN + 24];
     struct args a;

@@ -139,10 +139,13 @@ static int chunk_prepare(const struct window *w, struct chunk *b,
     const stint_task *tasks[CHUNK_TASKS_MAX];
     group_name base;
     size_t n = 0;
+    const char *inherits =
+        window_task(w, b->first)->inherits_nothing ? "" : "i";
     if (b->parts > 1)
-        snprintf(b->head, sizeof(b->head), "%d %d", b->again, b->parts);
+        snprintf(b->head, sizeof(b->head), "%d%s %d", b->again, inherits,
+                 b->parts);
     else
-        snprintf(b->head, sizeof(b->head), "%d", b->again);
+        snprintf(b->head, sizeof(b->head), "%d%s", b->again, inherits);
     for (size_t k = 0, i = b->first; k < b->n; k++, i = w->next[i])
         if (*window_task(w, i)->rules != '\0')
             tasks[n++] = window_task(w, i);
@@ -202,6 +205,23 @@ static void chunk_note_duplicates(const struct window *w, const struct chunk *b)
                            : "replaced";
         snprintf(t->holder, sizeof(t->holder), "%s", reply_str(r, i + 3, &len));
     }
+}
+
+/* Gives unique keys to the tasks whose functions demand one. The chunk has
+ * queued nothing, so its tasks go out anew. */
+static int chunk_make_unique(const struct window *w, const struct chunk *b,
+                             struct stint_err *err)
+{
+    const struct redisReply *r = b->answer.reply;
+    size_t len, k = 0, at = b->first;
+    for (size_t i = 1; i + 3 < reply_n(r); i += 4) {
+        for (; k < (size_t)reply_i64(r, i) && k + 1 < b->n; k++)
+            at = w->next[at];
+        if (task_inherit_unique(w->q->tasks[w->q->done + at],
+                                reply_str(r, i + 3, &len), b->parts, err))
+            return -1;
+    }
+    return 0;
 }
 
 static int is_duplicate(const char *word)
@@ -288,6 +308,10 @@ static int chunk_hear(struct window *w, struct chunk *b, struct stint_err *err)
     const struct stint_err *why = &b->answer.err;
     if (b->answer.reply != NULL || why->code != STINT_UNREACHABLE)
         w->q->sent = 1;
+    size_t len;
+    if (b->answer.reply != NULL && reply_n(b->answer.reply) >= 5 &&
+        strcmp(reply_str(b->answer.reply, 2, &len), "UNIQUE") == 0)
+        return chunk_make_unique(w, b, err);
     if (b->answer.reply != NULL) {
         if (chunk_judge(w, b, err))
             return -1;
@@ -364,6 +388,7 @@ static int window_chunk(struct window *w, size_t i, struct chunk **found)
     struct chunk *b = chunk_open(w, t->group, part);
     int again = w->state[i] == TASK_UNKNOWN;
     if (b != NULL && b->parts == parts && b->again == again &&
+        window_task(w, b->first)->inherits_nothing == t->inherits_nothing &&
         b->n < CHUNK_TASKS_MAX &&
         b->bytes + task_weight(w, b, t) <= CHUNK_BYTES_MAX &&
         b->parents + task_parents(t) <= CHUNK_PARENTS_MAX) {

@@ -17,6 +17,7 @@ static const char frame_mark[4] = {'\xff', 'S', 'T', '\x01'};
 #define START_RELATIVE 1
 #define STOP_RELATIVE  2
 #define NOT_SENT       4
+#define INHERITS       8
 #define TASK_BYTES_MIN 49 /* flags, durability and ten empty texts */
 
 /* ---- Numbers and texts --------------------------------------------------- */
@@ -151,7 +152,8 @@ static int add_task(struct buf *to, const struct stint_task *t, int64_t now_ms)
 {
     unsigned flags = (is_relative(t->start) ? START_RELATIVE : 0u) |
                      (is_relative(t->stop) ? STOP_RELATIVE : 0u) |
-                     (t->sent ? 0u : NOT_SENT);
+                     (t->sent ? 0u : NOT_SENT) |
+                     (t->inherits_nothing ? 0u : INHERITS);
     if (add_n(to, flags, 1) || add_n(to, (uint64_t)t->durability.level, 4) ||
         add_n(to, (uint64_t)t->durability.replicas, 4) || add_str(to, t->id) ||
         add_str(to, t->group) || add_str(to, t->function) ||
@@ -312,6 +314,7 @@ static int task_take(struct source *s, struct stint_task *t, int64_t shift_ms)
     if (t->text == NULL)
         s->bad = 1;
     t->sent = (flags & NOT_SENT) == 0;
+    t->inherits_nothing = (flags & INHERITS) == 0;
     if (flags & START_RELATIVE)
         time_shift(t->start, shift_ms);
     if (flags & STOP_RELATIVE)

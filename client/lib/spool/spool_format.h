@@ -17,7 +17,8 @@
  *   u32             CRC-32C of head and body
  *
  * Texts are a u32 of their length and the bytes. A task is: u8 flags (1: start
- * was relative, 2: stop was, 4: this one was not sent, whatever the head says),
+ * was relative, 2: stop was, 4: this one was not sent, whatever the head says,
+ * 8: it inherits the options of its function),
  * u32 durability level, u32 replicas, and the texts
  * id, group, function, start, stop, rules, depends, cronline, timezone, text.
  * Relative times are resolved by this host's clock.

@@ -606,7 +606,7 @@ class Faults(WithServer):
         target = LosesReplies(self.server.redis, "queue_task")
         c = self.client_on(target)
         self.assertEqual(c.queue_task("f", id="a"), "a")
-        self.assertEqual(target.heads, ["0", "1"])
+        self.assertEqual(target.heads, ["0i", "1i"])
         with self.assertRaises(stint.Refused):
             self.client.queue_task("f", id="a")
         c.queue_tasks({"function": "f", "id": "b%d" % i} for i in range(600))

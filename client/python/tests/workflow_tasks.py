@@ -451,7 +451,7 @@ def adds(total):
     return total if name == "end" else run.start_over(total + amount)
 
 
-@task(default_timeout=600)
+@task(timeout=600)
 def counts(n):
     run = current_run()
     total = sum(run.step("add", int, i) for i in range(n))
@@ -459,7 +459,7 @@ def counts(n):
     return total
 
 
-@task(default_timeout=600)
+@task(timeout=600)
 def maps(child, n):
     return current_run().map("m", child, range(n))
 
@@ -506,7 +506,7 @@ def books(path):
     return current_run().call("book", fails_first, path)
 
 
-@task(default_timeout=600)
+@task(timeout=600)
 def undoes_slowly(path):
     run = current_run()
     try:

@@ -34,6 +34,7 @@ local records = require 'base.records'
 local writer = require 'base.writer'
 local task_rules = require 'task.rules'
 local declared = require 'features.declared'
+local functions = require 'features.functions'
 local hooks = require 'features.hooks'
 local unique = require 'features.unique'
 
@@ -96,7 +97,9 @@ return function(KEYS, ARGV)
         return redis.error_reply('INVALID a time, a rule or the task is out of range')
     elseif task_rules.goes_on_in_vain(new) then
         return redis.error_reply(format('INVALID on_failure: %s', task_rules.IN_VAIN))
-    elseif changes_nothing(r, task, new) then
+    end
+    functions.note_edit(r, new)
+    if changes_nothing(r, task, new) then
         return {num(now_us), 'UNCHANGED'}
     end
 

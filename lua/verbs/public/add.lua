@@ -34,15 +34,31 @@ end
 
 -- A task that is there already is a fault at first, because it may have to be replaced. The
 -- second try accepts it if it is the same task.
-local function queue(here, task, rules, payload)
+local function send(here, task, rules, payload)
     local reply
     for is_repeated = 0, 1 do
-        reply = place.call(here, queue_task, format('%d %d', is_repeated, here.parts), task.id,
+        reply = place.call(here, queue_task, format('%di %d', is_repeated, here.parts), task.id,
                            task['function'], task.start_time or '+0', task.stop_time or '', rules,
                            payload)
         if reply[3] ~= 'EXISTS' or reply[4] ~= 'id' then
             break
         end
+    end
+    return reply
+end
+
+-- `text` is the JSON of the task if its id was made, and otherwise nil.
+local function queue(here, task, rules, payload, text)
+    local reply = send(here, task, rules, payload)
+    if reply[3] == 'UNIQUE' then -- Its function makes it unique.
+        local key, rest = string.match(reply[5], '^unique=(%S*)(.*)$')
+        key = key ~= '' and key or canonical.key(task['function'], task.args, task.vars)
+        task.id = text and place.new_id(here, text, key) or task.id
+        local refusal = place.refusal(here, here.group, task.id)
+        if refusal then
+            return refusal
+        end
+        reply = send(here, task, rules .. ' unique=' .. key .. rest, payload)
     end
     if reply.err then
         return reply
@@ -68,6 +84,7 @@ return function(KEYS, ARGV)
         task.former = string.find(ARGV[1], '%d[.eE]')
             and canonical.key(task['function'], task.args, task.vars, true)
     end
+    local text = not task.id and ARGV[1] or nil
     task.id = task.id or place.new_id(here, ARGV[1], task.unique)
     refusal = place.refusal(here, task.group_name or here.group, task.id)
     local parents = parents_of(here, task)
@@ -75,5 +92,5 @@ return function(KEYS, ARGV)
         return refusal or request.invalid('depends_on: a parent in another group or part needs a client: '
                                           .. values.CLIENT)
     end
-    return queue(here, task, encode.rules(task, parents), encode.payload(task, given))
+    return queue(here, task, encode.rules(task, parents), encode.payload(task, given), text)
 end

@@ -5,9 +5,14 @@
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
 -- Arguments: <header> [<id> <function> <start> <stop> <rules> <json>]...
---   ARGV[3] header    `REPEATED[ PARTS[PERMITS]]`:
+--   ARGV[3] header    `REPEATED[i][ PARTS[PERMITS]]`:
 --                     - REPEATED is 1 if the caller may have sent this call before, and otherwise
 --                       0. With 1, a task that already exists with the same payload is no error.
+--                     - `i` says that the rules have all options that the tasks name, so that
+--                       they inherit the others from their functions. If a task has to become
+--                       unique for that, the call queues nothing. Its reply names such tasks with
+--                       the code UNIQUE, and with the rules that the caller must add. The caller
+--                       makes the key where `unique=` has none.
 --                     - PARTS is the number of parts that the caller believes the group has. The
 --                       default is 1.
 --                     - PERMITS is the reply of `join_batch`, if the rules name batches.
@@ -70,6 +75,7 @@ local writer = require 'base.writer'
 local request = require 'task.request'
 local callers = require 'features.callers'
 local events = require 'features.events'
+local functions = require 'features.functions'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
 local outbox = require 'features.outbox'
@@ -87,7 +93,8 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV)
     protocol.check_group_key(base)
     local waiter = request.take_waiter(ARGV)
-    local reply = lone.queue(base, ARGV, now, now_us, waiter)
+    local lack_keys = request.take_inheriting(ARGV) and functions.complete_rules(base, ARGV, now_us)
+    local reply = not lack_keys and lone.queue(base, ARGV, now, now_us, waiter)
     if reply then
         return reply
     end
@@ -96,6 +103,11 @@ return function(KEYS, ARGV)
     local q = request.new(base, ARGV, now, now_us)
     if q.parts ~= q.expected_parts then
         return redis.error_reply('PARTS ' .. string.match(q.parts, '^%d+'))
+    elseif lack_keys then
+        if waiter then
+            watch.post(base, waiter, ARGV[4])
+        end
+        return lack_keys
     end
     outbox.take_receipts(q)
     validate.all_tasks(q)

@@ -129,7 +129,7 @@ local function read_result(w, text, i)
     result.late, result.digest = words.late, words.digest
     result.has_failed = status == 'FAILED' or status == 'TIMEOUT'
     result.is_watched = result.has_failed and breaker.is_set(w)
-    result.is_ruled = result.late or result.is_watched
+    result.is_ruled = result.late or result.is_watched or find(words.advice, '^!%d')
     return result
 end
 

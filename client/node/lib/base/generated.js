@@ -37,6 +37,7 @@ const STEP_VALUE_BYTES_MAX = 524288;
 const STEP_CHILDREN_MAX = 250;
 const JOURNAL_BYTES_MAX = 16777216;
 const MAP_CHILDREN_MAX = 50000;
+const ASKED_RETRIES_MAX = 20;
 const SCRIPT_LIBRARY = 6;
 
 /** An option of a task.
@@ -59,7 +60,7 @@ const FIELDS = {
     task_name: {kind: "LABEL", error: "must be 1 to 128 bytes of text without control characters", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
     group_name: {kind: "GROUP", error: "must be 1 to 128 of A-Za-z0-9_.-", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
     start_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
-    stop_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 631152000, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
+    stop_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
     timeout: {kind: "TIMEOUT", error: "must be a number of seconds > 0, at most ten years", least: 0, most: 315576000, usual: null, choices: [], rule: "", isAsGiven: false},
     repeats: {kind: "COUNT", error: "must be a whole number >= 0 (0: without end)", least: 0, most: 1000000000000000, usual: 1, choices: [], rule: "repeats", isAsGiven: false},
     period: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 60, choices: [], rule: "period", isAsGiven: true},
@@ -104,6 +105,10 @@ const NEEDS = [{"name": "timezone", "others": ["cronline"], "error": "has no mea
 const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "caller", "after_batch", "batch"];
 // Those of them that the script queue_task is told, and under which key.
 const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
+// The options that a task has from its function, unless it names them.
+const INHERITED = ["period", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "result_ttl", "discard_results", "max_crashes", "limits", "unique", "unique_for", "on_duplicate", "failed_ttl"];
+// The rules by which a task says that it names a default that is not stored.
+const DECLINED = [["discard_results", "retain"], ["limits", "unbound"], ["unique", "plural"], ["unique_for", "plural"]];
 // The options that a status shows after its own fields.
 const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached", "failed_ttl"];
 // The counts of a status, and their keys in a state record.
@@ -114,11 +119,11 @@ const SYNONYMS =
     "shadow=taskname queue=groupname routingkey=groupname queue=group " +
     "queues=group q=group routingkey=group pause=group purge=group " +
     "countdown=starttime eta=starttime delay=starttime startdate=starttime " +
-    "expires=stoptime enddate=stoptime ttl=stoptime timelimit=timeout " +
-    "softtimelimit=timeout every=period repeatevery=period runevery=period " +
-    "crontab=cronline pattern=cronline repeat=cronline schedule=cronline " +
-    "tz=timezone retries=retryfailed maxretries=retryfailed " +
-    "attempts=retryfailed autoretryfor=retryon " +
+    "expires=stoptime enddate=stoptime ttl=stoptime defaulttimeout=timeout " +
+    "timelimit=timeout softtimelimit=timeout every=period " +
+    "repeatevery=period runevery=period crontab=cronline pattern=cronline " +
+    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed " +
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon " +
     "defaultretrydelay=retrydelay backoff=retrybackoff " +
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " +
     "removeoncomplete=resultttl failurettl=failedttl " +
@@ -132,12 +137,13 @@ const SYNONYMS =
     "revoke=stoptask remove=deletetask retry=requeue cancel=stop " +
     "revoke=stop ";
 
-module.exports = {ANNOUNCED, ARGS_BYTES_MAX, CALL_DEADLINE_MS, CAUSE_BYTES_MAX, CHUNK_BYTES_MAX,
-                  CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX, CHUNK_TIED_MAX,
-                  CONTEXT_BYTES_MAX, COUNTS, COUNT_MAX, CRONLINE_DEFAULTS, CRON_TEXT_LEN,
-                  CYCLE_NODES_MAX, DEPENDS_MAX, ERROR_BYTES_MAX, FIELDS, FRAME_BYTES_MAX,
-                  JOURNAL_BYTES_MAX, JOURNAL_STEPS_MAX, JSON_DEPTH_MAX, KEYRING_MAX, KEY_BYTES_MAX,
-                  LONG_S, MAP_CHILDREN_MAX, NEEDS, OUTPUT_BYTES_MAX, PARTS_MAX, RESULT_BYTES_MAX,
-                  SCRIPT_LIBRARY, SEAL_BYTES_MAX, SEAL_PLAIN_BYTES, SHOWN, SIGNAL_BYTES_MAX,
-                  STATE_BYTES_MAX, STEP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, STEP_VALUE_BYTES_MAX,
-                  STORED, SYNONYMS, TAGS_MAX, TASK_LIMITS_MAX, TEN_YEARS_S, WORD_BYTES_MAX};
+module.exports = {ANNOUNCED, ARGS_BYTES_MAX, ASKED_RETRIES_MAX, CALL_DEADLINE_MS, CAUSE_BYTES_MAX,
+                  CHUNK_BYTES_MAX, CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX,
+                  CHUNK_TIED_MAX, CONTEXT_BYTES_MAX, COUNTS, COUNT_MAX, CRONLINE_DEFAULTS,
+                  CRON_TEXT_LEN, CYCLE_NODES_MAX, DECLINED, DEPENDS_MAX, ERROR_BYTES_MAX, FIELDS,
+                  FRAME_BYTES_MAX, INHERITED, JOURNAL_BYTES_MAX, JOURNAL_STEPS_MAX, JSON_DEPTH_MAX,
+                  KEYRING_MAX, KEY_BYTES_MAX, LONG_S, MAP_CHILDREN_MAX, NEEDS, OUTPUT_BYTES_MAX,
+                  PARTS_MAX, RESULT_BYTES_MAX, SCRIPT_LIBRARY, SEAL_BYTES_MAX, SEAL_PLAIN_BYTES,
+                  SHOWN, SIGNAL_BYTES_MAX, STATE_BYTES_MAX, STEP_CHILDREN_MAX, STEP_NAME_BYTES_MAX,
+                  STEP_VALUE_BYTES_MAX, STORED, SYNONYMS, TAGS_MAX, TASK_LIMITS_MAX, TEN_YEARS_S,
+                  WORD_BYTES_MAX};

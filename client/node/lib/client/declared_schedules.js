@@ -72,4 +72,4 @@ async function syncAgain() {
             `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
 }
 
-module.exports = {notOfOneRun, syncAgain, syncSchedules};
+module.exports = {OF_THE_SCHEDULE, notOfOneRun, syncAgain, syncSchedules};

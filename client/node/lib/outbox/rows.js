@@ -8,9 +8,10 @@ const {idJoin, idMake} = require('../base/ids.js');
 const {jsonRead, jsonWrite} = require('../base/json.js');
 const {UNIQUE_ARGS} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
-const {notOfOneRun} = require('../client/declared_schedules.js');
+const {OF_THE_SCHEDULE, notOfOneRun} = require('../client/declared_schedules.js');
 const {registry} = require('../functions/registry.js');
 const {keysLoad} = require('../queueing/encryption.js');
+const {over} = require('../queueing/inheritance.js');
 const {taskMake} = require('../queueing/record.js');
 const {hooksQueue} = require('../runs/hooks.js');
 
@@ -88,8 +89,10 @@ function taskRead(token, text, ageMs, keys) {
     const own = objectRead(text);
     if (own === null)
         throw new Refused('INVALID', {task: 'must be a JSON object'});
-    const definition = registry.tasks.get(own.function);
-    const task = taskOf(definition ? withDefaults(definition, own) : own, token, keys);
+    const defaults = withGroupName(registry.tasks.get(own.function)?.defaults ?? {});
+    for (const name of OF_THE_SCHEDULE)
+        delete defaults[name];
+    const task = taskOf({...defaults, ...over(defaults, withGroupName(own))}, token, keys);
     if (task.options.start_time !== undefined)
         task.start = fromInsert(task.start, ageMs);
     task.stop = fromInsert(task.stop, ageMs);

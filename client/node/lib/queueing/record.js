@@ -5,13 +5,13 @@
 const {createHash} = require('node:crypto');
 
 const {Refused} = require('../base/errors.js');
-const {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
+const {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, DECLINED, FIELDS,
        STORED} = require('../base/generated.js');
-const {idJoin, idMake, limitStored, uniqueStored} = require('../base/ids.js');
+const {idJoin, idMake, limitStored, uniqueShown, uniqueStored} = require('../base/ids.js');
 const {jsonRead, jsonSorted, jsonWrite, realWrite} = require('../base/json.js');
 const {MODULE, UNIQUE_ARGS} = require('../base/option_names.js');
 const {cronNextMs, cronParse} = require('./cron.js');
-const {seal, sealDigest} = require('./encryption.js');
+const {keysLoad, seal, sealDigest} = require('./encryption.js');
 const {optionsRead, valueRead} = require('./options.js');
 
 const FORMS_KEPT = 256;
@@ -91,6 +91,9 @@ function rulesWrite(given) {
         if (f[name] !== undefined)
             rules.push(...(name === 'limits' ? f.limits.map(limitStored) : [f[name]])
                 .map((value) => `${key}=${value}`));
+    for (const [name, key] of DECLINED)
+        if (f[name] === false || f[name] === 0 || f[name]?.length === 0)
+            rules.push(`${key}=1`);
     return rules.join(' ');
 }
 
@@ -132,7 +135,7 @@ function textWrite(f, members = membersWrite(f)) {
     return `${f.function} {${joined(first, members)}}`;
 }
 
-/** @param {Record<string, any>} options @param {Record<string, any>} read
+/** @param {Record<string | symbol, any>} options @param {Record<string, any>} read
  * @returns {Form} */
 function formMake(options, read) {
     // With all members, so that the copies have one shape.
@@ -235,6 +238,17 @@ function taskMake(options, index = 0, keys = null, callHooks = null) {
     };
 }
 
+/** Makes the task unique, as its function demands.
+ * @param {any} task @param {string} rules what Redis has answered with UNIQUE
+ * @param {number} parts how many its group has */
+function taskInheritUnique(task, rules, parts) {
+    const [, named, rest] = /^unique=(\S*)(.*)$/.exec(rules) ?? [];
+    const key = named || uniqueKey({...task.options, unique: true}, keysLoad());
+    task.rules = `${task.rules.replace(/^watch=\d+$/, '')} unique=${key}${rest}`.trimStart();
+    if (task.options.id === undefined && parts > 1)
+        task.id = idJoin(task.id, uniqueShown(key));
+}
+
 // Gives the task a traceparent, unless it has one or no room.
 function taskTrace(task, traceparent) {
     const f = task.options;
@@ -284,4 +298,5 @@ function cronStart(task, nowMs) {
     task.start = String(first);
 }
 
-module.exports = {cronStart, dependOn, taskMake, taskSeal, taskTrace, valueDigest};
+module.exports = {cronStart, dependOn, rulesWrite, taskInheritUnique, taskMake,
+                  taskSeal, taskTrace, valueDigest};

@@ -10,6 +10,7 @@ const {CHUNK_BYTES_MAX, CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX,
 const {mayRetry} = require('../connection/scripts.js');
 const {batchesJoin} = require('./batch_join.js');
 const {parentPlace, parentsAreFar} = require('./parents.js');
+const {taskInheritUnique} = require('./record.js');
 
 const FLIGHT_MAX = 4; // full chunks in flight
 const WINDOW_MAX = 8192; // tasks in flight to several groups or parts
@@ -89,7 +90,7 @@ function rulesOf(groups, task) {
  * @param {import('../connection/routing.js').Groups} groups
  * @returns {string[]} */
 function chunkWords(groups, chunk) {
-    const args = [`${chunk.isAgain ? 1 : 0}${
+    const args = [`${chunk.isAgain ? 1 : 0}i${
         chunk.parts > 1 ? ` ${chunk.parts}` : ''}${chunk.tickets}`];
     for (const task of chunk.tasks)
         args.push(task.id, task.function, task.start, task.stop,
@@ -146,6 +147,9 @@ async function windowQueue(caller, groups, tasks, {place, isLast}, onDone) {
                 chunk.tasks.forEach((task) => there.add(task));
             } else if (Array.isArray(answer) && answer.length < 5) {
                 chunk.tasks.forEach((task) => there.add(task));
+            } else if (answer[2] === 'UNIQUE') { // The chunk has queued nothing, and goes out anew.
+                for (let k = 1; k + 3 < answer.length; k += 4)
+                    taskInheritUnique(chunk.tasks[Number(answer[k])], answer[k + 3], chunk.parts);
             } else if (Array.isArray(answer)) {
                 fault ??= chunkRefusal(chunk, answer);
             } else if (answer.code === 'PARTS') {

@@ -5,7 +5,8 @@ const {inspect, types} = require('node:util');
 
 const {ChildFailed, StepFailed} = require('../base/errors.js');
 const {OWN_FOLDER} = require('../base/files.js');
-const {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/generated.js');
+const {ASKED_RETRIES_MAX, ERROR_BYTES_MAX, OUTPUT_BYTES_MAX,
+       RESULT_BYTES_MAX} = require('../base/generated.js');
 const {TooLarge, isCircular, jsonWrite} = require('../base/json.js');
 const {CAUSES_MAX, cut, isError, SECRET, storedOf} = require('../base/stored_error.js');
 
@@ -15,6 +16,13 @@ const ERRORS_MAX = 5; // of an AggregateError
 const NO_TRY_LEFT = 'retry_failed leaves no try for this Retry';
 
 const finals = new WeakSet(), unruns = new WeakSet();
+
+/** Returns true if no try follows a Retry.
+ * @param {Record<string, any>} task @param {number} attempt
+ * @param {boolean} isLast no try follows any other error */
+function isLastAsk(task, attempt, isLast) {
+    return isLast && ('retry_failed' in task || attempt > ASKED_RETRIES_MAX);
+}
 
 /** Says that another try would end in the same error.
  * @template {Error} E @param {E} err @returns {E} */
@@ -160,5 +168,5 @@ function resultText(value, warn, remedy = '') {
     return text;
 }
 
-module.exports = {childCause, failureFrame, isFinal, markFinal, markUnrun, resultText,
+module.exports = {childCause, failureFrame, isFinal, isLastAsk, markFinal, markUnrun, resultText,
                   traceback};

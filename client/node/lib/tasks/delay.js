@@ -17,6 +17,7 @@ const {adapterOf, afterCommit} = require('../outbox/adapters.js');
 const {wakeAll} = require('../outbox/outbox.js');
 const {rowMake, rowWrite, withDefaults} = require('../outbox/rows.js');
 const {INSERT} = require('../outbox/statements.js');
+const {over} = require('../queueing/inheritance.js');
 const {taskTrace} = require('../queueing/record.js');
 const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
@@ -90,9 +91,10 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             const [args, keyed] = await prepared(given);
             return withModule({...keyed, function: name, args});
         }},
-        options: (more) =>
-            methodsMake(definition, optionsJoin(declared, more), clientGet,
-                        optionsJoin(chosen, more)),
+        options(given) {
+            const more = over(definition.defaults, optionsJoin({}, given));
+            return methodsMake(definition, {...declared, ...more}, clientGet, {...chosen, ...more});
+        },
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
             const client = clientGet();

@@ -5,6 +5,7 @@
 const {groupOf, inSnakeCase} = require('../base/option_names.js');
 const {nameMake} = require('../functions/registry.js');
 const {schemaCheck} = require('../functions/typed_values.js');
+const {ofFunction} = require('../queueing/inheritance.js');
 
 /** @typedef {object} Definition
  * @property {string} name
@@ -63,6 +64,7 @@ function definitionRead(file, given, second, third) {
         settings[key] = defaults[key];
         delete defaults[key];
     }
+    Object.assign(settings, ofFunction(defaults));
     const [schemas, retryOn] = [schema, retried].map((one) =>
         one === undefined ? undefined : [one].flat());
     schemas?.forEach((one) => schemaCheck(`task ${name}: schema`, one));

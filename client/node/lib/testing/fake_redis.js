@@ -6,7 +6,9 @@ const {createHash} = require('node:crypto');
 
 const {StintError} = require('../base/errors.js');
 const {luaText, optionalPackage} = require('../base/files.js');
+const {registry} = require('../functions/registry.js');
 const {cronNextMs, cronParse} = require('../queueing/cron.js');
+const {rulesOf} = require('../queueing/inheritance.js');
 
 class ReplyError extends Error {}
 
@@ -39,16 +41,25 @@ async function serverMake() {
     lua.doStringSync('serve = assert(loadstring(text))(rules, sha1hex, cronNext)');
     const serve = lua.global.get('serve');
     let isClosed = false;
+    /** @type {import('../tasks/settings.js').Definition[]} */
+    let declared = [];
+    /** @type {Call} */
+    const call = (...words) => {
+        if (isClosed)
+            throw new StintError('STATE', 'this test has ended');
+        const all = [...registry.tasks.values()];
+        if (all.length !== declared.length || all.some((one, i) => one !== declared[i])) {
+            declared = all;
+            call('DECLARE', ...all.flatMap(({name, defaults}) => [name, rulesOf(defaults)]));
+        }
+        const [why, reply] = JSON.parse(serve(words.map((word) =>
+            `${String(word).replace(/[%\0\n]/g, encodeURIComponent)}\n`).join('')));
+        if (why !== null)
+            throw new ReplyError(why);
+        return reply;
+    };
     return {
-        call(...words) {
-            if (isClosed)
-                throw new StintError('STATE', 'this test has ended');
-            const [why, reply] = JSON.parse(serve(words.map((word) =>
-                `${String(word).replace(/[%\0\n]/g, encodeURIComponent)}\n`).join('')));
-            if (why !== null)
-                throw new ReplyError(why);
-            return reply;
-        },
+        call,
         close() {
             isClosed = true;
             lua.global.close();

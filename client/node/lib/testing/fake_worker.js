@@ -8,6 +8,7 @@ const {jsonRead, jsonWrite} = require('../base/json.js');
 const {timeWrite} = require('../base/time.js');
 const {warnOnce} = require('../base/warn.js');
 const {objectRead, stateRead, stepRead} = require('../control/status.js');
+const {registry} = require('../functions/registry.js');
 const {keysLoad, seal} = require('../queueing/encryption.js');
 const {answerFrame} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
@@ -16,6 +17,7 @@ const {allsWatch} = require('../workflows/branches/failed_alls.js');
 const {racesWatch} = require('../workflows/branches/racing_waits.js');
 const {warn} = require('../workflows/warn.js');
 
+const TIMEOUT_ADVICE = ': to allow more, give the function or the task a timeout';
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
                   timeout: 'TIMEOUT', stopped: 'STOPPED'};
 const REPLAYED_STEPS_MAX = 100; // Each replay reads all steps before it.
@@ -27,6 +29,7 @@ class Held {
     #isOver = false;
     #replays;
     #mustLeave = false; // for a replay
+    #hasDefaultTimeout;
     #hasRetry = false; // A step waits for one.
     #payload; // as it was queued
     #deadline;
@@ -46,13 +49,15 @@ class Held {
         this.#replays = replays;
         const {fence, next, start, rules} = stateRead(record);
         const {failed = 0, past = 0, retry = 0, run = 0, begin = next} = rules;
+        const timeout = objectRead(text, fn).timeout ?? registry.tasks.get(fn)?.settings.timeout;
+        this.#hasDefaultTimeout = timeout === undefined;
         const task = {
-            args: [], vars: {}, task_name: fn, timeout: 60, ...objectRead(text, fn),
+            args: [], vars: {}, task_name: fn, timeout: timeout ?? 60, ...objectRead(text, fn),
             function: fn, id, group_name: group, fence: Number(fence),
             attempt: failed - past + 1, is_last_attempt: retry !== -1 && failed - past >= retry,
             run_id: `${id}@${fence}`, times_run: run,
             times_failed: failed, start_time: timeWrite(begin)};
-        if (retry !== 0)
+        if ('retry' in rules)
             task.retry_failed = retry;
         if (Math.floor(rules.level ?? 0) !== 0)
             task.priority = Math.floor(rules.level);
@@ -220,14 +225,16 @@ class Held {
             frame = {type: 'timeout', error: frame.error, retry: 'never'};
         else if ('after' in frame && !(typeof frame.after === 'number' && frame.after >= 0))
             frame = {type: 'failed', error: 'again: after must be a number of seconds'};
-        const {type, result, error, retry, after, signal, state, start_over: given} = frame;
+        const {type, result, retry, after, signal, state, start_over: given} = frame;
+        const error = reason === 'timeout' && this.#hasDefaultTimeout && !Run.isWorkflow(this.run)
+            ? frame.error + TIMEOUT_ADVICE : frame.error;
         const cause = Buffer.byteLength(frame.cause ?? '') <= CAUSE_BYTES_MAX ? frame.cause : undefined;
         this.#call('END', this.#name, STATUSES[type],
                    this.#encode({result, cause, error, output: this.#output || null,
                                  ...frame.error_class && {error_class: frame.error_class}}),
                    error ?? '', retry ?? after ?? '',
                    given ? 'over' : frame.left ? 'next' : frame.workflow ? 'flow' : signal ? 'signal' : '',
-                   type === 'timeout' ? this.#encode({error, timeout: true})
+                   type === 'timeout' ? this.#encode({error: frame.error, timeout: true})
                    : given ? this.#payloadWith(given)
                    : state === undefined ? '' : this.#encode({state}));
     }

@@ -12,7 +12,8 @@ const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled, valueWrite} = require('../functions/typed_values.js');
 const {hooksAround} = require('../runs/hooks.js');
-const {childCause, failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
+const {childCause, failureFrame, isFinal, isLastAsk, markFinal,
+       resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches/outside_awaits.js');
 const {CHECKS_AGAIN, changeWarn} = require('../workflows/values/step_values.js');
@@ -63,7 +64,8 @@ function resultFrame({result}, run, value) {
 
 /** @param {Run} run @param {unknown} thrown */
 function failureOf(run, thrown) {
-    const frame = failureFrame(thrown, run.task.is_last_attempt && !Run.isWorkflow(run));
+    const frame = failureFrame(thrown, !Run.isWorkflow(run) &&
+        isLastAsk(run.task, run.task.attempt, run.task.is_last_attempt));
     if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
         frame.retry = 'never';

@@ -40,6 +40,7 @@ STEP_VALUE_BYTES_MAX = 524288
 STEP_CHILDREN_MAX = 250
 JOURNAL_BYTES_MAX = 16777216
 MAP_CHILDREN_MAX = 50000
+ASKED_RETRIES_MAX = 20
 SCRIPT_LIBRARY = 6
 
 
@@ -64,7 +65,7 @@ FIELDS = {
     'task_name': Field('LABEL', 'must be 1 to 128 bytes of text without control characters'),
     'group_name': Field('GROUP', 'must be 1 to 128 of A-Za-z0-9_.-'),
     'start_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'),
-    'stop_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch', least=631152000),
+    'stop_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'),
     'timeout': Field('TIMEOUT', 'must be a number of seconds > 0, at most ten years', most=315576000),
     'repeats': Field('COUNT', 'must be a whole number >= 0 (0: without end)', most=1000000000000000, default=1, rule='repeats'),
     'period': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=60, rule='period', is_as_given=True),
@@ -109,6 +110,10 @@ NEEDS = {'timezone': (('cronline',), 'has no meaning without a cronline'), 'on_d
 STORED = ('task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 'limits', 'traceparent', 'durability', 'sync_output', 'caller', 'after_batch', 'batch')
 # Those of them that the script queue_task is told, and under which key.
 ANNOUNCED = {'cronline': 'cron', 'caller': 'caller', 'limits': 'limit', 'after_batch': 'behind', 'batch': 'batch'}
+# The options that a task has from its function, unless it names them.
+INHERITED = ('period', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'result_ttl', 'discard_results', 'max_crashes', 'limits', 'unique', 'unique_for', 'on_duplicate', 'failed_ttl')
+# The rules by which a task says that it names a default that is not stored.
+DECLINED = {'discard_results': 'retain', 'limits': 'unbound', 'unique': 'plural', 'unique_for': 'plural'}
 # The options that a status shows after its own fields.
 SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl')
 # The counts of a status, and their keys in a state record.
@@ -119,11 +124,11 @@ SYNONYMS = (
     "shadow=taskname queue=groupname routingkey=groupname queue=group "
     "queues=group q=group routingkey=group pause=group purge=group "
     "countdown=starttime eta=starttime delay=starttime startdate=starttime "
-    "expires=stoptime enddate=stoptime ttl=stoptime timelimit=timeout "
-    "softtimelimit=timeout every=period repeatevery=period runevery=period "
-    "crontab=cronline pattern=cronline repeat=cronline schedule=cronline "
-    "tz=timezone retries=retryfailed maxretries=retryfailed "
-    "attempts=retryfailed autoretryfor=retryon "
+    "expires=stoptime enddate=stoptime ttl=stoptime defaulttimeout=timeout "
+    "timelimit=timeout softtimelimit=timeout every=period "
+    "repeatevery=period runevery=period crontab=cronline pattern=cronline "
+    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed "
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon "
     "defaultretrydelay=retrydelay backoff=retrybackoff "
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
     "removeoncomplete=resultttl failurettl=failedttl "

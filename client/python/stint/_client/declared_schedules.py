@@ -13,7 +13,7 @@ from .._functions.registry import Handler, registry
 from .default_client import default_client
 
 # The options that belong to a function's schedule, and not to its other tasks.
-_OF_THE_SCHEDULE = frozenset({
+OF_THE_SCHEDULE = frozenset({
     "id", "cronline", "timezone", "missed", "repeats", "prevent_drift",
     "on_failure", "start_time", "stop_time"})
 
@@ -57,7 +57,7 @@ def not_of_one_run(handler: Handler, given: Collection[str]) -> frozenset[str]:
     is_run = {"cronline", "period", "repeats"}.isdisjoint(given) and (
         "cronline" in own or "period" in own and (
             own.get("repeats") == 0 or "id" in own and "repeats" not in own))
-    return _OF_THE_SCHEDULE.difference(given) if is_run else frozenset()
+    return OF_THE_SCHEDULE.difference(given) if is_run else frozenset()
 
 
 def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,

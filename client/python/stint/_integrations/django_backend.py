@@ -42,7 +42,7 @@ def _serve(one: Any, defaults: dict[str, Any]) -> None:
         _declared[name] = one
     if known is None:
         given = {**defaults, **getattr(one, "stint_options", {})}
-        of_function = {"default_timeout": given.get("timeout") or _NO_TIMEOUT_S,
+        of_function = {"timeout": given.get("timeout") or _NO_TIMEOUT_S,
                        **{k: given[k] for k in given.keys() - of_tasks(given)}}
         try:
             task(name=name, **of_function)(

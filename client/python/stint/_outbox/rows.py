@@ -13,8 +13,9 @@ from .._base import ids, json as _json
 from .._base.errors import Refused
 from .._base.generated import JSON_DEPTH_MAX
 from .._base.time import time_write
-from .._client.declared_schedules import not_of_one_run
+from .._client.declared_schedules import OF_THE_SCHEDULE, not_of_one_run
 from .._functions.registry import Handler, handlers
+from .._queueing import inheritance
 from .._queueing.encryption import Keys, keys_load
 from .._queueing.record import Task
 from .._runs.hooks import hooked
@@ -67,7 +68,10 @@ def task_read(token: str, text: str, age_ms: int, keys: Keys | None) -> Task:
     if "group" in own:
         own.setdefault("group_name", own["group"])
     handler = handlers.get(str(own.get("function")))
-    options = _given(with_defaults(handler, own) if handler else own)
+    defaults = handler.defaults if handler else {}
+    options = _given({**{name: value for name, value in defaults.items()
+                         if name not in OF_THE_SCHEDULE},
+                      **inheritance.over(defaults, own)})
     t = Task(options, 0, keys, new_id=token)
     if "start_time" in options:
         t.start = _from_insert(t.start, age_ms)

@@ -13,11 +13,11 @@ from typing import Any
 from .._base import ids, json as _json
 from .._base.errors import Refused
 from .._base.generated import (ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX,
-                               CRONLINE_DEFAULTS, FIELDS, STORED, TAGS_MAX,
-                               Field)
+                               CRONLINE_DEFAULTS, DECLINED, FIELDS, STORED,
+                               TAGS_MAX, Field)
 from .._base.module_key import MODULE, without_module
 from . import cron
-from .encryption import Keys
+from .encryption import Keys, keys_load, unseal
 from .options import CHECKS, Options, Wrong, options_read
 
 FORMS_KEPT = 256
@@ -81,7 +81,7 @@ def _rule_value(field: Field, value: Any) -> str:
     return ("%.5f" % value).rstrip("0").rstrip(".")
 
 
-def _rules(f: Options) -> str:
+def rules_write(f: Options) -> str:
     """Writes KEY=VALUE for each rule that is stored."""
     if "cronline" in f:  # the script is told only that there is one
         f = {**CRONLINE_DEFAULTS, **f, "cronline": "1"}
@@ -97,6 +97,8 @@ def _rules(f: Options) -> str:
             values = (map(ids.limit_stored, f[name]) if name == "limits"
                       else [f[name]])
             rules += ["%s=%s" % (ANNOUNCED[name], value) for value in values]
+    rules += [rule + "=1" for name, rule in DECLINED.items()
+              if name in f and not f[name]]
     return " ".join(rules)
 
 
@@ -126,7 +128,7 @@ class Form:
         #: The attributes with which each Task begins.
         self.fields = {
             "id": f.get("id"), "made": "id" not in f, "function": f["function"],
-            "group": f.get("group_name", "main"), "rules": _rules(f),
+            "group": f.get("group_name", "main"), "rules": rules_write(f),
             "start": f.get("start_time", "+0"), "stop": f.get("stop_time", ""),
             "is_simple": f.keys() <= _SIMPLE, "may_share": f.keys() <= _SHARED,
             "depends": f.get("depends_on", []), "cronline": f.get("cronline"),
@@ -243,13 +245,28 @@ class Task:
         key = self.form.options.get("unique")
         if not isinstance(key, str):
             key = unique_key(self.function, args, vars, keys)
-            self.rules = _rules({**self.form.options, "unique": key})
+            self.rules = rules_write({**self.form.options, "unique": key})
             if ".0" in args or ".0" in vars:  # Older data has another key.
                 former = unique_key(self.function, args, vars, keys,
                                     as_spelled=True)
                 self.rules += "" if former == key else " former=" + former
         if self.made:
             self.id = ids.id_join(self.id, key)
+
+    def inherit_unique(self, rules: str, parts: int) -> None:
+        """Makes the task unique, as its function demands. `rules` is what Redis
+        has answered with UNIQUE. `parts` says how many its group has."""
+        key, blank, rest = rules.removeprefix("unique=").partition(" ")
+        if not key:
+            own = json.loads(self.text.partition(b" ")[2])
+            if "sealed" in own:
+                own = unseal(own["sealed"], self.function)
+            key = unique_key(self.function, _json.dumps(own.get("args", [])),
+                             _json.dumps(own.get("vars", {})), keys_load())
+        self.rules = f"{self.rules} unique={key}{blank}{rest}".lstrip()
+        self.watch = ""
+        if self.made and parts > 1:
+            self.id = ids.id_join(self.id, ids.unique_shown(key))
 
     def size(self) -> int:
         size = len(self.text) + 1024

@@ -68,7 +68,7 @@ class Chunk:
 def call_words(link: Link, tasks: list[Task], again: bool, parts: int,
                permits: str = "") -> list[Any]:
     """Returns the arguments of the script queue_task."""
-    head = "1" if again else "0"
+    head = "1i" if again else "0i"
     if parts > 1:
         head = "%s %d" % (head, parts)
     words: list[Any] = [head + permits]
@@ -110,6 +110,16 @@ def queued_note(tasks: list[Task], reply: list[Any]) -> None:
         t.duplicate = reply[i + 1], reply[i + 3]
 
 
+def _are_made_unique(tasks: list[Task], reply: list[Any], parts: int) -> bool:
+    """Gives unique keys to the tasks whose functions demand one. If there are
+    any, the call has queued nothing."""
+    if len(reply) < 5 or reply[2] != "UNIQUE":
+        return False
+    for i in range(1, len(reply) - 3, 4):
+        tasks[int(reply[i])].inherit_unique(reply[i + 3], parts)
+    return True
+
+
 def simple_outcome(reply: list[Any]) -> Failed | None:
     is_queued = 0 < len(reply) < 5
     return None if is_queued else Failed("INVALID", "a task was refused")
@@ -124,7 +134,8 @@ def try_alone(link: Link, part: str, parts: int, t: Task) -> Failed | None:
         return why
     if len(reply) < 5:
         return None
-    if t.watch:  # Redis may have refused only that.
+    # Redis may have refused only the watch.
+    if _are_made_unique([t], reply, parts) or t.watch:
         return simple_outcome(reply)
     queued_note([t], reply)
     return None
@@ -196,6 +207,9 @@ class Flight:
                 tries += 1
                 if not self.link.deadline.pause(tries):
                     raise why.as_error() from why.__cause__
+                continue
+            if _are_made_unique(chunk.tasks, reply, chunk.parts):
+                chunks = self._deal([t for one in chunks for t in one.tasks])
                 continue
             self._judge(chunk, reply)
             self.link.deadline.restart()

@@ -17,7 +17,8 @@ from .._base import json as _json
 from .._base import stored_error
 from .._base.errors import ChildFailed, StepFailed
 from .._base.files import PACKAGE
-from .._base.generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
+from .._base.generated import (ASKED_RETRIES_MAX, ERROR_BYTES_MAX,
+                               JSON_DEPTH_MAX, RESULT_BYTES_MAX)
 from .._functions.registry import Errors, Handler
 from .._functions.typed_values import Codec
 from .exits import exit_code
@@ -166,7 +167,15 @@ def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
             out, error_class="builtins.SystemExit")
     if isinstance(e, KeyboardInterrupt):
         return dict(failed(e), signal=int(signal.SIGINT))
-    return _run_failed(e, run, handler, run._is_last and run._flow is None)
+    return _run_failed(e, run, handler, run._flow is None
+                       and is_last_ask(run, run._attempt, run._is_last))
+
+
+def is_last_ask(run: Run, attempt: int, is_last: bool) -> bool:
+    """Returns True if no try follows a Retry. `is_last` says that none follows
+    any other error."""
+    return is_last and ("retry_failed" in run.task
+                        or attempt > ASKED_RETRIES_MAX)
 
 
 def final(e: Exception) -> Exception:

@@ -43,8 +43,8 @@ class Cancelled(BaseException):
 
 class Retry(Exception):
     """Raise this to fail the run, and to start the next retry `after` that many
-    seconds, or at once. It adds no retries to those that retry_failed
-    allows."""
+    seconds, or at once. A task that has retry_failed gets no more retries than
+    that allows. Any other task is retried up to 20 times in a row."""
 
     def __init__(self, text: str = "", *, after: float = 0) -> None:
         if not (after >= 0 and math.isfinite(after)):

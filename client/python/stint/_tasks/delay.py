@@ -27,6 +27,7 @@ from .._functions.signature import Arguments
 from .._outbox import adapters, rows
 from .._outbox.outbox import wake_all
 from .._outbox.statements import INSERT
+from .._queueing import inheritance
 from .._queueing.option_types import Options
 from .._queueing.options import defaults_read
 from .._queueing.record import Form
@@ -67,8 +68,9 @@ class Call(Generic[P, R]):
         return self._handler.name
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
-        """Returns a copy with these options, too. None drops a default."""
-        more = defaults_read(options)
+        """Returns a copy with these options, too. None drops a default.
+        Limits are added to those of the function."""
+        more = inheritance.over(self._handler.defaults, defaults_read(options))
         return Call(self._handler, {**self._declared, **more},
                     self._given.union(more))
 

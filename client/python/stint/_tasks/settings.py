@@ -28,9 +28,6 @@ class Settings(Options, total=False):
 
     #: Only these exceptions are retried. Retry and timeouts always are.
     retry_on: type[BaseException] | Errors | None
-    #: The timeout of tasks that have none. Unlike `timeout`, it also holds for
-    #: tasks that were queued by the function's name.
-    default_timeout: float | timedelta | None
     #: The seconds from cancelling a run to killing its process.
     grace: float | timedelta | None
     #: The process is replaced after this many runs of the function.
@@ -43,10 +40,6 @@ class Settings(Options, total=False):
 def _seconds(v: Any) -> float | None:
     v = v.total_seconds() if isinstance(v, timedelta) else v
     return v if type(v) in (int, float) and 0 <= v < float("inf") else None
-
-
-def _timeout(v: Any) -> float | None:
-    return _seconds(v) or None
 
 
 def _count(v: Any) -> int | None:
@@ -67,7 +60,6 @@ def _collect(v: Any) -> dict[str, Any] | None:
 
 
 _READERS = {
-    "default_timeout": (_timeout, "must be a number of seconds > 0"),
     "grace": (_seconds, "must be a number of seconds >= 0"),
     "max_tasks": (_count, "must be a whole number >= 1"),
     "max_rss": (_size, 'must be bytes, or a string such as "512M"'),
@@ -88,8 +80,6 @@ def settings_take(options: dict[str, Any], collect: Any) -> dict[str, Any]:
                 errors[name] = text
     if errors:
         raise Refused(errors)
-    if "default_timeout" in settings:  # as the protocol calls it
-        settings["timeout"] = settings.pop("default_timeout")
     return settings
 
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
 from .._client.job import Job
 from .._control.declaring import Declared
 from .._functions.registry import Handler, registry
+from .._queueing import inheritance
 from .._queueing.option_types import Options
 from .._runs import run
 from .delay import Call, P, R
@@ -105,7 +106,8 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
          collect: bool | Collect = False, **options: Any) -> Any:
     """Lets workers run the function, under its own name or under `name`, and
     makes it a TaskFunction. The options are the defaults of its tasks, or else
-    the `Settings` of the function.
+    the `Settings` of the function. Its timeout, retries, retention, limits and
+    `unique` also hold for tasks that are queued by its name.
 
     `cancel` says how a run learns that it has to end. With "raise", Cancelled
     is raised in the function. With "poll", the function asks
@@ -118,6 +120,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
     retry_on = retry_on_read(options.pop("retry_on", None))
     settings = settings_take(options, collect)
     defaults = task_defaults_read(options)
+    settings.update(inheritance.of_function(defaults))
 
     def decorate(fn: Any) -> Any:
         if not callable(fn):

@@ -11,7 +11,8 @@ from typing import Any
 
 from .._base.errors import Error
 from .._connection.scripts import Library
-from .._queueing import cron
+from .._functions.registry import Handler, handlers
+from .._queueing import cron, inheritance
 
 
 class ResponseError(Exception):
@@ -45,11 +46,17 @@ class Server:
                         "'lupa>=2'", "SYSTEM") from None
         path = Path(library.path)
         self._lock = threading.Lock()
+        self._declared: dict[str, Handler] = {}
         self._serve = lupa.LuaRuntime(encoding=None).execute(
             path.with_name("testing.lua").read_bytes(), path.read_bytes(),
             _sha1hex, _cron_next)
 
     def call(self, *words: object) -> Any:
+        if self._declared != handlers:
+            self._declared = dict(handlers)
+            self.call("DECLARE", *(
+                word for name, handler in self._declared.items()
+                for word in (name, inheritance.rules_of(handler.defaults))))
         with self._lock:
             text = self._serve(b"".join(map(_line, words)))
         why, reply = json.loads(text.decode("utf-8", "replace"))

@@ -25,6 +25,7 @@ from .fake_redis import ResponseError, Server
 
 _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
              "timeout": "TIMEOUT", "stopped": "STOPPED"}
+_TIMEOUT_ADVICE = ": to allow more, give the function or the task a timeout"
 REPLAYED_STEPS_MAX = 100  # Each replay reads all steps before it.
 
 
@@ -51,8 +52,11 @@ class Held:
         self.far_ms = 0  # the latest time that its sleeps and waits have named
         st = State(record)
         attempt = st.rule("failed") - st.rule("past") + 1
+        own = {**handlers[function].settings, **_object(text, function)}
+        self._has_default_timeout = "timeout" not in own
         task = {
-            "args": [], "vars": {}, "task_name": function, "timeout": 60,
+            "args": [], "vars": {}, "task_name": function,
+            "timeout": own.get("timeout", 60),
             **_object(text, function), "function": function, "id": id,
             "group_name": group, "fence": int(st.fence),
             "attempt": attempt,
@@ -60,7 +64,7 @@ class Held:
             "run_id": "%s@%s" % (id, st.fence), "times_run": st.rule("run"),
             "times_failed": st.rule("failed"),
             "start_time": time_write(st.rule("begin") or st.next_ms)}
-        if st.rule("retry"):
+        if "retry" in st.rules:
             task["retry_failed"] = st.rule("retry")
         if priority := int(float(st.rules.get("level", 0)) // 1):
             task["priority"] = priority
@@ -246,6 +250,9 @@ class Held:
             frame = {"type": reason, "error": reason if reason == "stopped"
                      else "timeout after %.12g s" % self._timeout_s}
             state = self._encode(error=frame["error"], timeout=True)
+            if reason == "timeout" and self._has_default_timeout and \
+                    self.run._flow is None:
+                frame["error"] += _TIMEOUT_ADVICE
         elif frame.get("timeout"):
             frame = dict(type="timeout", error=frame["error"], retry="never")
         elif "start_over" in frame:

@@ -106,7 +106,7 @@ def _serve(name: str, module: str, timeout: float,
 
     function.__module__ = module
     if name not in _functions:
-        task(name=name, default_timeout=timeout)(function)
+        task(name=name, timeout=timeout)(function)
     if runs_once:
         handlers[name].settings["irreplaceable"] = True
     _functions[name] = perform

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Reads the timeout and the retries that a step has of its own.
 'use strict';
-const {TEN_YEARS_S} = require('../../base/generated.js');
+const {ASKED_RETRIES_MAX, TEN_YEARS_S} = require('../../base/generated.js');
 const {timeRead} = require('../../base/time.js');
 const {registry} = require('../../functions/registry.js');
 const {valueRead} = require('../../queueing/options.js');
@@ -55,9 +55,11 @@ function rulesRead(name, options) {
 }
 
 /** Returns the detail of a failure. A Retry chooses the delay.
- * @param {Rules} rules @param {number | 'now' | undefined} advice `retry` of the frame "failed" */
-function detailOf(rules, advice) {
-    return advice === undefined ? rules.detail : ` retry=${rules.retries ?? ''},${
+ * @param {Record<string, any>} task @param {Rules} rules
+ * @param {number | 'now' | undefined} advice `retry` of the frame "failed" */
+function detailOf(task, rules, advice) {
+    const retries = rules.retries ?? ('retry_failed' in task ? '' : ASKED_RETRIES_MAX);
+    return advice === undefined ? rules.detail : ` retry=${retries},${
         advice === 'now' ? 0 : msOf(Math.min(advice, TEN_YEARS_S))},1,0`;
 }
 

@@ -7,7 +7,7 @@ import math
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from ..._base.generated import TEN_YEARS_S
+from ..._base.generated import ASKED_RETRIES_MAX, TEN_YEARS_S
 from ..._functions.registry import Errors, Handler, handlers
 from ..._queueing.options import each_read
 from ..._runs.run import Retry, Run
@@ -68,8 +68,10 @@ def raised_option(run: Run, rules: Rules, is_timeout: bool) -> str:
     return ""
 
 
-def detail_of(rules: Rules, error: Exception) -> str:
+def detail_of(run: Run, rules: Rules, error: Exception) -> str:
     """Returns the detail of a failure. A Retry chooses the delay."""
     if isinstance(error, Retry):
-        return _detail(rules.retries, _ms(min(error.after, TEN_YEARS_S)), 1, 0)
+        has_none = rules.retries is None and "retry_failed" not in run.task
+        return _detail(ASKED_RETRIES_MAX if has_none else rules.retries,
+                       _ms(min(error.after, TEN_YEARS_S)), 1, 0)
     return rules.detail

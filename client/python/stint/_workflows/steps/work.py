@@ -225,9 +225,11 @@ def _retry_of(flow: Workflow, name: str, step: Step,
 def _frame_of(flow: Workflow, name: str, rules: Rules,
               error: Exception) -> dict[str, Any]:
     handler = handlers.get(flow.run.function)
+    attempt, is_last = try_of(flow, name, rules)
+    if rules.retries is None:
+        is_last = outcome.is_last_ask(flow.run, attempt, is_last)
     return outcome.failed(error, rules.retry_on if rules.retry_on is not None
-                          else handler.retry_on if handler else None,
-                          try_of(flow, name, rules)[1])
+                          else handler.retry_on if handler else None, is_last)
 
 
 async def _await_rest(flow: Workflow, name: str, rules: Rules,
@@ -258,7 +260,7 @@ async def _fail(flow: Workflow, manner: Manner, name: str, took: str,
     step = await flow.journal.ask(
         manner, "fail", name,
         took + (" never" if frame.get("retry") == "never"
-                else detail_of(rules, e) if flow.run._has_steps
+                else detail_of(flow.run, rules, e) if flow.run._has_steps
                 else ""),
         json.dumps(value, ensure_ascii=False, separators=(",", ":")))
     if step["status"] == "RETRYING":

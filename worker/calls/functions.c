@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT */
+/* Declares the options of our functions to a group: features/functions.lua. We
+ * take no task of the group until Redis has them, because a task that was queued
+ * earlier gets its limits and retries only when a worker takes it. */
+#include "calls/calls.h"
+
+#include <stdlib.h>
+
+#include "err.h"
+#include "task/function_options.h"
+
+#define CALL_MAX 256 /* functions in one call */
+
+static void on_declared(const struct redisReply *reply,
+                        const struct stint_err *err, void *arg)
+{
+    struct worker_group *g = arg;
+    g->functions.n_calls--;
+    if (reply == NULL) {
+        g->functions.are_sent = 0;
+        call_failed(g->worker, g, err, "declare_functions");
+    }
+    worker_wake(g->worker);
+}
+
+static void functions_send(struct worker_group *g,
+                           const struct task_type *types, int n)
+{
+    char *rules[CALL_MAX];
+    struct args a;
+    args_init(&a);
+    for (int i = 0; i < n; i++) {
+        rules[i] = function_options_rules(types[i].options);
+        check(rules[i] != NULL);
+        args_add_str(&a, types[i].name);
+        args_add_str(&a, rules[i]);
+    }
+    g->functions.n_calls++;
+    script_call(g->worker->redis.caller, SCRIPT_DECLARE_FUNCTIONS, g->name, &a,
+                on_declared, g);
+    args_close(&a);
+    while (n > 0)
+        free(rules[--n]);
+}
+
+void call_declare_functions(struct worker *w, struct worker_group *g)
+{
+    const struct config *c = w->config;
+    g->functions.are_sent = 1;
+    for (int i = 0; i < c->n_types; i += CALL_MAX)
+        functions_send(g, c->types + i,
+                       c->n_types - i < CALL_MAX ? c->n_types - i : CALL_MAX);
+}
