@@ -104,10 +104,12 @@ static void check_move(struct sim *s, const struct sim_call_view *c,
     if (sim_limits_is_gate(t) || (strcmp(c->verb, "stop_task") == 0 &&
                                   t->before.doomed_ms != 0 && *to == 'S'))
         return;
-    /* A declaration gives a new key or an owner also to a task that has ended. */
+    /* A declaration gives a new key or an owner also to a task that has ended. It
+     * changes a stopped schedule, which stays so. */
     if (leaves_status(c->verb) && strcmp(from, to) == 0 &&
         (t->ended == NULL || (strcmp(c->verb, "queue_task") == 0 &&
                               (t->rec.seal != t->before.seal ||
+                               strcmp(c->argv[0], "stopped") == 0 ||
                                strstr(t->text, " owner=") != NULL))))
         return;
     for (size_t i = 0; i < sizeof(moves) / sizeof(*moves); i++) {
