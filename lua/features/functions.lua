@@ -15,6 +15,7 @@ local fields = require 'base.fields'
 local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local texts = require 'base.texts'
 local request = require 'task.request'
 local limits = require 'features.limits'
@@ -70,6 +71,13 @@ local function read_once(w, fn)
         w.functions[fn] = read(w.base, fn)
     end
     return w.functions[fn]
+end
+
+-- Returns true if live workers offer the function's name from different modules
+-- (features/namesakes.lua). The declaration may then be that of another service. So a task that
+-- names its module inherits nothing: delay() has given it the options of its own function.
+local function is_shared(base, fn)
+    return redis.pcall('HGET', base .. keys.NAMESAKES, fn) == '1'
 end
 
 -- Returns a true value if the function has options that its tasks inherit.
@@ -152,7 +160,7 @@ end)
 -- key, because that may need its encryption key, and the key decides the task's part. So if tasks
 -- have to become unique, this returns the reply that tells the client so.
 function functions.complete_rules(base, argv, now_us)
-    local fn, text, given, rules, unique, reply, known
+    local fn, text, given, rules, unique, reply, known, shared
     for at = 6 + request.RULES, #argv, 6 do
         local its_fn, its_rules = argv[at - 3], argv[at]
         if its_fn ~= fn or its_rules ~= given then
@@ -162,6 +170,10 @@ function functions.complete_rules(base, argv, now_us)
                 if text == nil then
                     text = read(base, fn)
                     known[fn] = text
+                    if text and text ~= '' and is_shared(base, fn) then
+                        shared = shared or {}
+                        shared[fn] = true
+                    end
                 end
             end
             given = its_rules
@@ -174,7 +186,9 @@ function functions.complete_rules(base, argv, now_us)
                 rules, unique = joined(given, functions.FOLLOWS), nil
             end
         end
-        if unique then
+        if shared and shared[fn] and payloads.option(argv[at + 1], 'module') then
+            argv[at] = given
+        elseif unique then
             reply = reply or {num(now_us)}
             local n = #reply
             reply[n + 1], reply[n + 2] = num((at - request.RULES) / 6 - 1), 'UNIQUE'

@@ -65,6 +65,17 @@ TEST(test_a_caller_that_drops_defaults_inherits_nothing)
     assert_string_equal(rules_field("b", "retry"), "");
 }
 
+TEST(test_a_task_of_delay_inherits_nothing_from_a_namesake)
+{
+    declare("retry=5");
+    (void)ASK("offer_modules", "w1", "f=billing ");
+    (void)ASK("offer_modules", "w2", "f=users ");
+    EXPECT("", "queue_task", "0i", "a", "f", "+0", "", "",
+           "{\"module\":\"users\"}", "b", "f", "+0", "", "", "{}");
+    assert_string_equal(rules_field("a", "retry"), "");
+    assert_string_equal(rules_field("b", "retry"), "5");
+}
+
 TEST(test_a_plain_task_of_a_plain_function_needs_no_record)
 {
     declare("");
