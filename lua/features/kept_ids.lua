@@ -227,7 +227,7 @@ end
 
 -- Holds the task if something needs it, and returns true then.
 local function hold_if_needed(w, id, r, now)
-    local need, key = needs.of(w, id, r, now), w.base .. keys.FINISHED
+    local need, key = needs.of(w, id, r, now, true), w.base .. keys.FINISHED
     if not need then
         return false
     end

@@ -40,6 +40,7 @@ local needs = {}
 
 local TOLD, DONE = dependencies.TOLD, dependencies.DONE
 local READERS_STEP = 100 -- how many readers of one task a call checks
+local DEPENDENTS = 'dependents' -- the word of the message "wanted" if no workflow counts
 local BY_USER = 'user'   -- the word of the message "wanted" if a user deletes the task
 local UNWANTED = ' unwanted' -- follows a batch's counts in :batched, until they next change
 
@@ -50,6 +51,9 @@ end
 
 -- `word` is that of the message "wanted".
 local function may_read(text, word, now)
+    if word == DEPENDENTS and not (text and find(text, ' parents=', 1, true)) then
+        return false
+    end
     return is_alive(text) or text and word ~= BY_USER and failures.counts_text(text)
         and retention.is_owed(records.decode(text), now)
 end
@@ -63,15 +67,15 @@ local function ref_of(w, id)
 end
 
 -- Checks the readers in the set `key`, which belongs to the task or batch `id`. It adds their
--- number to w.readers_checked.
-local function by_readers(w, key, id, now, word)
+-- number to w.readers_checked. The reader `caller` does not count.
+local function by_readers(w, key, id, now, word, caller)
     local refs = redis.call('ZRANGEBYSCORE', key, TOLD, TOLD, 'LIMIT', '0', num(READERS_STEP))
     local own, near, far = ref_of(w, ''), {}, {}
     w.readers_checked = (w.readers_checked or 0) + #refs + 1
     for _, ref in ipairs(refs) do
-        if find(ref, own, 1, true) == 1 then
+        if ref ~= caller and find(ref, own, 1, true) == 1 then
             near[#near + 1] = sub(ref, #own + 1)
-        elseif find(ref, '^[^/ ]+/[^/ ]+$') then
+        elseif ref ~= caller and find(ref, '^[^/ ]+/[^/ ]+$') then
             far[#far + 1] = ref
         end
     end
@@ -95,13 +99,16 @@ local function by_readers(w, key, id, now, word)
     return need
 end
 
-local function by_children(w, id, now)
+-- A workflow is a reader of each task that it has waited for, and one that repeats never ends. So
+-- when the time of a called task `is_over`, only features/callers.lua decides for workflows.
+local function by_children(w, id, r, now, is_over)
     local key = w.base .. keys.CHILDREN_OF .. id
     if redis.call('ZCOUNT', key, '-inf', '0') > 0
         or redis.call('ZSCORE', w.base .. keys.ENDINGS, id) then
         return 'NEEDED' -- Some of them have not heard of its end yet.
     end
-    return by_readers(w, key, id, now, word_of(w))
+    local caller = is_over and r.caller and match(callers.option(r), '^[^@]*')
+    return by_readers(w, key, id, now, caller and DEPENDENTS or word_of(w), caller)
 end
 
 -- Runs in the home of the batches.
@@ -125,8 +132,9 @@ local function by_batch(w, name, now)
     return 'ASKED'
 end
 
--- Returns whether something needs the ended task: see the top of this file.
-function needs.of(w, id, r, now)
+-- Returns whether something needs the ended task: see the top of this file. `is_over` says that
+-- the task would otherwise go by its age or by a maximum.
+function needs.of(w, id, r, now, is_over)
     if r.woke and watch.is_unheard(w.base, id, r, now) then
         return 'NEEDED'
     elseif r.caller and callers.must_keep(w, id, r, now) then
@@ -141,7 +149,7 @@ function needs.of(w, id, r, now)
             return w.batch_needs[r.batch]
         end
     end
-    return r.has_children and by_children(w, id, now) or nil
+    return r.has_children and by_children(w, id, r, now, is_over) or nil
 end
 
 -- Returns a true value if a task that has waited for the ended batch has yet to end.

@@ -291,6 +291,27 @@ TEST(test_a_task_that_fails_when_it_is_queued_needs_its_other_parents)
     }
 }
 
+TEST(test_a_workflow_that_repeats_keeps_no_child_of_an_earlier_run)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        flow_start("repeats=0 period=999999999");
+        flow_queue(groups[i], "k", flow_call("c"));
+        flow_deliver_all();
+        flow_run(groups[i], "k", "COMPLETED");
+        rules_group = groups[i]; /* The workflow has waited for it. */
+        EXPECT("1", "deliver", "link", "k", "main/a", "-");
+        assert_string_equal(rules_field("k", "kids"), "1");
+        rules_group = "main";
+        flow_deliver_all();
+        ENDS("COMPLETED");
+        STATUS_IS("a", "QUEUED");
+        flow_wait(DAY);
+        prune("1000");
+        assert_string_equal(flow_status(groups[i], "k"), "");
+    }
+}
+
 TEST(test_a_report_deletes_no_task_that_is_owed_or_needed)
 {
     rules_bring("bad", "FAILED", "ttl=60000");

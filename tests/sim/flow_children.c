@@ -203,10 +203,12 @@ static int is_awaited(const struct sim *s, const struct sim_task *t)
 
 int flow_child_lingers(const struct sim *s, const struct sim_task *t)
 {
+    double ttl_s = sim_counts_as_failed(&t->rec, t->text)
+                       ? t->options.failed_ttl_s
+                       : t->options.result_ttl_s;
     /* Few seeds wait for that, since prune asks the caller once a minute. */
     return s->seed % 4 == 1 && s->back_ms == 0 && t->flow.caller != NULL &&
-           t->options.result_ttl_s < 60 && !is_needed(t) &&
-           sim_task_is_there(s, t);
+           ttl_s < 60 && !is_needed(t) && sim_task_is_there(s, t);
 }
 
 void flow_children_look(struct sim *s, const struct sim_call_view *c)

@@ -24,6 +24,14 @@ static int has_failed(const struct sim_task *t)
            sim_counts_as_failed(&t->rec, t->text);
 }
 
+/* Has the task failed, and is its own time not over? */
+static int is_owed(const struct sim *s, const struct sim_task *t)
+{
+    return has_failed(t) &&
+           sim_redis_ms(s) <
+               t->rec.stop_ms + (int64_t)(t->options.failed_ttl_s * 1000);
+}
+
 /* Does `t` wait for the task, or has it yet to read the task's result? */
 static int is_reader(const struct sim_task *t, const struct sim_task *of)
 {
@@ -47,7 +55,7 @@ void sim_retention_check_needs(struct sim *s, const struct sim_task *gone,
 {
     for (int i = 0; i < s->n_tasks && s->back_at_ms == 0; i++) {
         const struct sim_task *t = &s->tasks[i];
-        int may_read = t->ended == NULL || (has_failed(t) && !is_by_user &&
+        int may_read = t->ended == NULL || (is_owed(s, t) && !is_by_user &&
                                             sim_task_is_there(s, t));
         if (may_read && is_reader(t, gone))
             sim_fail(s, "%s is deleted, but %s needs it", gone->id, t->id);
@@ -74,10 +82,7 @@ void sim_retention_check(struct sim *s, const struct sim_call_view *c,
         strcmp(c->verb, "report") != 0)
         return;
     sim_retention_check_needs(s, gone, 0);
-    double ttl_s = gone->options.failed_ttl_s;
-    if (has_failed(gone) && s->back_at_ms == 0 &&
-        sim_redis_ms(s) < gone->rec.stop_ms + (int64_t)(ttl_s * 1000) &&
-        !is_displaced(s, c, gone))
+    if (is_owed(s, gone) && s->back_at_ms == 0 && !is_displaced(s, c, gone))
         sim_fail(s, "%s has failed, and %s has deleted it before its time",
                  gone->id, c->verb);
 }
