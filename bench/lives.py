@@ -50,6 +50,7 @@ CASES = {
     'lone': Case(step=1),
     'lone_retry': Case('retry=3', step=1),
     'lone_limit': Case('retry=3 limit=api/customer-{i}', step=1),
+    'lone_unique': Case('retry=3 unique=order-{i}', step=1),
     'handed': Case(step=1, is_handed=True),
     'handed_retry': Case('retry=3', step=1, is_handed=True),
     'handed_limit': Case(

@@ -168,15 +168,14 @@ struct task_state {
     /* The time that stands for the `stop_time` of such a task once its first
      * run is over. */
     int64_t late_stop_ms;
-    /* The task has a slot in each of its limits. The value is its place in the
-     * queue, in ms since the epoch: when it got the slots or, if none of the
-     * limits has `running`, when it was due. */
+    /* The task has a slot in each of its limits. If it is QUEUED, the value is
+     * its place in the queue, in ms since the epoch: when it got the slots or,
+     * if none of the limits has `running`, when it was due. */
     int64_t slot_ms;
-    /* The task has given back its slots, for example to wait for a retry, but
-     * keeps its place: at a limit that runs one task at a time, it comes before
-     * the tasks that have not had a slot yet. A disabled task gets that place
-     * again when it is enabled. It is 2 for a workflow that wakes, and
-     * otherwise 1. */
+    /* The task has begun, and keeps its place while it waits, for example for a
+     * retry: at a limit that runs one task at a time, it comes before the tasks
+     * that have not begun. A disabled task gets that place again when it is
+     * enabled. It is 2 for a workflow that wakes, and otherwise 1. */
     int64_t keeps;
     /* 1 if the record has the field `batch`. */
     int is_member;

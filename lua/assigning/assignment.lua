@@ -163,14 +163,14 @@ function assignment.take_simple(a, due, from)
     end
     local last = math.min(#ids, from - 1 - a.taken + (starts and a.n_run or a.n_wanted))
     local i, n_held, n_states, n_reply = from, #held, #states, #reply
-    local text, score, batch, rules, due_at, tail, stop_time, line, record
+    local text, score, batch, rules, due_at, tail, stop_time, line, costs, record
     local tally, prefix, tally_rules, event, expiry
     -- Neighbours often have the same record or the same function, and then share the work on it.
     -- From the index `first` on, the tasks have the same tally and due time.
     local first, first_tally, first_due = from, nil, nil
     while i <= last do
         local id, task, its_text = ids[i], tasks[i], texts[i]
-        if not task or expired[id] then
+        if not task or expired[id] or due.line and not its_text then
             break
         end
         -- A member of a batch may have no record. Its payload then ends with "batch":"NAME"}.
@@ -178,15 +178,13 @@ function assignment.take_simple(a, due, from)
         local is_new = its_text ~= text or not text and (scores[i] ~= score or its_batch ~= batch)
         if is_new then
             text, score, batch = its_text, scores[i], its_batch
-            local under, running
-            rules, due_at, tail, stop_time, line, under, running =
-                simple.read_queued(text, score, batch)
-            if not rules or stop_time and stop_time + 0 < a.now
-                or line and under ~= limits.settings_of(w, line) then
+            rules, due_at, tail, stop_time, line, costs = simple.read_queued(text, score, batch)
+            if not rules or stop_time and stop_time + 0 < a.now or line and not starts
+                or line ~= (due.line and due.line.name) then
                 break
             end
-            tail = starts and running or tail
             record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. tail
+                .. (line and ' slot=' or '') .. (line and start or '')
             expiry = stop_time and starts and list(w, 'ZREM', a.base .. keys.EXPIRY)
         end
         local has_new_tally = rules ~= tally_rules or find(task, prefix, 1, true) ~= 1
@@ -223,11 +221,7 @@ function assignment.take_simple(a, due, from)
             expiry[#expiry + 1] = id
         end
         if line then
-            limits.charge(w, line)
-            last = w.is_spent and 0 or last
-            if starts then
-                limits.count_start(w, id, line, a.fence, a.now)
-            end
+            limits.count_start(w, id, due.line, costs, a.now, start)
         end
         if event then
             event[#event + 1] = id

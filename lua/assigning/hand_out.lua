@@ -15,9 +15,13 @@ local events = require 'features.events'
 local functions = require 'features.functions'
 local limits = require 'features.limits'
 local namesakes = require 'features.namesakes'
+local obstacles = require 'features.obstacles'
 local assignment = require 'assigning.assignment'
 
 local FIRE_STEP = 5 -- how many due broadcasts a call starts
+-- A call reads on behind the tasks that it sets aside, until it has set so many aside. The worker's
+-- slot is idle meanwhile, so a call for each of them would be too slow.
+local ASIDE_MAX = 60
 
 local hand_out = {}
 
@@ -38,31 +42,29 @@ local function expire(a, id, r, task)
     events.tell_as(a.w, verb)
 end
 
--- Returns the task's turn (base/turns.lua), so that the task can keep it in another set. The turn
--- is normally the fraction of the task's score. But a task that has passed its limits got a new
--- score when it passed, and its old turn is stored in its record.
-local function turn_of(r, score)
-    return limits.turn_in_line(r) or turns.turn_of(score)
-end
-
 -- Moves a task that this worker cannot run to the queue of its function, or of its module.
 local function park(a, id, score, r, task)
-    local module = namesakes.other_module(a, task)
+    local turn, module = turns.turn_of(score), namesakes.other_module(a, task)
     r.parked, r.module = '1', nil
     if module then
         namesakes.park(a, r, task, module)
     end
-    limits.park(a.w, id, r, task, a.now)
-    moves.requeue(a.w, id, r, r.next, task, turn_of(r, score))
+    if r.limits then
+        limits.park(a.w, id, r, task, r.score_in_line, a.now)
+    end
+    if r.score_in_line and r.slot == a.now_text then -- It joins the end, in the order of the turns.
+        turn = a.n_looks
+    end
+    moves.requeue(a.w, id, r, r.next, task, turn)
 end
 
 -- Returns true if a parked task cannot go straight to the worker, and must be queued again first.
 -- There are two cases:
--- - The task gave up its slots when it was parked, so it has to pass its limits again.
+-- - The task gave up its slots when it was parked, so it has to return to its line.
 -- - A circuit breaker has parked a suspect, which is a task that may have killed a worker. Workers
 --   take suspects one at a time from a queue of their own, so the task has to go back there.
 local function must_queue_again(r)
-    return r.limits and not r.slot or r.suspect_losses and r.parked == breaker.HELD
+    return r.parked and r.limits and not r.slot or r.suspect_losses and r.parked == breaker.HELD
 end
 
 -- Gives an undamaged task to the worker, or moves it to another queue.
@@ -71,10 +73,13 @@ local function take_or_move(a, id, score, r, task)
     local b = a.breakers and tally and a.breakers[tally.fn]
     if not tally then
         park(a, id, score, r, task)
-    elseif b and not breaker.admit(a.w, b, id, r, task, turn_of(r, score)) then
+    elseif b and not breaker.admit(a.w, b, id, r, task, turns.turn_of(score)) then
         -- breaker.admit has parked the task, so nothing is left to do.
     elseif must_queue_again(r) then
         r.parked, r.sought_by = nil, r.limits and a.worker
+        moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
+    elseif r.suspect_losses and r.score_in_line then -- It takes its slots along to that queue.
+        limits.promise(a.w, id, r, score, a.now)
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
     else
         assignment.take(a, id, task, r, tally)
@@ -91,7 +96,8 @@ local function follow_function(a, id, score, r, task)
     if line == r.limits then
         return false
     end
-    local fault, turn = functions.fault_of(a.base, line), turn_of(r, score)
+    local fault = functions.fault_of(a.base, line)
+    local turn = r.slot and limits.turn_of_holder(a.w, id, r) or turns.turn_of(score)
     if fault then
         r.inherited_limits = nil
         moves.leave(a.w, id, r, task)
@@ -101,33 +107,39 @@ local function follow_function(a, id, score, r, task)
     elseif r.limits then
         limits.free_slots(a.w, id, r)
     end
-    r.limits, r.parked = line, nil
+    limits.change(r, line)
+    r.parked = nil
     moves.requeue(a.w, id, r, r.next, task, turn)
     return true
 end
 
--- Deals with one due task. `text` is its stored record, if there is one.
-local function decide(a, id, score, text, task)
+-- Deals with the i-th task of `due`. Sets due.blocked_until if it has to stay first in its line.
+local function decide(a, due, i)
+    local id, score, text, task = due.ids[i], due.scores[i], due.states[i], due.tasks[i]
+    score = score or redis.call('ZSCORE', a.base .. keys.LINE_OF .. due.line.name, id)
     local r = text and records.decode(text) or records.fresh(score, task)
     if r.limits then
         limits.charge(a.w, r.limits)
+        r.score_in_line = due.line and score
     end
     if not task or task == damage.LOST or r.status == 'BROKEN' then
         fail_damaged(a, id, r, task)
-    elseif r.status ~= 'QUEUED' or r.limits and not r.slot and not r.parked then
+    elseif r.status ~= 'QUEUED' or limits.line_of(r) ~= (due.line and due.line.name) then
         -- The record says that the task does not belong in this queue. Do nothing here: the
         -- caller removes the id from the queue.
     elseif (records.deadline(r) or a.now) < a.now then
         expire(a, id, r, task)
         a.has_more = true
+    elseif due.line and tonumber(r.doomed_until or 0) > a.now then
+        due.blocked_until = tonumber(r.doomed_until)
     elseif r.inherits and follow_function(a, id, score, r, task) then
         a.has_more = true
-    elseif r.limits and limits.is_tightened(a.w, r) then
-        -- One of the task's limits has become stricter, so the task has to wait for its limits
-        -- again.
+    elseif r.slot and obstacles.stop_holder(a.w, id, r, a.now)
+        or r.limits and r.parked and not r.slot
+            and obstacles.is_out_of_order(a.w, id, r, score) then
+        local turn = limits.step_back(a.w, id, r) or turns.turn_of(score)
         r.parked = nil
-        moves.requeue(a.w, id, r, r.next, task, limits.step_back(a.w, id, r)
-                      or turns.turn_of(score))
+        moves.requeue(a.w, id, r, r.next, task, turn)
         a.has_more = true
     else
         take_or_move(a, id, score, r, task)
@@ -141,11 +153,50 @@ function hand_out.tasks(a, due)
     while ids[i] and a.taken < a.n_wanted and not a.w.is_spent do
         local after = assignment.take_simple(a, due, i)
         if after == i and not a.expired[ids[i]] then
-            decide(a, ids[i], due.scores[i], due.states[i], due.tasks[i])
+            decide(a, due, i)
+            if due.blocked_until then
+                break
+            end
         end
         i = after > i and after or i + 1
     end
     return i - 1
+end
+
+-- Returns false if one of three budgets is used up: assignment.BYTES_MAX, ASIDE_MAX, or the work on
+-- limits, for which features/limits.lua sets w.is_spent.
+function hand_out.has_budget(a)
+    return a.bytes <= assignment.BYTES_MAX and not a.w.is_spent and a.n_aside < ASIDE_MAX
+end
+
+-- In a group with large tasks, shortens the list `ids` until their payloads fit into
+-- assignment.BYTES_MAX. If the worker has got no task in this call yet, the first id always
+-- stays.
+function hand_out.drop_what_does_not_fit(a, ids)
+    for i = 1, a.has_large and #ids or 0 do
+        a.bytes = a.bytes + redis.call('HSTRLEN', a.k.TASK, ids[i])
+        if a.bytes > assignment.BYTES_MAX and (i > 1 or a.taken > 0) then
+            for j = #ids, i, -1 do
+                ids[j] = nil
+            end
+            break
+        end
+    end
+end
+
+-- Like tasks(), for a `due` that has only `ids` and `scores`. If the tasks come from a line, whose
+-- limits have room for them all, it also has that `line`, and may lack the scores.
+function hand_out.page(a, due)
+    hand_out.drop_what_does_not_fit(a, due.ids)
+    if not due.ids[1] then
+        return 0
+    end
+    due.states, due.tasks = reads.fetch(a.states.key, due.ids), reads.fetch(a.k.TASK, due.ids)
+    local taken = a.taken
+    local n = hand_out.tasks(a, due)
+    a.states.is_ours = true -- :state was just read as a hash, so flush need not check its type.
+    a.n_aside = a.n_aside + n - (a.taken - taken)
+    return n
 end
 
 -- Gives the worker its copies of broadcasts. A copy that the worker cannot run ends as SKIPPED.

@@ -3,53 +3,31 @@
 -- as text) and tasks (the payloads). Then this phase removes from the queue the tasks that
 -- hand_out.lua has dealt with.
 --
--- A call ends when the worker has all the tasks that it asked for, or when one of three budgets
--- is used up: assignment.BYTES_MAX, ASIDE_MAX, or the work on limits, for which features/limits.lua
--- sets w.is_spent.
+-- A call ends when the worker has all the tasks that it asked for, or its budget is used up.
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local put = require('base.writer').put
 local breaker = require 'features.breaker'
-local assignment = require 'assigning.assignment'
+local rounds = require 'features.rounds'
 local hand_out = require 'assigning.hand_out'
+local serve = require 'assigning.serve'
 
-local match = string.match
+local has_budget, match = hand_out.has_budget, string.match
 
 local PAGE = 100        -- how many tasks pick.of_one_function reads at once
 local PICK_PAST = 500   -- how many tasks of other functions pick.of_one_function skips at most
 -- Replaces PICK_PAST if the function has a circuit breaker. The breaker may park the tasks that
 -- are found, and that takes more time.
 local PARK_PAST = 100
--- A call reads on behind the tasks that it sets aside, until it has set so many aside. The worker's
--- slot is idle meanwhile, so a call for each of them would be too slow.
-local ASIDE_MAX, ASIDE_PAGE = 60, 20
+local ASIDE_PAGE = 20   -- how many tasks a call reads at once behind those that it has set aside
 
 local pick = {}
-
-local function has_budget(a)
-    return a.bytes <= assignment.BYTES_MAX and not a.w.is_spent and a.n_aside < ASIDE_MAX
-end
 
 -- Returns how many more tasks the worker may take from a queue.
 local function room_in(a, key)
     local b, room = a.breakers and a.breakers[key], a.n_wanted - a.taken
     return b and math.min(room, breaker.room(b, key)) or room
-end
-
--- In a group with large tasks, shortens the list `ids` until their payloads fit into
--- assignment.BYTES_MAX. If the worker has got no task in this call yet, the first id always
--- stays.
-local function drop_what_does_not_fit(a, ids)
-    for i = 1, a.has_large and #ids or 0 do
-        a.bytes = a.bytes + redis.call('HSTRLEN', a.k.TASK, ids[i])
-        if a.bytes > assignment.BYTES_MAX and (i > 1 or a.taken > 0) then
-            for j = #ids, i, -1 do
-                ids[j] = nil
-            end
-            break
-        end
-    end
 end
 
 -- ---- A worker that takes any of its functions -------------------------------------
@@ -71,21 +49,6 @@ local function highest_score(a, at)
     return string.format('(%d', time + 1)
 end
 
--- Hands out the tasks with these ids and scores. Returns how many of them were dealt with.
-local function hand_out_page(a, ids, scores)
-    drop_what_does_not_fit(a, ids)
-    if not ids[1] then
-        return 0
-    end
-    local taken = a.taken
-    local n = hand_out.tasks(a, {ids = ids, scores = scores,
-                                 states = reads.fetch(a.states.key, ids),
-                                 tasks = reads.fetch(a.k.TASK, ids)})
-    a.states.is_ours = true -- :state was just read as a hash, so flush need not check its type.
-    a.n_aside = a.n_aside + n - (a.taken - taken)
-    return n
-end
-
 local function take_from(a, at)
     local w, key = a.w, a.queues[at].key
     local b, has_suspects = a.breakers and a.breakers[key], a.queues[at].has_suspects
@@ -93,7 +56,7 @@ local function take_from(a, at)
     -- An open circuit breaker lets single tasks run as trials (features/breaker.lua). It may
     -- ask for the newest task of the queue instead of the first.
     if limit > 0 and b and b.newest then
-        if hand_out_page(a, {b.newest.id}, {b.newest.score}) > 0 then
+        if hand_out.page(a, {ids = {b.newest.id}, scores = {b.newest.score}}) > 0 then
             put(w, 'ZREM', key, b.newest.id)
         end
         return
@@ -101,7 +64,7 @@ local function take_from(a, at)
     local highest, n_gone = highest_score(a, at), 0
     repeat
         local ids, scores = ranges.first_of(key, highest, limit, n_gone)
-        local n = hand_out_page(a, ids, scores)
+        local n = hand_out.page(a, {ids = ids, scores = scores})
         for i = 1, (a.n_expired or 0) > 0 and n or 0 do
             put(w, 'ZREM', key, ids[i])
         end
@@ -114,13 +77,34 @@ local function take_from(a, at)
     end
 end
 
+-- Serves the lines of limits that come before the queues of a priority: all of a higher priority,
+-- and for half of the room those of the same. Returns false if lines of a higher one are left.
+local function serve_before(a, at)
+    local priority = a.queues[at].priority or 0
+    local band = rounds.band_for(priority)
+    if not serve.lines(a, band, a.n_wanted) then
+        return false
+    elseif a.taken < a.n_wanted and a.shared_band ~= band and serve.first_band(a) == band then
+        local first = ranges.first_score(a.queues[at].key)
+        if first and first + 0 <= a.now then
+            a.shared_band = band
+            serve.lines(a, band + rounds.BAND, a.taken + serve.half_of_room(a))
+        end
+    end
+    return true
+end
+
 -- Goes through the queues in their order, and takes due tasks until the worker has enough.
 function pick.in_order(a)
     for at = 1, #a.queues do
-        if a.taken >= a.n_wanted or not has_budget(a) then
-            break
+        if a.ready and not a.queues[at].has_suspects and not serve_before(a, at)
+            or a.taken >= a.n_wanted or not has_budget(a) then
+            return
         end
         take_from(a, at)
+    end
+    if a.ready then
+        serve.lines(a, math.huge, a.n_wanted)
     end
 end
 
@@ -136,7 +120,7 @@ local function collect_page(a, key, from, fn)
     for i = 2, #found, 2 do
         ids[i / 2] = found[i - 1]
     end
-    drop_what_does_not_fit(a, ids)
+    hand_out.drop_what_does_not_fit(a, ids)
     local tasks = reads.fetch(a.k.TASK, ids)
     local due, n = {ids = {}, scores = {}, tasks = {}}, 0
     for i, id in ipairs(ids) do
@@ -167,6 +151,9 @@ function pick.of_one_function(a)
                 break
             end
         end
+    end
+    if a.ready then
+        serve.lines(a, math.huge, a.n_wanted)
     end
 end
 

@@ -6,7 +6,6 @@ local reads = require 'base.reads'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local expiry = require 'features.expiry'
-local gates = require 'features.gates'
 local namesakes = require 'features.namesakes'
 
 local match = string.match
@@ -16,19 +15,25 @@ local NONE = {}
 
 local queues = {}
 
--- Sets a.is_paused, a.has_large, a.has_settings and a.is_plain. A group is *plain* if all its
--- work is in the main queue. Most groups are plain, and a single EXISTS finds that out.
+-- Sets a.is_paused, a.has_large, a.has_settings, a.has_lines and a.is_plain. A group is *plain* if
+-- all its work is in the main queue and in the lines of limits. Most groups have only the main
+-- queue, and a single EXISTS finds that out.
 function queues.survey(a)
     local k = a.k
     local n = redis.call('EXISTS', k.SUSPECTS, a.base .. keys.CAST_OF .. a.worker, k.LEVELS,
-                         k.EXPIRY, k.BROADCAST, k.BREAKERS, k.GATES, k.LARGE, k.SETTINGS,
+                         k.EXPIRY, k.BROADCAST, k.BREAKERS, k.GATES, k.LINES, k.LARGE, k.SETTINGS,
                          k.NAMESAKES)
     if n > 0 then
         a.has_settings = redis.call('EXISTS', k.SETTINGS) == 1
-        a.has_large = n > (a.has_settings and 1 or 0) and reads.has_large(a.base)
         a.is_paused = a.has_settings and reads.paused_since(a.base)
+        n = n - (a.has_settings and 1 or 0)
     end
-    a.is_plain = n == (a.has_large and 1 or 0) + (a.has_settings and 1 or 0)
+    if n > 0 then
+        local n_of_lines = redis.call('EXISTS', k.GATES, k.LINES)
+        a.has_lines, n = n_of_lines > 0, n - n_of_lines
+        a.has_large = n > 0 and reads.has_large(a.base)
+    end
+    a.is_plain = n == (a.has_large and 1 or 0)
     if not a.is_plain and redis.call('EXISTS', k.NAMESAKES) == 1 then
         a.own_modules, a.woken, a.left = {}, {}, {} -- see features/namesakes.lua
     end
@@ -46,22 +51,15 @@ function queues.has_rare_tasks(a)
                                          a.base .. keys.CAST_OF .. a.worker) > 0
 end
 
--- Does the work that has become due since the last call. Tasks whose limits have room now enter
--- the queues. Tasks that are past their stop_time expire, and a.expired has their ids. The
--- expired tasks stay in the queues until the flush, so the later phases have to skip them.
+-- Lets the tasks expire that are past their stop_time. a.expired has their ids. They stay in the
+-- queues until the flush, so the later phases have to skip them.
 function queues.catch_up(a)
     a.expired = NONE
     if a.is_plain then
         return
     end
-    a.has_gates = redis.call('EXISTS', a.base .. keys.GATES) == 1
-    if a.has_gates then
-        -- This writes to Redis at once, so the later phases find the tasks that have passed their
-        -- limits.
-        gates.open_gates(a.w, a.now)
-    end
     a.expired, a.n_expired = expiry.expire_due(a.w, a.now, EXPIRE_STEP)
-    a.has_more = a.n_expired == EXPIRE_STEP
+    a.has_more = a.has_more or a.n_expired == EXPIRE_STEP
 end
 
 -- Called for a worker that lacks time zones. Some queues hold tasks that were parked because a
@@ -85,8 +83,8 @@ local function leave_zoned_levels(a, levels)
 end
 
 -- Sets a.queues to the sorted sets that the worker may take from, in the order in which the
--- worker tries them. Each entry has the `key` of the set. It also has `level` if the set is a
--- level (task/priorities.lua), and the function `fn` if the set holds parked tasks. Sets
+-- worker tries them. Each entry has the `key` of the set. It also has `level` and `priority` if
+-- the set is a level (task/priorities.lua), and the function `fn` if it holds parked tasks. Sets
 -- a.breakers if the group has circuit breakers that are open or closing, and a.has_rare_tasks.
 function queues.put_in_order(a)
     local main = {key = a.k.QUEUED}
@@ -110,7 +108,8 @@ function queues.put_in_order(a)
             order[#order + 1], main = main, nil
         end
         if not fn or a.known[fn] then
-            order[#order + 1] = {key = a.base .. keys.QUEUED_OF .. level, level = level, fn = fn}
+            order[#order + 1] = {key = a.base .. keys.QUEUED_OF .. level, level = level, fn = fn,
+                                 priority = tonumber(levels[i + 1])}
         end
     end
     order[#order + 1] = main

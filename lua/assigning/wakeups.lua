@@ -7,6 +7,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
+local line_fence = require 'task.line_fence'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
@@ -52,8 +53,19 @@ local function wake_for_queues(a)
     return next_due
 end
 
--- Some sets hold times at which assign has a duty: to expire a task, start a broadcast or let
--- tasks pass their limits. `name` is such a set. This sets the group's marker to the earliest
+-- Does the same for the lines of limits. Returns their time or `next_due`, whichever is earlier.
+local function wake_for_lines(a, next_due)
+    local time = line_fence.next_work(a.base, a.now)
+    if not time then
+        return next_due
+    end
+    a.has_more = a.has_more or a.n_wanted > 0 and time <= a.now
+    set_marker(a.k.WAKE, num(time))
+    return earlier(next_due, time)
+end
+
+-- Some sets hold times at which assign has a duty: to expire a task, or to start a
+-- broadcast. `name` is such a set. This sets the group's marker to the earliest
 -- time in the set, plus `delay` ms. Returns that time or `next_due`, whichever is earlier.
 local function wake_for_duty(a, name, delay, next_due)
     local score = first_score(a.base .. name)
@@ -94,15 +106,15 @@ function wakeups.pass_on(a)
         set_marker(a.base .. keys.WAKE_OF .. placement.SUSPECTS, suspect_due)
     end
     local next_due = wake_for_queues(a)
-    if not a.is_plain or a.w.is_gated then
+    if not a.is_plain then
         -- A task may still start at its stop_time, so it expires 1 ms later.
         next_due = wake_for_duty(a, keys.EXPIRY, 1, next_due)
     end
-    if has_rare_tasks or a.is_plain and a.w.is_gated then
+    if has_rare_tasks then
         next_due = wake_for_duty(a, keys.BROADCAST, 0, next_due)
     end
-    if a.has_gates or a.w.is_gated then
-        next_due = wake_for_duty(a, keys.GATES, 0, next_due)
+    if a.has_lines or a.w.has_moved_lines then
+        next_due = wake_for_lines(a, next_due)
     end
     if has_rare_tasks then
         next_due = wake_for_copies(a, next_due)

@@ -38,7 +38,7 @@ keys.QUEUED = ':queued'             -- zset: QUEUED with priority 0
 keys.QUEUED_OF = ':queued:'         -- LEVEL, zset: QUEUED with another priority, or parked
 keys.HELD = ':held'                 -- zset: QUEUED and disabled
 keys.WAITING = ':waiting'           -- zset: QUEUED until its parents have ended
-keys.LINE_OF = ':line:'             -- LINE, zset: QUEUED until its limits have room
+keys.LINE_OF = ':line:'             -- LINE, zset: QUEUED with limits, and without slots
 keys.SUSPECTS = ':suspects'         -- zset: QUEUED, and may have killed a worker
 keys.BROADCAST = ':broadcast'       -- zset: QUEUED broadcasts
 keys.CAST_OF = ':cast:'             -- WORKER, zset: QUEUED copies of broadcasts
@@ -101,12 +101,17 @@ keys.HOLD_OF = ':hold:'             -- MARK, string: the end of a lease (feature
 -- Limits and circuit breakers
 keys.LIMITS = ':limits'             -- hash: limit -> its values
 keys.LINES = ':lines'               -- zset: the name of each LINE that has a set LINE_OF
-keys.GATES = ':gates'               -- zset: limit or line -> when to check it for room
+keys.READY = ':ready'               -- zset: the lines and limits that get the next turns
+keys.TIMERS = ':timers'             -- zset: limit or line -> when to look at it
+keys.GATES = ':gates'               -- string: keeps the scripts of 0.3 out (task/line_fence.lua)
 keys.SLOTS_OF = ':slots:'           -- LIMIT, zset: the tasks that have a slot
 keys.NAMING_OF = ':naming:'         -- LIMIT, zset: its waiting tasks outside of :line:LIMIT
-keys.STARTS_OF = ':starts:'         -- LIMIT, zset: when recent runs began, if the limit has a rate
-keys.ARRIVALS_OF = ':turns:'        -- LIMIT, zset: the lines that wait for the limit
-keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps a slot free
+keys.SPENT_OF = ':spent:'           -- LIMIT, string: the costs in the period of its rate
+keys.STARTS_OF = ':starts:'         -- LIMIT, zset: the same, as versions up to 0.3 have stored it
+keys.HOLDS = ':holds'               -- zset: limit -> when its hold ends
+keys.PEERS_OF = ':peers:'           -- LIMIT, set: the lines that share its weight
+keys.TURNS_OF = ':turns:'           -- LIMIT, zset: the lines that wait at the limit
+keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps room free
 keys.UNSET = ':unset'               -- zset: limits that tasks name and nobody has set
 keys.TOTALS = ':totals'             -- hash: the tasks of all keys of limits, added up
 keys.BREAKERS = ':breakers'         -- hash: function -> the state of its breaker
@@ -136,8 +141,8 @@ keys.of = memo.of(function(base)
     local full = {}
     for _, name in ipairs({'NONE', 'TASK', 'STATE', 'RUN', 'EXPIRY', 'QUEUED', 'SUSPECTS',
                            'BROADCAST', 'FINISHED', 'LEVELS', 'SETTINGS', 'PARTS', 'ENDED', 'LARGE',
-                           'WORKERS', 'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS',
-                           'NAMESAKES'}) do
+                           'WORKERS', 'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS', 'LINES',
+                           'READY', 'TIMERS', 'NAMESAKES'}) do
         local key = keys[name]
         full[name] = base .. key
     end

@@ -67,7 +67,7 @@ function ranges.some_of(key, cursor, n)
 end
 
 -- Compares two strings by their bytes, as Redis does. Lua's < follows the locale.
-local function is_before(a, b)
+function ranges.is_before(a, b)
     for i = 1, math.min(#a, #b) do
         local x, y = byte(a, i), byte(b, i)
         if x ~= y then
@@ -88,7 +88,7 @@ function ranges.rank_of(key, score, id)
     local high = redis.call('ZCOUNT', key, '-inf', score)
     while low < high do
         local middle = math.floor((low + high) / 2)
-        if is_before(redis.call('ZRANGE', key, num(middle), num(middle))[1], id) then
+        if ranges.is_before(redis.call('ZRANGE', key, num(middle), num(middle))[1], id) then
             low = middle + 1
         else
             high = middle

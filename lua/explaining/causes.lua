@@ -6,7 +6,6 @@ local payloads = require 'base.payloads'
 local records = require 'base.records'
 local batches = require 'features.batches'
 local breaker = require 'features.breaker'
-local limits = require 'features.limits'
 local offers = require 'features.offers'
 local steps = require 'features.steps'
 local facts = require 'explaining.facts'
@@ -41,7 +40,7 @@ local function cause_of_due(t, r)
     elseif r.parked and not offers.functions_served(t.base, t.now)[fn] then
         return 'cause_function'
     end
-    return limits.line_of(r) and 'cause_limit' or 'cause_worker'
+    return facts.limit_wait(t) and 'cause_limit' or 'cause_worker'
 end
 
 local function cause_of_later(r)

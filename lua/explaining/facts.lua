@@ -17,13 +17,15 @@ local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local limits = require 'features.limits'
+local lines = require 'features.lines'
 local obstacles = require 'features.obstacles'
 local offers = require 'features.offers'
+local rates = require 'features.rates'
+local rounds = require 'features.rounds'
 
 local SUSPECT_PRIORITY = 1000 -- Workers take suspects before tasks of any priority.
 local MINUTE = 60000
 local WORKERS_COUNTED = 200 -- how many workers facts.prefetched() looks at
-local LINES_COUNTED = 50    -- how many lines facts.older_at_rates() looks at
 
 local facts = {}
 
@@ -72,7 +74,7 @@ local function waits_for_worker(t)
         return false
     end
     return not r or r.status == 'QUEUED'
-        and not (r.disabled or r.open_parents or r.limits and not r.slot and not r.parked)
+        and not (r.disabled or r.open_parents or limits.line_of(r))
 end
 
 -- Returns a table from the key of each queue that workers take tasks from to that queue's
@@ -127,16 +129,36 @@ function facts.ahead(t)
     return ahead
 end
 
--- Returns how many tasks wait for a rate and have been due for longer than this one. They keep their
--- places (see limits.score_in_queue), so each goes first when its rate has room.
-function facts.older_at_rates(t)
-    local w, n, at = {base = t.base}, 0, t.r and t.r.slot or num(t.due)
-    for _, line in ipairs(redis.call('ZRANGE', t.base .. keys.LINES, '0', num(LINES_COUNTED - 1))) do
-        if not limits.takes_turns(w, line) then
-            n = n + redis.call('ZCOUNT', t.base .. keys.LINE_OF .. line, '-inf', '(' .. at)
+-- For a due task that waits for a worker, returns what the lines of limits get before it:
+--   n_urgent  how many lines and limits of a higher priority are ready
+--   n_equal   how many of its own priority are. For a task in a line, only those before that line
+--   n_tasks   for a task in a line: how many tasks stand before it there, or are due in the queues
+--             of a higher priority
+--   weight    the weight of that line, unless it is 1
+function facts.turn(t)
+    local w, r, key = {base = t.base}, t.r or {}, t.base .. keys.READY
+    local priority = tonumber(r.priority or '0')
+    local line = limits.line_of(r) and limits.parse_line(limits.line_of(r))
+    local band = line and line.band or rounds.band_for(priority)
+    local at, rank, turn = nil, nil, {n_tasks = 0}
+    if line then
+        at, rank = lines.place_of(w, line)
+        turn.n_tasks = redis.call('ZRANK', placement.set_of(t.base, r), t.id) or 0
+        for queue, its_priority in pairs(queue_priorities(t, payloads.asked_as(r, t.task))) do
+            turn.n_tasks = turn.n_tasks + (its_priority > priority
+                and redis.call('ZCOUNT', queue, '-inf', '(' .. num(t.now + 1)) or 0)
+        end
+        for _, name in ipairs(line) do
+            local weight = limits.of(w, name).weight
+            turn.weight = weight and weight > 1 and weight * (turn.weight or 1) or turn.weight
         end
     end
-    return n
+    local own = line and redis.call('ZRANK', key, at and '+' .. at or line.name)
+    turn.n_urgent = redis.call('ZCOUNT', key, '-inf', '(' .. num(band))
+    turn.n_equal = math.max(own and own - turn.n_urgent
+        or redis.call('ZCOUNT', key, num(band), num(band + rounds.BAND - 1)), 0)
+        + (rank and redis.call('ZRANK', t.base .. keys.TURNS_OF .. at, line.name) or 0)
+    return turn
 end
 
 -- Returns one word for what the task `id` is doing, or nil if it has no record.
@@ -154,14 +176,37 @@ local function doing(t, id)
     elseif tonumber(r.doomed_until or 0) > t.now then
         return 'doomed'
     end
-    return r.next <= t.now and 'limit' or r.awaits and 'step' or 'retry'
+    if r.next > t.now then
+        return r.awaits and 'step' or 'retry'
+    end
+    local line = limits.line_of(r) and limits.parse_line(limits.line_of(r))
+    local head = line and obstacles.head_of({base = t.base}, line)
+    return head and not obstacles.find({base = t.base}, head, t.now) and 'ready' or 'limit'
+end
+
+-- The limits have room for the task of `head`. If other tasks will use it or block it, this returns
+-- the limit, the reason, and perhaps that other task. `ahead` tasks stand before it in its line.
+local function held_by_others(w, t, head, ahead)
+    local first = obstacles.head_of(w, head.line, head.at, head.rank)
+    if first and doing(t, first.id) == 'doomed' then -- A client is about to stop it.
+        return head.line[1], 'order', first.id
+    elseif head.at and not rounds.score_of(lines.ready(w), '+' .. head.at)
+        and not lines.due_timers(t.base, t.now)[1] then
+        return head.at, 'turn' -- A larger task waits there until its cost fits.
+    end
+    for _, name in ipairs(head.line) do
+        if math.min(obstacles.room(w, name, t.now)) <= ahead and not head.line.is_waking then
+            return name, 'order'
+        end
+    end
 end
 
 -- Returns nil, unless the task is due and a limit holds it back. Then it returns:
 --   limit    the name of that limit
---   lack     what the limit lacks: 'running' for a slot, or 'rate'; 'pause' if it is paused;
---            or 'order' if an earlier task is first
---   ahead    how many tasks are ahead of this one in the limit's line
+--   lack     the reason, as obstacles.find() names it
+--   ahead    how many tasks are ahead of this one in its line
+--   n_lines  how many lines come before that line at the limit
+--   cost, left, rate  with 'rate', unless the task costs 1: its cost, and what is left of what rate
 --   room_at  when the limit has room again, if that is known
 --   other    the id of the task that has the slot or is first, if there is one
 --   doing    what that task is doing
@@ -170,25 +215,29 @@ function facts.limit_wait(t)
     if not r or not limits.line_of(r) or r.next > t.now then
         return nil
     end
-    local line = placement.set_of(t.base, r)
-    local head = obstacles.head_of(w, limits.line_of(r), t.id,
-                                   redis.call('ZSCORE', line, t.id) or r.next)
-    local i, lack, room_at, other = obstacles.find(w, head, t.now)
-    if not i then
-        -- The limits have room. But the first task of the line may be *doomed*: a client is about
-        -- to stop it (see postpone_task.lua). Such a task holds up the tasks after it.
-        other = redis.call('ZRANGE', line, '0', '0')[1]
-        if not other or doing(t, other) ~= 'doomed' then
-            return nil
-        end
-        i, lack = 1, 'order'
-    elseif lack == 'rate' and not room_at then
-        lack = 'running' -- Tasks that have not started hold all the slots of the rate.
+    local key, line = placement.set_of(t.base, r), limits.parse_line(limits.line_of(r))
+    local at, rank = lines.place_of(w, line)
+    local head = {line = line, id = t.id, costs = r.costs or false, at = at, rank = rank,
+                  score = tonumber(redis.call('ZSCORE', key, t.id) or r.next)}
+    local ahead = redis.call('ZRANK', key, t.id) or 0
+    local name, lack, room_at, other = obstacles.find(w, head, t.now)
+    if not name then
+        name, lack, other = held_by_others(w, t, head, ahead)
     end
-    other = other or lack == 'running' and obstacles.slot_holder(w, head.names[i]) or nil
-    return {limit = texts.limit_shown(head.names[i]), lack = lack, room_at = room_at,
-            ahead = redis.call('ZRANK', line, t.id) or 0,
-            other = other, doing = other and doing(t, other)}
+    if not name then
+        return nil
+    end
+    other = other or lack == 'running' and obstacles.slot_holder(w, name) or nil
+    local wait = {limit = texts.limit_shown(name), lack = lack, room_at = room_at, ahead = ahead,
+                  other = other, doing = other and doing(t, other),
+                  n_lines = name == at and lack ~= 'order'
+                      and redis.call('ZRANK', t.base .. keys.TURNS_OF .. at, line.name) or 0}
+    if lack == 'rate' and r.costs and obstacles.cost_at(w, head, name) ~= 1 then
+        local limit = limits.of(w, name)
+        wait.cost, wait.rate = obstacles.cost_at(w, head, name), limit.rate
+        wait.left = rates.room(rates.of(w, name, limit, t.now))
+    end
+    return wait
 end
 
 -- Returns the first limit that the task names and that has no settings, or nil.

@@ -12,6 +12,7 @@ local payloads = require 'base.payloads'
 local records = require 'base.records'
 local callers = require 'features.callers'
 local journal = require 'features.journal'
+local limits = require 'features.limits'
 local signals = require 'features.signals'
 local steps = require 'features.steps'
 local facts = require 'explaining.facts'
@@ -165,6 +166,12 @@ local function explain_limit(e, wait)
     elseif doing then
         say(e, 'other_is_ahead', {other = wait.other, doing = 'doing_' .. doing})
     end
+    if wait.cost then
+        say(e, 'task_costs', {cost = wait.cost, room = wait.left, rate = wait.rate})
+    end
+    if wait.n_lines > 0 then
+        say(e, 'lines_ahead_at_limit', {count = wait.n_lines})
+    end
     if wait.room_at and wait.room_at > e.t.now then
         say(e, 'limit_has_room_soon', {left = wait.room_at - e.t.now})
     end
@@ -198,6 +205,25 @@ local function explain_workers(e, group)
     end
 end
 
+-- Says where a task stands whose limits have room.
+local function explain_turn(e, turn)
+    e.ahead = turn.n_tasks + turn.n_urgent + turn.n_equal
+    if e.ahead == 0 then
+        say(e, 'next_in_line')
+        return
+    end
+    say(e, 'waits_for_turn')
+    if turn.n_tasks > 0 then
+        say(e, 'ahead_at_limit', {ahead = turn.n_tasks})
+    end
+    if turn.n_equal > 0 then
+        say(e, 'lines_ahead', {count = turn.n_equal})
+    end
+    if turn.weight then
+        say(e, 'has_weight', {weight = turn.weight})
+    end
+end
+
 local function explain_position(e, group)
     if e.r.broadcast then
         say(e, 'broadcast_due')
@@ -207,7 +233,10 @@ local function explain_position(e, group)
         say(e, 'suspect_waits')
     end
     e.ended = group.ended > 0 and group.ended or nil
-    if e.ahead == 0 then
+    local turn, is_in_line = facts.turn(e.t), limits.line_of(e.r)
+    if is_in_line then
+        explain_turn(e, turn)
+    elseif e.ahead == 0 then
         say(e, 'next_in_line')
     elseif e.ended then
         say(e, 'in_line', {ahead = e.ahead, left = math.floor(e.ahead * 60000 / e.ended)})
@@ -218,9 +247,10 @@ local function explain_position(e, group)
     if prefetched > 0 then
         say(e, 'prefetched_go_first', {count = prefetched})
     end
-    local older = not e.r.priority and facts.older_at_rates(e.t) or 0
-    if older > 0 then
-        say(e, 'older_at_rates', {count = older})
+    if turn.n_urgent > 0 then
+        say(e, 'urgent_lines_go_first')
+    elseif turn.n_equal > 0 and not is_in_line then
+        say(e, 'lines_get_half')
     end
     if group.parts > 1 then
         say(e, 'parts_take_turns', {parts = group.parts})

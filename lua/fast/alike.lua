@@ -86,7 +86,7 @@ function alike.validate(q, from)
                 q.batches[last] = batch
             end
             if line then
-                q.lines[last] = line
+                q.lines[last], q.costs[last] = line, q.costs[from]
             end
         end
     end

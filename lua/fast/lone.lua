@@ -16,6 +16,7 @@ local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local read_time = require('base.numbers').read_time
 local queued = require 'base.queued'
+local is_plain_unique = require('base.texts').is_plain_unique
 local turns = require 'base.turns'
 local request = require 'task.request'
 local retention = require 'task.retention'
@@ -27,10 +28,9 @@ local FOLLOWS = require('features.functions').FOLLOWS
 local kept_ids = require 'features.kept_ids'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
-local newcomers = require 'features.newcomers'
 local offers = require 'features.offers'
 local watch = require 'features.watch'
-local admission = require 'queueing.admission'
+local lone_limited = require 'fast.lone_limited'
 
 local byte, find, format = string.byte, string.find, string.format
 local match, sub = string.match, string.sub
@@ -82,8 +82,7 @@ local function has_other_work(base, fn, now)
             return true
         end
     end
-    return #levels > LEVELS_MAX or has_due(base .. keys.GATES, now)
-        or redis.pcall('EXISTS', base .. keys.SUSPECTS) ~= 0
+    return #levels > LEVELS_MAX or redis.pcall('EXISTS', base .. keys.SUSPECTS) ~= 0
         or redis.pcall('HSTRLEN', base .. keys.BREAKERS, fn) ~= 0
         or redis.pcall('HSTRLEN', base .. keys.NAMESAKES, fn) ~= 0
 end
@@ -107,15 +106,18 @@ end
 --   2. how many events the group keeps
 --   3. the turn that the task would have in the main queue
 --   4. true if the task is due now, and is the next one to run
-local function survey(base, k, id, fn, due, now)
+local function survey(base, k, id, fn, due, now, is_limited)
     -- Usually none of these keys exists, or only the queue. The key NONE makes the command fail
     -- while the group's hash slot moves to another node (see has_key in base/protocol.lua).
     local n_keys = redis.pcall('EXISTS', k.NONE, k.QUEUED, k.PARTS, k.SETTINGS, k.LEVELS,
-                               k.GATES, k.SUSPECTS, k.BREAKERS, k.NAMESAKES)
+                               k.READY, k.TIMERS, k.SUSPECTS, k.BREAKERS, k.NAMESAKES)
     if n_keys == 0 then
         return '1', 0, 0, due == now
     elseif not is_done(n_keys) then
         return nil
+    end
+    if n_keys == 1 and is_limited and redis.call('EXISTS', k.READY) == 1 then
+        return '1', 0, 0, false
     end
     local turn, has_earlier = look_at_end(k.QUEUED, due, id)
     if not turn then
@@ -123,6 +125,11 @@ local function survey(base, k, id, fn, due, now)
     end
     local is_next = due == now and not has_earlier
     local n_others = n_keys - (has_earlier and 1 or redis.call('EXISTS', k.QUEUED))
+    local n_of_lines = n_others > 0 and redis.call('EXISTS', k.READY, k.TIMERS) or 0
+    if n_of_lines > 0 then
+        n_others = n_others - n_of_lines
+        is_next = is_next and redis.call('EXISTS', k.READY) == 0 and not has_due(k.TIMERS, now)
+    end
     if n_others == 0 then
         return '1', 0, turn, is_next
     end
@@ -157,18 +164,6 @@ local function hand_over(base, k, id, fn, task, tail, now, fence, at)
     offers.open(base, worker, score) -- The worker's offer was not used, so put it back.
 end
 
--- Like hand_over, for a task with the limits of `line`. They must let it start at once.
-local function hand_over_limited(base, k, id, fn, task, tail, now, fence, at, line)
-    local w = {base = base} -- features/limits.lua keeps the values of limits here.
-    tail = tail .. limits.pair_of(line) .. ' slot=' .. at
-    local worker = newcomers.may_start(w, line, now)
-        and hand_over(base, k, id, fn, task, tail, now, fence, at)
-    if worker then
-        newcomers.start(w, id, line, fence, now)
-    end
-    return worker
-end
-
 -- Puts a task into the queue of its priority. `turn` is its turn in the main queue, and `tail`
 -- has the key=value pairs of its record. `at` is `due` as text, and `stop` its stop_time as text,
 -- or nil. Returns false if the id is in use or a key has a wrong type.
@@ -198,17 +193,45 @@ local function enqueue(base, k, id, task, tail, priority, due, at, turn, stop)
     return false
 end
 
+-- Parses rules with a unique key that needs no encoding and is owned only until the task ends.
+-- Returns the other rules as task/rules.lua does, the key, and the key of older data, if any.
+local function read_unique(rules)
+    local before, key, after = match(rules, '^(.-)unique=(%S+) ?(.*)$')
+    local former, rest = match(after or '', '^former=(%x+) ?(.*)$')
+    local parsed = key and is_plain_unique(key) and (before == '' or sub(before, -1) == ' ')
+        and parse_rules(before .. (rest or after))
+    return parsed and not parsed.unique_for and parsed, key, former
+end
+
+-- Like enqueue, for a task with that unique key. Returns false if the key may have an owner.
+local function enqueue_unique(key, former, base, k, id, ...)
+    local owners = base .. keys.UNIQUE
+    if former and redis.pcall('HSTRLEN', owners, former) ~= 0
+        or redis.pcall('HSETNX', owners, key, id) ~= 1 then
+        return false
+    elseif not enqueue(base, k, id, ...) then
+        redis.call('HDEL', owners, key)
+        return false
+    end
+    return true
+end
+
 -- Queues one small task whose rules are all ordinary (task/rules.lua), or starts it on a worker.
--- A task with limits can only be started here. `waiter` is the name of a client that waits for the
--- task, if any. Returns the reply of queue_task.
+-- `waiter` is the name of a client that waits for the task, if any. Returns the reply of
+-- queue_task.
 function lone.queue(base, argv, now, now_us, waiter)
     local id, fn, start, stop_text = argv[4], argv[5], argv[6], argv[7]
-    local parsed = #argv == 9 and parse_rules(argv[8])
-    local line
-    if not parsed and #argv == 9 and start == '+0' and find(argv[8], 'limit=', 1, true) then
-        local named = admission.parse_limits(argv[8])
-        line = named.line
-        parsed = line and named.n_names <= limits.NAMES_MAX and parse_rules(named.rest)
+    local rules, parsed, limited, key, former = argv[8]
+    if #argv ~= 9 then
+        return nil
+    elseif rules == '' then
+        parsed = parse_rules(rules)
+    elseif find(rules, 'unique=', 1, true) then
+        parsed, key, former = read_unique(rules)
+    elseif not find(rules, 'limit=', 1, true) then
+        parsed = parse_rules(rules)
+    elseif start == '+0' and stop_text == '' then
+        parsed, limited = lone_limited.read(base, rules)
     end
     if not parsed or not parsed.is_ordinary or parsed.start_time then
         return nil
@@ -221,8 +244,10 @@ function lone.queue(base, argv, now, now_us, waiter)
         return nil
     end
     local k = keys.of(base)
-    local parts, events_kept, turn, is_next = survey(base, k, id, fn, due, now)
-    if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3)) or line and parts ~= '1' then
+    local parts, events_kept, turn, is_next = survey(base, k, id, fn, due, now, limited)
+    if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3))
+        or (limited or key) and parts ~= '1'
+        or limited and not lone_limited.is_admitted(limited, now) then
         return nil
     end
     local fence, now_text = clock_texts(now_us)
@@ -236,12 +261,29 @@ function lone.queue(base, argv, now, now_us, waiter)
     end
     if waiter then
         tail = tail .. ' watch=' .. waiter
+    elseif limited then
+        tail = tail .. limited.pairs
+    elseif key then -- Of the ordinary rules, only on_duplicate stands after the key.
+        local at_rule = parsed.on_duplicate and find(tail, ' dup=', 1, true) or #tail + 1
+        tail = sub(tail, 1, at_rule - 1) .. ' unique=' .. key .. sub(tail, at_rule)
     end
-    local worker = is_next and start == '+0' and parsed.is_handed and not stop
-        and (line and hand_over_limited or hand_over)(base, k, id, fn, task, tail, now, fence, at,
-                                                      line)
-    if not worker and (line or not enqueue(base, k, id, task, tail, parsed.priority or '0', due,
-                                           at, turn, stop)) then
+    local worker = is_next and start == '+0' and parsed.is_handed and not stop and not key
+        and (not limited or lone_limited.may_start(limited, id, now))
+        and hand_over(base, k, id, fn, task, limited and tail .. ' slot=' .. at or tail, now, fence,
+                      at)
+    local is_stored, priority = worker, parsed.priority or '0'
+    if worker and limited then
+        lone_limited.start(limited, id, now, at)
+    elseif limited then
+        is_stored = not parsed.priority
+            and lone_limited.enqueue(limited, k, id, task, tail, now, at)
+    elseif key then
+        is_stored = enqueue_unique(key, former, base, k, id, task, tail, priority, due, at, turn,
+                                   stop)
+    elseif not worker then
+        is_stored = enqueue(base, k, id, task, tail, priority, due, at, turn, stop)
+    end
+    if not is_stored then
         return nil
     end
     indexes.add(base, id, task, now)

@@ -7,6 +7,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
+local demand = require 'features.demand'
 local limit_totals = require 'features.limit_totals'
 local offers = require 'features.offers'
 local steps = require 'features.steps'
@@ -54,13 +55,14 @@ end
 --   lines    the names of the lines, in which tasks wait for limits (features/limits.lua)
 --   n_lined  how many tasks are in all lines together
 local function count_dormant(base, far, sets, lines, n_lined)
-    local n, gates = 0, base .. keys.GATES
+    local n, timers = 0, base .. keys.TIMERS
     for _, key in ipairs(sets) do
         n = n + redis.call('ZCOUNT', key, far, '+inf')
     end
-    local n_far = redis.call('ZCOUNT', gates, far, '+inf')
-    if n_far > 0 and n_far == redis.call('ZCARD', gates) then
-        -- :gates plans no test of any line before `far`, so every task in a line is dormant.
+    local n_far = redis.call('ZCOUNT', timers, far, '+inf')
+    if n_far > 0 and n_far == redis.call('ZCARD', timers)
+        and redis.call('ZCARD', base .. keys.READY) == 0 then
+        -- No line gets a look before `far`, so every task in a line is dormant.
         return n + n_lined
     end
     for i = 1, n_far > 0 and math.min(#lines, DORMANT_LINES) or 0 do
@@ -85,6 +87,7 @@ end
 --   limited   the queued tasks that wait for a limit or a breaker
 --   due       the queued tasks that are due and not counted in `limited`
 --   due_held  those of `limited` that are due. If the lines are many, all their tasks count
+--   behind, behind_wait  see features/demand.lua
 --   first     the earliest due time of the queued tasks not counted in `limited`, or nil
 --   oldest    since when the oldest of the queued and parked tasks has been due, or nil
 --   parked    the tasks that no worker could run. Those that only wait for a free process count
@@ -178,12 +181,21 @@ function census.count_tasks(base, now, wants_dormant)
     c.queued = c.queued + c.limited
     c.dormant = wants_dormant and count_dormant(base, num(now + steps.DORMANT_MS), sets,
                                                 lines, c.limited - n_held)
+    local startable
+    startable, c.behind, c.behind_wait = demand.in_lines(base, now)
+    startable = math.min(startable, c.due_held)
+    if startable > 0 then
+        c.due, c.limited, c.due_held = c.due + startable, c.limited - startable,
+            c.due_held - startable
+        c.first = math.min(c.first or now, now - c.behind_wait)
+    end
     return c
 end
 
 -- Returns what count_tasks() would, with one command, for a group whose tasks have all ended.
 function census.count_none(base, now, wants_dormant)
     return {queued = 0, parked = 0, due = 0, assigned = 0, running = 0, limited = 0, due_held = 0,
+            behind = 0, behind_wait = 0,
             live = redis.call('ZCOUNT', base .. keys.WORKERS, num(now), '+inf'),
             dormant = wants_dormant and 0}
 end

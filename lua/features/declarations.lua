@@ -43,7 +43,7 @@ function declarations.obstacle(r, new)
         return 'id', 'belongs to a task that is no schedule'
     elseif r.broadcast ~= new.broadcast then
         return 'broadcast', 'cannot change: delete the task first'
-    elseif r.status == 'RUNNING' and r.limits ~= new.limits then
+    elseif r.status == 'RUNNING' and (r.limits ~= new.limits or r.costs ~= new.costs) then
         return 'limits', 'cannot change while the task runs'
     end
 end
@@ -157,7 +157,8 @@ function declarations.replace(base, id, task, new, now, now_us)
         or declared.without_defaults(task) == declared.without_defaults(new.task)
     new.has_other_work = new.has_other_work and not is_same_json
     local is_same = is_same_json and not new.is_restarted
-        and r.limits == new.limits and r.declared_disabled == new.declared_disabled
+        and r.limits == new.limits and r.costs == new.costs
+        and r.declared_disabled == new.declared_disabled
         and (has_same_rules(r, new) or has_same_rules(functions.own(r), functions.own(new)))
     local restarts = is_same and declarations.restarts(r.status, new, now)
     local is_kept = is_same and not restarts

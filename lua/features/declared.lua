@@ -192,7 +192,7 @@ function declared.take_over(w, id, r, new)
         queued.keep(id, r)
     end
     r.start_time = new.is_restarted and new.start_time or r.start_time
-    r.limits, r.disabled, r.meaning = new.limits, new.disabled, new.meaning
+    r.limits, r.costs, r.disabled, r.meaning = new.limits, new.costs, new.disabled, new.meaning
     declared.store_task(w, id, r, new.task)
     if r.stop_time then
         writer.wake(w, tonumber(r.stop_time) + 1)
@@ -362,6 +362,7 @@ function declared.describe(r, content)
         rules[#rules + 1] = name == 'stop_time' and r.declared_stop or declared.unusual(r, name)
             or ''
     end
+    rules[#rules + 1] = r.costs
     -- Add the rules that DESCRIBED does not list, but only those that the task has. So when a
     -- later version adds an option, the digests of tasks that do not use it stay the same.
     for _, names in ipairs({declared.EDITABLE, declared.OTHERS}) do

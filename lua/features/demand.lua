@@ -1,21 +1,19 @@
--- Estimates the demand behind limits: the due tasks in lines that more workers would get done.
+-- Estimates which of the due tasks in the lines of limits only wait for a worker.
 -- features/limits.lua explains lines and slots. No function here writes.
 --
--- A line counts if its limits would let it through once the tasks had run that have their slots
--- but only wait for a worker. It does not count if running tasks fill one of its limits, or if one
--- of them is paused. A rate lets only as many tasks count as it has starts left.
+-- A task is *startable* if its limits have room for it now. Tasks are *behind* if they stand behind
+-- startable ones, and more workers would get them done. So no task counts if running tasks fill one
+-- of its limits, or if one is paused or held. A rate lets only as many count as it has room for.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local limit_totals = require 'features.limit_totals'
 local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
 
-local min = math.min
+local floor, max, min = math.floor, math.max, math.min
 
 -- Beyond SLICES * SLICE lines, SLICES evenly spaced runs of SLICE lines stand for all.
 local SLICES, SLICE = 10, 5
--- A task that has its slots needs a moment to reach even an idle worker. So the lines count only
--- while some task of the group has waited for a worker for this long.
-local HANDOVER_MS = 100
 
 local demand = {}
 
@@ -25,7 +23,7 @@ local function sample_lines(key, n_lines)
     end
     local lines = {}
     for i = 1, SLICES do
-        local rank = math.floor((i - 1) * n_lines / SLICES)
+        local rank = floor((i - 1) * n_lines / SLICES)
         for _, line in ipairs(redis.call('ZRANGE', key, num(rank), num(rank + SLICE - 1))) do
             lines[#lines + 1] = line
         end
@@ -33,54 +31,57 @@ local function sample_lines(key, n_lines)
     return lines
 end
 
--- Returns the state of a limit: `room` is how many tasks it would let through, and `is_ready` is
--- true if a task with one of its slots waits for a worker.
-local function read_limit(base, name, now)
-    local set = redis.call('HMGET', base .. keys.LIMITS, string.match(name, '^[^/]+'), name)
-    local limit = limits.read_values((set[1] or '') .. ' ' .. (set[2] or ''))
-    local slots, running = base .. keys.SLOTS_OF .. name, limit.running or 0
-    local n_ready, room = redis.call('ZCOUNT', slots, '0', '0'), math.huge
-    if limit.paused or running > 0 and redis.call('ZCARD', slots) - n_ready >= running then
-        room = 0
-    elseif (limit.rate or 0) > 0 then
-        room = limit.rate - n_ready - redis.call('ZCOUNT', base .. keys.STARTS_OF .. name,
-                                                 '(' .. num(now - (limit.per or 0)), num(now))
+-- Returns what is left of a limit for the lines of the sample. A limit without a key is shared, so
+-- the sample gets only its part of it.
+local function room_of(w, name, scale, now)
+    if not w.rooms[name] then
+        local slots, rate = obstacles.room(w, name, now)
+        local part = name == limits.plain_name(name) and 1 / scale or 1
+        w.rooms[name] = {slots = slots * part, rate = rate * part}
     end
-    return {room = math.max(room, 0), is_ready = n_ready > 0}
+    return w.rooms[name]
 end
 
--- Returns how many tasks of a line count, and how long the first of them has been due. `known` has
--- the limits that were read before.
-local function count_line(base, line, known, now)
-    local tasks, wait = limit_totals.due_in(base .. keys.LINE_OF .. line, now)
-    local names, is_ready = tasks > 0 and limits.names(line) or {}, false
-    for _, name in ipairs(names) do
-        known[name] = known[name] or read_limit(base, name, now)
-        tasks, is_ready = min(tasks, known[name].room), is_ready or known[name].is_ready
+-- Returns how many tasks of a line are startable, how many are startable or behind, and how long
+-- the first has been due. The cost of the first task stands for all.
+local function count_line(w, line, scale, now)
+    local tasks, wait = limit_totals.due_in(w.base .. keys.LINE_OF .. line.name, now)
+    local head, startable, task_costs = tasks > 0 and obstacles.head_of(w, line), tasks, {}
+    for i, name in ipairs(head and line or {}) do
+        local room, rate = room_of(w, name, scale, now), limits.of(w, name).rate
+        task_costs[i] = rate and min(obstacles.cost_at(w, head, name), rate) or 0
+        tasks = task_costs[i] > 0 and min(tasks, room.rate / task_costs[i]) or tasks
+        startable = min(startable, tasks, room.slots)
     end
-    if not is_ready or tasks == 0 then
-        return 0, 0
+    if startable * scale < 1 then
+        return 0, 0, 0
     end
-    for _, name in ipairs(names) do
-        known[name].room = known[name].room - tasks
+    for i, name in ipairs(line) do
+        local room = w.rooms[name]
+        room.slots, room.rate = room.slots - startable, room.rate - tasks * task_costs[i]
     end
-    return tasks, wait
+    return startable, tasks, wait
 end
 
--- Returns how many tasks in lines count, and how long the oldest of them has been due. `first` is
--- the earliest due time in the queues that workers take tasks from, or nil.
-function demand.behind_limits(base, first, now)
+-- Returns how many tasks in lines are startable, how many are behind, and how long the oldest of
+-- them has been due. A list follows that has the `key` of some lines, and how many of their first
+-- `tasks` are startable.
+function demand.in_lines(base, now)
     local key = base .. keys.LINES
-    local n_lines = first and now - first >= HANDOVER_MS and redis.call('ZCARD', key) or 0
+    local n_lines = redis.call('ZCARD', key)
     if n_lines == 0 then
-        return 0, 0
+        return 0, 0, 0, {}
     end
-    local lines, known, sum, longest = sample_lines(key, n_lines), {}, 0, 0
-    for _, line in ipairs(lines) do
-        local tasks, wait = count_line(base, line, known, now)
-        sum, longest = sum + tasks, math.max(longest, wait)
+    local w, lines = {base = base, rooms = {}}, sample_lines(key, n_lines)
+    local scale, startable, all, longest, fronts = n_lines / #lines, 0, 0, 0, {}
+    for _, name in ipairs(lines) do
+        local n, tasks, wait = count_line(w, limits.parse_line(name), scale, now)
+        startable, all, longest = startable + n, all + tasks, max(longest, wait)
+        fronts[#fronts + 1] = n > 0 and {key = base .. keys.LINE_OF .. name, tasks = math.ceil(n)}
+            or nil
     end
-    return math.floor(sum * n_lines / #lines), longest
+    startable = floor(startable * scale + 0.001)
+    return startable, floor(all * scale + 0.001) - startable, longest, fronts
 end
 
 return demand

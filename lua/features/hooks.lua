@@ -11,7 +11,6 @@
 local keys = require 'base.keys'
 local payloads = require 'base.payloads'
 local RELAY = require('base.records').RELAY
-local turns = require 'base.turns'
 local writer = require 'base.writer'
 local outcomes = require 'task.outcomes'
 local recent = require 'task.recent'
@@ -23,11 +22,11 @@ local callers = require 'features.callers'
 local declared = require 'features.declared'
 local dependencies = require 'features.dependencies'
 local events = require 'features.events'
-local gates = require 'features.gates'
 local indexes = require 'features.indexes'
 local kept_ids = require 'features.kept_ids'
 local journal = require 'features.journal'
 local limits = require 'features.limits'
+local lines = require 'features.lines'
 local measures = require 'features.measures'
 local owners = require 'features.owners'
 local parents = require 'features.parents'
@@ -55,6 +54,7 @@ end
 -- to fail at once. Otherwise the task is queued next, which calls on_requeue.
 function hooks.on_queue(w, q, i, r)
     r.has_children, r.limits, r.batch = q.has_children[i], q.lines[i], q.batches[i]
+    r.costs = r.limits and q.costs[i]
     if q.declaration then
         declared.note(r, q.declaration)
         owners.on_create(r, q.declaration)
@@ -95,7 +95,7 @@ local function follow_declaration(w, id, r, due)
 end
 
 -- Called when a new or an existing task becomes QUEUED. `r` still has the status that it had
--- before. Returns when the task is due, which a feature may have changed.
+-- before. Returns when the task is due, and its turn. A feature may have changed both.
 function hooks.on_requeue(w, id, r, due, task, turn)
     if w.events ~= false and id ~= RELAY then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
@@ -127,9 +127,9 @@ function hooks.on_requeue(w, id, r, due, task, turn)
         end
     end
     if r.limits then
-        limits.line_up(w, id, r, turns.score_of(due, turn))
+        turn = limits.line_up(w, id, r, due, turn)
     end
-    return due
+    return due, turn
 end
 
 -- Called when assign gives a task with a record to a worker. `r` is RUNNING or ASSIGNED already.
@@ -148,6 +148,8 @@ function hooks.on_assign(w, id, r, now)
     end
     if r.limits and r.status == 'RUNNING' then
         limits.note_start(w, id, r, now)
+    elseif r.limits and not r.slot then
+        limits.promise(w, id, r, r.score_in_line, now)
     end
     if r.watch then
         watch.note(w, id, r)
@@ -275,6 +277,9 @@ local SETTLE_WRITES = {keys.MESSAGES, keys.ENDINGS, keys.WAITING, keys.QUEUED, k
                        keys.CASTING, keys.EXPIRY, keys.FAILED}
 
 function hooks.check_types(w)
+    if w.touched or w.rates then
+        limits.check_types(w)
+    end
     if not w.must_settle then
         return
     end
@@ -292,7 +297,7 @@ function hooks.before_write(w, now)
     if w.cut_runs then
         outcomes.write(w)
     end
-    if w.gate_entries or w.freed or w.started then
+    if w.freed or w.taken or w.rates then
         limits.save(w, now)
     end
 end
@@ -325,11 +330,11 @@ function hooks.after_write(w, now)
     if w.batches then
         batch_mail.deliver(w, now)
     end
-    if w.gate_entries or w.freed then
+    if w.freed then
         limits.save(w, now)
     end
-    if w.is_gated then
-        gates.open_gates(w, now)
+    if w.opened or w.touched or w.rounds or w.timers then
+        lines.follow(w, now)
     end
 end
 

@@ -1,180 +1,266 @@
--- Says whether the first task of a line may pass its limits, and if not, what stops it.
--- features/limits.lua explains lines, slots and the order of a limit. features/gates.lua explains
--- arrivals and claims, and acts on the answer.
+-- Says whether a task's limits let it start, and if not, what stops it. features/limits.lua
+-- explains slots and the order of a limit, and features/lines.lua the lines that wait at a limit.
 --
--- No function here writes, so the verbs why and fsck can ask the same questions.
+-- No function here writes, so the verbs why, stats and fsck can ask the same questions.
+--
+-- A table called `head` describes the first task of a line:
+--   line       the line, from limits.parse_line()
+--   id, score  the task, and its score in the line
+--   costs      its r.costs. If this is nil, the record is read when a rate needs it
+--   at         the limit at which the line waits, if it does, and `rank`, its score there
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local ranges = require 'base.ranges'
+local is_before = require('base.ranges').is_before
 local turns = require 'base.turns'
+local costs = require 'features.costs'
 local limits = require 'features.limits'
+local rates = require 'features.rates'
+local rounds = require 'features.rounds'
 
-local sub = string.sub
+local huge, match, min = math.huge, string.match, math.min
 
-local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
-local UNKNOWN = 0       -- in place of a time that cannot be known yet
+local PROMISES_READ = 20 -- The costs of so many tasks stand for all that have slots and wait.
 
 local obstacles = {}
 
--- A burst is tested like a second rate, with fewer starts in a period that is shorter by the same
--- factor. For example, rate=100 per=60000 burst=10 also allows only 10 starts in 6000 ms. Returns
--- that period.
-local function burst_period(limit)
-    return math.ceil(limit.per * limit.burst / limit.rate)
+-- Returns what the call has read about a limit.
+local function state_of(w, name)
+    local states = w.limit_states or {}
+    local state = states[name]
+    if not state then
+        state = {name = name, limit = limits.of(w, name), n_slots = false, is_contested = nil}
+        w.limit_states, states[name] = states, state
+    end
+    return state
 end
 
--- Returns how many runs have started at the limit in the last `ms`.
-local function count_starts(w, name, now, ms)
-    return redis.call('ZCOUNT', w.base .. keys.STARTS_OF .. name, '(' .. num(now - ms), num(now))
+-- Forgets all that the call has read, because it has written since.
+function obstacles.forget(w)
+    w.limit_states, w.line_offsets = nil, nil
 end
 
--- Returns how many more tasks the limit has room for. The result is negative if the limit has
--- been lowered below what it has given out.
+-- Returns false if no line waits at the limit or has a claim on it, and no limit is held. That is
+-- the usual case, and one command finds it out.
+local function is_contested(w, state)
+    if state.is_contested == nil then
+        local base, name = w.base, state.name
+        state.is_contested = redis.call('EXISTS', base .. keys.TURNS_OF .. name,
+                                        base .. keys.CLAIMS_OF .. name, base .. keys.HOLDS) > 0
+    end
+    return state.is_contested
+end
+
+-- Call it when a line begins to wait at the limit, or makes a claim on it.
+function obstacles.contest(w, name)
+    state_of(w, name).is_contested = true
+end
+
+local function count_free(w, state)
+    if not state.limit.running then
+        return huge
+    end
+    state.n_slots = state.n_slots or redis.call('ZCARD', w.base .. keys.SLOTS_OF .. state.name)
+    return state.limit.running - state.n_slots - limits.count_new_slots(w, state.name)
+end
+
+function obstacles.count_holders(w, name)
+    return redis.call('ZCOUNT', w.base .. keys.SLOTS_OF .. name, '-inf', '0')
+end
+
+-- Returns the sum of the costs of the tasks that have a slot and have not started.
+local function count_promised(w, state)
+    if not state.promised then
+        local key, sum = w.base .. keys.SLOTS_OF .. state.name, 0
+        local found = redis.call('ZRANGEBYSCORE', key, '-inf', '0', 'WITHSCORES',
+                                 'LIMIT', '0', num(PROMISES_READ))
+        for i = 2, #found, 2 do
+            sum = sum + math.max(-found[i], 1)
+        end
+        state.promised = #found < 2 * PROMISES_READ and sum
+            or sum * obstacles.count_holders(w, state.name) / PROMISES_READ
+    end
+    return state.promised + (w.promised and w.promised[state.name] or 0)
+end
+
+-- Returns when the hold of the limit ends, or nil if it is not held.
+function obstacles.held_until(w, name, now)
+    local key, state = w.base .. keys.HOLDS, state_of(w, name)
+    if w.has_holds == nil then
+        w.has_holds = redis.call('ZCARD', key) > 0
+    end
+    if w.has_holds and not state.held_until then
+        state.held_until = math.max(redis.call('ZSCORE', key, name) or 0,
+                                    redis.call('ZSCORE', key, limits.plain_name(name)) or 0)
+    end
+    return w.has_holds and state.held_until > now and state.held_until or nil
+end
+
+-- Returns how many more tasks the limit's `running` allows, and how much is left of its rate.
 function obstacles.room(w, name, now)
-    local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
-    local n_slots = redis.call('ZCARD', slots)
-    local room = (limit.paused and 0 or limit.running or math.huge) - n_slots
-    if limit.rate and room > 0 then
-        local n_ready = n_slots > 0 and redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED) or 0
-        room = math.min(room, limit.rate - n_ready - count_starts(w, name, now, limit.per))
-        if limit.burst then
-            room = math.min(room, limit.burst - n_ready
-                                  - count_starts(w, name, now, burst_period(limit)))
-        end
+    local state = state_of(w, name)
+    local limit = state.limit
+    if limit.closed_by or obstacles.held_until(w, name, now) then
+        return 0, 0
     end
-    return room
+    return math.max(count_free(w, state), 0), limit.rate and math.max(
+        rates.room(rates.of(w, name, limit, now)) - count_promised(w, state), 0) or huge
 end
 
--- Tests the task against a rate that allows `most` starts in any period of `ms`. Tasks that
--- have a slot and have not started count as if they started now.
---
--- Returns false if the task may start. Otherwise returns the time when there will be room,
--- or UNKNOWN if tasks that have not started fill the whole rate.
-local function rate_full_until(w, name, id, now, most, ms)
-    local slots, starts = w.base .. keys.SLOTS_OF .. name, w.base .. keys.STARTS_OF .. name
-    local started = count_starts(w, name, now, ms)
-    local excess = started + redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED) + 1 - most
-    if redis.call('ZSCORE', slots, id) == NOT_STARTED then
-        -- The task already has a slot, so both the ZCOUNT and the + 1 above have counted it.
-        excess = excess - 1
-    end
-    if excess <= 0 then
-        return false
-    elseif excess > started then
-        return UNKNOWN
-    end
-    -- There is room when the oldest `excess` starts have left the period.
-    return tonumber(redis.call('ZRANGEBYSCORE', starts, '(' .. num(now - ms), '+inf', 'WITHSCORES',
-                               'LIMIT', num(excess - 1), '1')[2]) + ms
+-- Returns a head for the first task that the call has left in a line, or nil if there is none.
+function obstacles.head_of(w, line, at, rank)
+    local offset = num(w.line_offsets and w.line_offsets[line.name] or 0)
+    local first = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line.name, offset, offset,
+                             'WITHSCORES')
+    return first[1] and {line = line, id = first[1], score = first[2] + 0, at = at, rank = rank}
 end
 
--- Tests whether the limit has room for the task, and for `spare` further tasks. Returns nil
--- if it has. Otherwise returns the value that is used up, 'running' or 'rate'. After 'rate'
--- comes the time when there will be room, if that is known.
-local function lack_of_room(w, name, head, now, spare)
-    local limit, id = limits.of(w, name), head.id
-    local slots = w.base .. keys.SLOTS_OF .. name
-    if limit.running and redis.call('ZCARD', slots) + spare >= limit.running
-        and not redis.call('ZSCORE', slots, id) then
+-- Returns what the task costs at one of its limits. No rate counts a workflow that wakes.
+function obstacles.cost_at(w, head, name)
+    if head.line.is_waking then
+        return 0
+    elseif head.costs == nil then
+        head.costs = match(redis.call('HGET', w.base .. keys.STATE, head.id) or '',
+                           ' costs=(%S+)') or false
+    end
+    return costs.of(head.costs, limits.index_in(head.line, name))
+end
+
+-- Returns the id and the score of the first task in the order of a limit, or nil.
+function obstacles.first_in_order(w, name)
+    local own = redis.call('ZRANGE', w.base .. keys.LINE_OF .. name, '0', '0', 'WITHSCORES')
+    local other = redis.call('ZRANGE', w.base .. keys.NAMING_OF .. name, '0', '0', 'WITHSCORES')
+    if own[1] and (not other[1] or own[2] + 0 < other[2] + 0
+                   or own[2] == other[2] and is_before(own[1], other[1])) then
+        return own[1], own[2] + 0
+    end
+    return other[1], other[1] and other[2] + 0
+end
+
+-- Returns a task that comes before the task `id` in the order of the limit, or a false value.
+local function task_ahead(w, name, id, score)
+    local first, its_score = obstacles.first_in_order(w, name)
+    return first and first ~= id
+        and (its_score < score or its_score == score and is_before(first, id)) and first
+end
+
+-- Returns how many slots of the limit, and how much of its rate, the task has to leave to others:
+-- to the oldest senior with a claim, and to the first line that waits there. A line of a lower
+-- priority gets nothing.
+local function kept_for_others(w, state, head)
+    local name, line, n_slots, cost = state.name, head.line, 0, 0
+    local own = head.rank and rounds.is_senior(head.rank) and head.rank
+    local claimant, rank = rounds.first(rounds.of(w, w.base .. keys.CLAIMS_OF .. name))
+    local rivals = {claimant and claimant ~= line.name
+                    and rank <= (own or line.band + rounds.FIRST_TAG) and claimant or nil}
+    if name ~= head.at and not own then
+        local first = rounds.first(rounds.of(w, w.base .. keys.TURNS_OF .. name))
+        rivals[#rivals + 1] = first ~= rivals[1] and first
+            and limits.parse_line(first).band <= line.band and first or nil
+    end
+    for _, rival in ipairs(rivals) do
+        local its_head = state.limit.rate and obstacles.head_of(w, limits.parse_line(rival))
+        n_slots, cost = n_slots + 1, cost + (its_head and obstacles.cost_at(w, its_head, name) or 0)
+    end
+    return n_slots, cost
+end
+
+-- Tests one limit. Returns nil, or the values 2 to 4 that are listed at obstacles.find.
+local function obstacle_at(w, state, head, now)
+    local name, limit = state.name, state.limit
+    if limit.closed_by then
+        return limit.closed_by
+    end
+    local is_wanted = is_contested(w, state)
+    local held_until = is_wanted and obstacles.held_until(w, name, now)
+    if held_until then
+        return 'hold', held_until
+    end
+    local n_free, n_kept, kept = count_free(w, state), 0, 0
+    if n_free < 1 then
         return 'running'
-    end
-    local at = limit.rate and rate_full_until(w, name, id, now, limit.rate - spare, limit.per)
-    local burst_at = limit.burst and limit.rate
-        and rate_full_until(w, name, id, now, limit.burst - spare, burst_period(limit))
-    if at == UNKNOWN or burst_at == UNKNOWN then
-        return 'rate', nil
-    elseif at or burst_at then
-        return 'rate', math.max(at or 0, burst_at or 0)
-    end
-end
-
--- Returns the id of a task that comes before `head` in the order of the limit, or nil. `head`
--- describes the first task of a line: see head_of(). Tasks that keep their place come first,
--- and have no order among themselves.
-local function task_ahead(w, name, head)
-    if head.keeps_place then
-        return nil
-    end
-    for _, set in ipairs({keys.NAMING_OF, keys.LINE_OF}) do
-        local first = redis.call('ZRANGE', w.base .. set .. name, '0', '0', 'WITHSCORES')
-        local id, score = first[1], tonumber(first[2] or nil)
-        if id and id ~= head.id
-            and (score < head.score or score == head.score and turns.IN_BYTES and id < head.id) then
-            return id
-        end
-    end
-end
-
--- Returns true if a line in the set `key` began to wait before the line with this `arrival` (rule
--- 1 in features/gates.lua). `arrival` is nil for a line that does not wait yet, and such a line
--- comes after all others.
-local function has_earlier_arrival(key, arrival)
-    local first = ranges.first_score(key)
-    return first and (not arrival or tonumber(first) < arrival)
-end
-
--- Tests one limit. Returns nil if the limit lets the first task of the line (`head`) pass.
--- Otherwise returns the values 2 to 4 that are listed at obstacles.find.
-local function obstacle_at(w, name, head, now)
-    local limit, base = limits.of(w, name), w.base
-    if limit.paused then
-        return 'pause', nil
-    end
-    local reason, at = lack_of_room(w, name, head, now, 0)
-    if limit.rate and reason ~= 'running' and sub(head.line, -2) == '!!' then
-        return nil -- No rate holds a workflow that wakes.
-    elseif reason or not (limit.running or limit.rate) then
-        return reason, at
     elseif limit.running == 1 then
-        local ahead = task_ahead(w, name, head)
-        return ahead and 'order', nil, ahead
-    elseif has_earlier_arrival(base .. keys.ARRIVALS_OF .. name, head.arrival) then
-        return 'order', nil
-    elseif has_earlier_arrival(base .. keys.CLAIMS_OF .. name, head.arrival) then
-        -- An earlier line has a claim on this limit, so one slot has to stay free for that line.
-        reason, at = lack_of_room(w, name, head, now, 1)
+        local ahead = not head.line.keeps_place and task_ahead(w, name, head.id, head.score)
+        if ahead then
+            return 'order', nil, ahead
+        end
+    elseif is_wanted and (limit.running or limit.rate) then
+        n_kept, kept = kept_for_others(w, state, head)
     end
-    return reason and 'order', at
-end
-
--- Returns a *head*, which describes a line and its first task. The caller passes that
--- task's id and score. A head has these fields:
---   line, names  the name of the line, and the list of its limits
---   id, score    the task
---   keeps_place  true if the tasks of this line keep their place
---   waits_at     the index in `names` of the limit at which the line waits, or nil
---   arrival      the line's arrival (features/gates.lua), or nil
-function obstacles.head_of(w, line, id, task_score)
-    local head = {line = line, names = limits.names(line), id = id,
-                  score = tonumber(task_score or nil), keeps_place = sub(line, -1) == '!'}
-    for i, name in ipairs(head.names) do
-        local score = redis.call('ZSCORE', w.base .. keys.ARRIVALS_OF .. name, line)
-        if score then
-            head.waits_at = i
-            head.arrival = limits.of(w, name).running ~= 1 and math.floor(score) or nil
+    if n_free <= n_kept then
+        return 'turn'
+    end
+    local cost = limit.rate and obstacles.cost_at(w, head, name) or 0
+    if cost > 0 then
+        local rate, promised = rates.of(w, name, limit, now), count_promised(w, state)
+        local lacks, room_at = rates.lacks(rate, cost, promised + kept)
+        if lacks then
+            return rates.lacks(rate, cost, 0) and 'rate'
+                or rates.lacks(rate, cost, promised) and 'running' or 'turn', room_at
         end
     end
-    return head
 end
 
--- Finds a limit that stops the first task of a line. `head` comes from head_of(). This tests
--- the limit for which the line already waits, and then the others in their order. Returns nil
--- if the head may pass. Otherwise returns:
---   1. the index of the limit in head.names
---   2. the reason: 'running' or 'rate' if that value is used up, 'pause', or 'order' if there is
---      room and another task comes first
---   3. the time when there will be room, if a rate tells it
---   4. the id of the task that comes first, if the limit has running=1
+-- Finds a limit that stops the first task of a line. It tests the limit at which the line waits,
+-- and then the others. Returns nil if the task may take its slots. Otherwise returns:
+--   1. the name of the limit
+--   2. the reason: 'pause', 'zero' or 'hold'; 'running' or 'rate' if that value is used up; 'turn'
+--      if the room is kept for another line; or 'order' if an earlier task comes first
+--   3. the time when there will be room, if a rate or a hold tells it
+--   4. with 'order', the id of the task that comes first
 function obstacles.find(w, head, now)
-    for k = head.waits_at and 0 or 1, #head.names do
-        local i = k == 0 and head.waits_at or k
-        if k ~= head.waits_at then
-            local reason, at, ahead = obstacle_at(w, head.names[i], head, now)
+    local line, at = head.line, head.at
+    for i = at and 0 or 1, #line do
+        local name = line[i] or at
+        if i == 0 or name ~= at then
+            local reason, room_at, ahead = obstacle_at(w, state_of(w, name), head, now)
             if reason then
-                return i, reason, at, ahead
+                return name, reason, room_at, ahead
             end
         end
     end
+end
+
+-- Returns how many tasks of a line may start together, up to `most`, if its first task may. That
+-- is more than one only if the line has one limit, without a rate, and no other line wants it.
+function obstacles.count_together(w, line, most)
+    local state = most > 1 and not line[2] and state_of(w, line[1])
+    if not state or state.limit.rate or state.limit.running
+        and redis.call('EXISTS', w.base .. keys.NAMING_OF .. line[1]) == 1 then
+        return 1
+    end
+    return min(most, count_free(w, state))
+end
+
+-- Returns true if a limit of the task has running=1, and an earlier task comes first there. `score`
+-- is what the task had in its line.
+function obstacles.is_out_of_order(w, id, r, score)
+    for _, name in ipairs(limits.names(r.limits)) do
+        if limits.of(w, name).running == 1 and not r.keeps_place
+            and r.times_failed == r.earlier_failures and task_ahead(w, name, id, score + 0) then
+            return true
+        end
+    end
+    return false
+end
+
+local function stops_holder(w, name, cost, now)
+    local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
+    return limit.closed_by or obstacles.held_until(w, name, now)
+        or limit.running and limit.running
+            <= redis.call('ZCOUNT', slots, '(0', '+inf') + limits.count_new_starts(w, name)
+        or limit.rate and cost > 0 and rates.lacks(rates.of(w, name, limit, now), cost, 0)
+end
+
+-- Returns true if a task that has its slots must not start now, and has to go back to its line. A
+-- limit may have been lowered, paused or held since the task took them.
+function obstacles.stop_holder(w, id, r, now)
+    for i, name in ipairs(limits.names(r.limits)) do
+        if stops_holder(w, name, r.is_waking and 0 or costs.of(r.costs, i), now) then
+            return true
+        end
+    end
+    local score = turns.score_of(r.next, limits.turn_of_holder(w, id, r))
+    return obstacles.is_out_of_order(w, id, r, score)
 end
 
 -- Returns the id of a task that has a slot of the limit, or nil. It is a task that has not

@@ -355,11 +355,15 @@ local function keep_place(w, q, i, r, was, set)
                        turn = was.status == 'QUEUED' and turns.turn_in(set, id) or nil}
         r.turn = was.turn
     end
-    if keeps and was.limits and was.limits == r.limits and not was.is_waking then
+    local stays = keeps and was.limits and was.limits == r.limits and not was.is_waking
+    if stays and was.slot and was.status == 'QUEUED' then
         limits.end_seeking(w, id, was)
-        r.slot, r.former_slot, r.keeps_place = was.slot, was.former_slot, was.keeps_place
-        r.passed_under, r.turn_in_line = was.passed_under, was.turn_in_line
+        r.slot, r.keeps_place = was.slot, was.keeps_place
     elseif was.limits then
+        r.keeps_place = stays and was.keeps_place or nil
+        if keeps and was.slot then
+            q.places[i].turn = limits.turn_of_holder(w, id, was)
+        end
         limits.free_slots(w, id, was)
     end
 end
@@ -401,7 +405,7 @@ function unique.take_key(w, q, i, r, now)
         return
     end
     -- The run goes on, with its worker and its slots.
-    r.limits, r.slot, r.keeps_place = was.limits, was.slot, was.keeps_place
+    r.limits, r.costs, r.slot, r.is_unbooked = was.limits, was.costs, was.slot, was.is_unbooked
     r.status, r.token, r.worker, r.next = was.status, was.token, was.worker, was.next
     r.start, r.has_live_output, r.renew_at = was.start, was.has_live_output, '0'
 end

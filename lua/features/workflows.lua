@@ -138,7 +138,6 @@ end
 -- Ends a run that has left for a shutdown. The workflow keeps its place, as a released task does.
 local function leave(w, id, r, result, now)
     local _, is_interrupted = workflows.go_on(w, id, r, result, now)
-    r.former_slot = r.slot
     return math.min(r.next, now), is_interrupted
 end
 

@@ -51,11 +51,10 @@ end
 -- indexes are :levels and :lines. This function returns a true value if the set :KIND:REST is
 -- listed in its index, so that the walk reaches it.
 local function is_walked(f, kind, rest)
-    -- The sets :slots:LIMIT and :naming:LIMIT have no index, so the answer for them must always
-    -- be false. Looking them up in :gates gives that answer, because every entry of :gates begins
-    -- with a sign such as "+", and so never equals the name of a limit.
-    local lists = {queued = keys.LEVELS, line = keys.LINES, slots = keys.GATES,
-                   naming = keys.GATES}
+    if kind == 'slots' or kind == 'naming' then -- They have no index.
+        return false
+    end
+    local lists = {queued = keys.LEVELS, line = keys.LINES}
     local key = f.base .. (lists[kind] or keys.WORKERS)
     return faults.type_of(f, key) == 'zset' and redis.call('ZSCORE', key, rest)
 end
@@ -99,7 +98,7 @@ local function check_group_key(f, name, key)
     local base = f.base
     local kind, rest = string.match(name, '^:(%l+):(.+)$')
     local row = kind and known_keys.KINDS[kind]
-    if kind == 'quarantine' then
+    if kind == 'quarantine' or name == keys.GATES then -- :gates changes its type with an upgrade.
         return
     elseif name == keys.BREAKERS and faults.type_of(f, key) == 'hash' then
         check_breakers(f, key)
@@ -114,14 +113,14 @@ local function check_group_key(f, name, key)
     elseif row.has_ids then
         limit_checks.check_key(f, kind, key, rest)
         return not is_walked(f, kind, rest)
-    elseif kind == 'turns' or kind == 'claims' or kind == 'starts' then
+    elseif kind == 'turns' or kind == 'claims' or kind == 'peers' then
         limit_checks.check_key(f, kind, key, rest)
     elseif kind == 'signal' then
         if not faults.score_in(f, base .. keys.WORKERS, rest) then
             faults.orphan(f, key, 'belongs to a worker that no longer exists')
         end
     elseif kind == 'wake' or kind == 'history' or kind == 'kept'
-        or kind == 'inbox' or kind == 'watchers' then
+        or kind == 'inbox' or kind == 'watchers' or kind == 'spent' or kind == 'starts' then
         return -- These hold only hints or samples, or expire by themselves.
     elseif kind == 'batch' or kind == 'after' or kind == 'children' and find(rest, '^@') then
         batch_checks.check_batch_key(f, key, match(rest, '^@?(.*)'))

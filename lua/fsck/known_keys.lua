@@ -23,7 +23,8 @@ known_keys.GROUP = {
     {keys.FUNCTIONS, 'hash'}, {keys.BREAKERS, 'hash'}, {keys.FAILURES, 'zset'},
     {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
-    {keys.GATES, 'zset'}, {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
+    {keys.READY, 'zset'}, {keys.TIMERS, 'zset'}, {keys.HOLDS, 'zset'},
+    {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
     {keys.SCHEDULES, 'zset'}, {keys.TAGS, 'zset'}, {keys.TAGGED, 'hash'},
     {keys.TOTALS, 'hash'}, {keys.RETRIES, 'zset'}, {keys.FAILED, 'zset'},
 }
@@ -37,6 +38,7 @@ known_keys.KINDS = {
     stops = {type = 'zset', has_ids = true}, line = {type = 'zset', has_ids = true},
     slots = {type = 'zset', has_ids = true}, naming = {type = 'zset', has_ids = true},
     turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},
+    spent = {type = 'string'}, peers = {type = 'set'},
     parents = {type = 'set'}, children = {type = 'zset'}, ending = {type = 'zset'},
     run = {type = 'list'}, step = {type = 'hash'}, batch = {type = 'hash'},
     journal = {type = 'hash'}, called = {type = 'zset'}, after = {type = 'zset'},

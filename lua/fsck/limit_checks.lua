@@ -1,14 +1,13 @@
--- Checks that tasks, lines and limits agree, and that no line waits for ever. A *line* holds the
--- waiting tasks that name the same limits. A line moves only when an entry of :gates makes
--- features/gates.lua test it, and such a test is called a *look*. That file and features/limits.lua
--- explain the keys.
+-- Checks that tasks, lines and limits agree, and that no line waits for ever. features/limits.lua
+-- and features/lines.lua explain the keys.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local ranges = require 'base.ranges'
-local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
+local line_fence = require 'task.line_fence'
+local costs = require 'features.costs'
 local limits = require 'features.limits'
+local lines = require 'features.lines'
 local obstacles = require 'features.obstacles'
 local faults = require 'fsck.faults'
 
@@ -16,8 +15,7 @@ local match = string.match
 
 local limit_checks = {}
 
-local CHAIN_MAX = 4    -- how many lines is_stuck follows
-local CLAIMS_READ = 10 -- how many claims of a limit are checked
+local MEMBERS_READ = 10 -- how many claims and peers of a limit are checked
 
 -- For a name :slots:LIMIT or :naming:LIMIT, returns LIMIT and "slots" or "naming". Returns
 -- false for any other name.
@@ -34,12 +32,11 @@ local function belongs_in(r, name)
     for _, one in ipairs(names) do
         if one == limit and kind == 'slots' then
             -- In data of older versions, a task that keeps its place may still be in :slots. That
-            -- is no fault: free_old_slots in features/gates.lua deals with it.
+            -- is no fault: features/old_lines.lua deals with it.
             return r.slot or r.keeps_place
         elseif one == limit then
-            return r.status == 'QUEUED' and not r.slot and (r.keeps_place or r.parked)
-                and not r.disabled and not r.open_parents
-                or #names > 1 and limits.line_of(r)
+            return r.status ~= 'RUNNING' and not r.disabled and not r.open_parents
+                and (r.slot or r.parked or limits.line_of(r) ~= limit)
         end
     end
 end
@@ -59,125 +56,115 @@ function limit_checks.check_member(f, id, name, r)
 end
 
 -- Checks that a task with limits is in each set :slots:LIMIT and :naming:LIMIT where it belongs. A
--- parked task that has slots also needs an entry in :gates, or it would never give them back.
+-- parked task that has slots also needs an entry in :timers, or it would never give them back.
 function limit_checks.check_task(f, id, r)
-    for _, name in ipairs(limits.names(r.limits)) do
+    for i, name in ipairs(limits.names(r.limits)) do
+        local slot_score = r.status == 'RUNNING' and r.start or -costs.of(r.costs, i)
         for _, set in ipairs({keys.SLOTS_OF, keys.NAMING_OF}) do
             local key = f.base .. set .. name
-            if (r.slot or not (r.keeps_place or r.parked)) and belongs_in(r, set .. name)
+            -- Older versions have left holders, and tasks that keep their place, out of :naming.
+            local is_optional = set == keys.NAMING_OF and r.slot
+                or not r.slot and (r.keeps_place or r.parked)
+            if not is_optional and belongs_in(r, set .. name)
                 and not faults.score_in(f, key, id) then
                 faults.report(f, id .. ': is missing from ' .. key)
                 if f.w then
-                    put(f.w, 'ZADD', key, num(set == keys.SLOTS_OF and r.start or r.next), id)
+                    put(f.w, 'ZADD', key, num(set == keys.SLOTS_OF and slot_score or r.next), id)
                 end
             end
         end
     end
-    if r.parked and r.slot and not faults.score_in(f, f.base .. keys.GATES, '-' .. id) then
+    if r.parked and r.slot and not faults.score_in(f, f.base .. keys.TIMERS, '-' .. id)
+        and line_fence.read(f.base) then
         faults.report(f, id .. ': is parked, and would never give back its slots')
         if f.w then
-            limits.touch(f.w, '-' .. id)
+            put(f.w, 'ZADD', f.base .. keys.TIMERS, num(f.now), '-' .. id)
         end
     end
 end
 
--- Returns true if entries of :gates are due. Any line may be about to move then, so no line
--- counts as stuck.
-local function has_due_gates(f)
-    local gates_key = f.base .. keys.GATES
-    return faults.type_of(f, gates_key) == 'zset'
-        and tonumber(ranges.first_score(gates_key) or f.now + 1) <= f.now
-end
-
--- Returns a description of the first task of a line (head_of in features/obstacles.lua), or false
--- if the line does not exist.
-local function head_in(f, line)
-    local key = f.base .. keys.LINE_OF .. line
-    local first = faults.type_of(f, key) == 'zset'
-        and redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')
-    return first and obstacles.head_of(f, line, first[1], first[2])
-end
-
--- Returns true if nothing will ever let the first task of the line pass its limits. That task may
--- wait for a task in another line, which may wait for a third, so this function follows the chain.
--- All is well if the chain ends at a task that is in no line, or at a line for which :gates plans a
--- look. If the chain forms a circle, the line is stuck.
-local function is_stuck(f, line)
-    local gates_key, seen = f.base .. keys.GATES, {}
-    for _ = 1, CHAIN_MAX do
-        local head = head_in(f, line)
-        if seen[line] then
-            return true
-        elseif not head or faults.score_in(f, gates_key, '=' .. line) then
-            return false
-        elseif not head.waits_at then
-            return true
-        elseif faults.score_in(f, gates_key, '+' .. head.names[head.waits_at]) then
-            return false
-        end
-        local i, reason, at, blocker = obstacles.find(f, head, f.now)
-        if not i or at and i == head.waits_at then
-            return true -- The task can pass now or at a known time, but no look is planned.
-        end
-        blocker = blocker or reason == 'running' and limits.of(f, head.names[i]).running == 1
-            and obstacles.slot_holder(f, head.names[i])
-        local text = blocker and redis.call('HGET', f.base .. keys.STATE, blocker)
-        seen[line], line = true, text and limits.line_of(records.decode(text))
-        if not line then
-            return false
+-- Returns true if the sets of a line or a limit can be read, and no work on lines is pending that
+-- might move any of them.
+local function is_at_rest(f, names)
+    local is_readable = faults.check_type(f, f.base .. keys.READY, 'zset')
+        and faults.check_type(f, f.base .. keys.TIMERS, 'zset')
+        and faults.check_type(f, f.base .. keys.HOLDS, 'zset')
+    for _, name in ipairs(names) do
+        for _, set in ipairs({keys.TURNS_OF, keys.CLAIMS_OF, keys.SLOTS_OF, keys.NAMING_OF}) do
+            is_readable = faults.check_type(f, f.base .. set .. name, 'zset') and is_readable
         end
     end
-    return false
+    return is_readable and not lines.due_timers(f.base, f.now)[1]
+        and (line_fence.read(f.base) or faults.type_of(f, f.base .. keys.LINES) == 'none')
 end
 
--- Checks that a line is listed in :lines, and is not stuck.
-local function check_line(f, key, line)
-    if not faults.score_in(f, f.base .. keys.LINES, line)
-        or not has_due_gates(f) and is_stuck(f, line) then
-        faults.report(f, key .. ': holds tasks that would wait for their limits for ever')
-        if f.w then
-            put(f.w, 'ZADD', f.base .. keys.LINES, '0', line)
-            limits.touch(f.w, '=' .. line)
-        end
+local function is_planned(f, entry, in_ready)
+    return faults.score_in(f, f.base .. keys.TIMERS, entry)
+        or faults.score_in(f, f.base .. keys.READY, in_ready)
+end
+
+local function report_and_touch(f, text, entry)
+    faults.report(f, text)
+    if f.w then
+        limits.touch(f.w, entry)
     end
 end
 
--- Checks :turns:LIMIT, the set of the lines that wait at a limit. The limit must really hold back
--- the first of these lines, unless :gates already plans a look at the limit.
-local function check_arrivals(f, key, name)
-    local head = head_in(f, redis.call('ZRANGE', key, '0', '0')[1])
-    if has_due_gates(f) or faults.score_in(f, f.base .. keys.GATES, '+' .. name)
-        or head and head.names[obstacles.find(f, head, f.now) or 0] == name then
+-- Checks that a line is listed in :lines, and stands in one of the sets that give it a turn.
+local function check_line(f, key, name)
+    local line = limits.parse_line(name)
+    if not faults.score_in(f, f.base .. keys.LINES, name)
+        or is_at_rest(f, line) and not is_planned(f, '=' .. name, name)
+            and not lines.place_of(f, line) then
+        report_and_touch(f, key .. ': holds tasks that would wait for their limits for ever',
+                         '=' .. name)
+    end
+end
+
+-- Checks :turns:LIMIT. The limit must be open or have a timer, unless it holds back the line whose
+-- turn it is until a run ends or a setting changes.
+local function check_turns(f, key, name)
+    local first = limits.parse_line(redis.call('ZRANGE', key, '0', '0')[1])
+    if not is_at_rest(f, first) or is_planned(f, '+' .. name, '+' .. name) then
         return
     end
-    faults.report(f, key .. ': lists waiting tasks that this limit does not hold back')
-    if f.w then
-        limits.touch(f.w, '+' .. name)
+    local line, rank = lines.next_at(f, name)
+    local head = limits.index_in(line, name)
+        and faults.type_of(f, f.base .. keys.LINE_OF .. line.name) == 'zset'
+        and obstacles.head_of(f, line, name, rank)
+    local stop, _, room_at
+    if head then
+        stop, _, room_at = obstacles.find(f, head, f.now)
+    end
+    if stop ~= name or room_at then
+        report_and_touch(f, key .. ': lists waiting tasks that this limit would hold back for ever',
+                         '+' .. name)
     end
 end
 
--- Checks that each line in :claims:LIMIT still has tasks. The limit keeps a slot free for such a
--- line (features/gates.lua).
-local function check_claims(f, key, name)
-    for _, line in ipairs(redis.call('ZRANGE', key, '0', num(CLAIMS_READ - 1))) do
-        if faults.type_of(f, f.base .. keys.LINE_OF .. line) ~= 'zset' and not has_due_gates(f) then
-            faults.report(f, key .. ': keeps a slot free for tasks that no longer wait')
+-- Checks that the lines in :claims:LIMIT or :peers:LIMIT still have tasks.
+local function check_members(f, key, name, kind)
+    for _, line in ipairs(kind == 'claims' and redis.call('ZRANGE', key, '0', num(MEMBERS_READ - 1))
+                          or redis.call('SRANDMEMBER', key, num(MEMBERS_READ))) do
+        if faults.type_of(f, f.base .. keys.LINE_OF .. line) ~= 'zset'
+            and is_at_rest(f, {name}) then
+            report_and_touch(f, key .. ': keeps room free for tasks that no longer wait',
+                             '+' .. name)
             if f.w then
-                put(f.w, 'ZREM', key, line)
-                limits.touch(f.w, '+' .. name)
+                put(f.w, kind == 'claims' and 'ZREM' or 'SREM', key, line)
             end
         end
     end
 end
 
--- Checks the key :KIND:NAME if KIND is line, turns or claims.
+-- Checks the key :KIND:NAME if KIND is line, turns, claims or peers.
 function limit_checks.check_key(f, kind, key, name)
     if kind == 'line' then
         check_line(f, key, name)
     elseif kind == 'turns' then
-        check_arrivals(f, key, name)
-    elseif kind == 'claims' then
-        check_claims(f, key, name)
+        check_turns(f, key, name)
+    elseif kind == 'claims' or kind == 'peers' then
+        check_members(f, key, name, kind)
     end
 end
 

@@ -1,23 +1,47 @@
 -- Reads the limits and batches of new tasks from the tasks' rules, and checks that these limits
 -- and batches accept more tasks.
+local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
 local texts = require 'base.texts'
 local request = require 'task.request'
 local batches = require 'features.batches'
+local costs = require 'features.costs'
+local limit_totals = require 'features.limit_totals'
 local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
 local parents = require 'features.parents'
 
 local refuse = request.refuse
 
 local admission = {}
 
--- Parses the rules limit=NAME of a task. Returns a table with these fields:
---   line     the line in which the task will wait: the names of its limits, sorted and joined
---            by "+". It is nil if a name is invalid
+-- Returns a table from each limit of the rules cost=LIMIT:N to its cost, or nil if one is invalid.
+local function read_costs(rules)
+    local given = {}
+    for rule in string.gmatch(rules, 'cost=(%S*)') do
+        local name, cost = string.match(rule, '^(.+):(%d+)$')
+        if not name or cost + 0 > costs.MAX then
+            return nil
+        end
+        given[name] = cost + 0
+    end
+    return given
+end
+
+-- Parses the rules limit=NAME and cost=LIMIT:N of a task. Returns a table with these fields:
+--   line     its r.limits: the names, sorted and joined by "+". It is nil if a name is invalid
 --   n_names  how many limits the task names
+--   costs    its r.costs, or false if they are invalid
 --   rest     the task's other rules
 admission.parse_limits = memo.of(function(rules)
+    local at, last = string.find(rules, 'limit=', 1, true)
+    if at and not string.find(rules, ' ', at, true)
+        and not string.find(rules, 'cost=', 1, true) then
+        local only = string.sub(rules, last + 1) -- Usually the last rule is the only limit.
+        return {line = texts.is_limit(only) and only or nil, n_names = 1,
+                rest = string.sub(rules, 1, at - 1)}
+    end
     local names, is_named = {}, {}
     local rest = string.gsub(rules, 'limit=%S+ ?', '')
     for name in string.gmatch(rules, 'limit=(%S+)') do
@@ -28,25 +52,37 @@ admission.parse_limits = memo.of(function(rules)
         end
     end
     table.sort(names)
-    return {line = table.concat(names, '+'), n_names = #names, rest = rest}
+    local parsed = {line = table.concat(names, '+'), n_names = #names, rest = rest}
+    if string.find(rest, 'cost=', 1, true) then
+        local given = read_costs(rest)
+        parsed.rest, parsed.costs = string.gsub(rest, 'cost=%S* ?', ''), false
+        if given then
+            parsed.costs = costs.encode(names, given)
+        end
+    end
+    return parsed
 end)
 
--- Notes the limits of task i, and returns its rules without limit=. Refuses the task if the
--- limits are invalid.
+-- Notes the limits and the costs of task i, and returns its other rules. Refuses the task if they
+-- are invalid.
 function admission.read_limits(q, i, rules)
     local parsed = admission.parse_limits(rules)
     if not parsed.line then
         refuse(q, i, 'INVALID', 'limits', 'are not NAME or NAME/KEY of A-Za-z0-9_.-, with %XX '
                .. 'for the other bytes of a KEY')
         return parsed.rest
+    elseif parsed.costs == false then
+        refuse(q, i, 'INVALID', 'costs',
+               'must be from 0 to 1000000000, each for a limit of the task')
+        return parsed.rest
     elseif parsed.n_names > limits.NAMES_MAX then
-        refuse(q, i, 'INVALID', 'limits', 'are more than three')
+        refuse(q, i, 'INVALID', 'limits', 'are more than four')
     elseif q.parts ~= '1' then
         refuse(q, i, 'INVALID', 'limits', 'need a group in one part')
     elseif string.find(rules, 'cast=', 1, true) then
         refuse(q, i, 'INVALID', 'limits', 'do not go with broadcast')
     end
-    q.lines[i] = parsed.line
+    q.lines[i], q.costs[i] = parsed.line, parsed.costs
     return parsed.rest
 end
 
@@ -68,6 +104,29 @@ function admission.read_batches(q, i, rules)
     return last.rest
 end
 
+-- Returns how many due tasks will use the room of a limit, or 0 if a parked task comes first.
+local function count_due(base, name, now)
+    local first = redis.call('ZRANGE', base .. keys.NAMING_OF .. name, '0', '0')[1]
+    local text = first and redis.call('HGET', base .. keys.STATE, first)
+    if text and string.find(text, ' parked=', 1, true) then
+        return 0
+    end
+    return (limit_totals.due_at_limit(base, name, now))
+end
+
+-- Returns how many tasks count against the limit's value `waiting`, and for how many new tasks it
+-- has room. A task does not count if `running` or a rate has room for it now, or it has its slot.
+function admission.count_backlog(w, name, now)
+    local limit, n = limits.of(w, name), limits.count_waiting(w.base, name)
+    if not limit.running and not limit.rate then
+        return n, 0
+    end
+    local room = math.min(obstacles.room(w, name, now))
+    n = n > 0 and math.max(n - obstacles.count_holders(w, name), 0) or 0
+    local covered = room > 0 and n > 0 and math.min(room, n, count_due(w.base, name, now)) or 0
+    return n - covered, n == covered and math.floor(room - covered) or 0
+end
+
 -- Refuses task i if the limit `name` already has as many waiting tasks as its setting `waiting`
 -- allows. Otherwise counts the task in counts[name], which says how many tasks wait for the limit
 -- and how many slots are free. So each task of the call is checked against numbers that include
@@ -80,7 +139,7 @@ local function count_against(w, q, i, name, counts)
     local count = counts[name]
     if not count then
         count = {}
-        count.waiting, count.free = limits.count_backlog(w, name)
+        count.waiting, count.free = admission.count_backlog(w, name, q.now)
         count.stored, counts[name] = count.waiting, count
     end
     local start = request.time_of(q, q.argv[6 * i + request.START])
@@ -102,8 +161,13 @@ function admission.check_limits(w, q)
     if not next(q.lines) then
         return
     end
-    limits.look_at_naming(w, q.lines)
-    local counts = {}
+    local all, counts = limits.survey(w, q.lines), {}
+    for i = 1, math.min(#all, limits.SINGLE_READS + 1) do
+        limits.of(w, all[i]) -- With enough of them, this reads all settings at once.
+    end
+    if not limits.may_bound_waiting(w) then
+        return
+    end
     for i = 1, q.n do
         local line, replaced = q.lines[i], q.replaced[i]
         -- A task that replaces one with the same limits does not add to the waiting tasks.

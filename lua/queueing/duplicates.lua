@@ -46,7 +46,7 @@ function duplicates.apply_declaration(q)
     end
     local new, id, stored = q.declaration, q.ids[1], q.existing[1]
     local start = request.time_of(q, q.argv[6 + request.START])
-    new.task, new.limits = q.tasks[1], q.lines[1]
+    new.task, new.limits, new.costs = q.tasks[1], q.lines[1], q.costs[1]
     new.next, new.start_time = tonumber(start), new.start_time or start
     new.stop_time = request.time_of(q, q.argv[6 + request.STOP]) or nil
     if new.owner and owners.is_superseded(q.base, new.owner, new.token_of_sync) then

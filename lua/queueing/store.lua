@@ -28,7 +28,6 @@ local events = require 'features.events'
 local FOLLOWS = require('features.functions').FOLLOWS
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
-local newcomers = require 'features.newcomers'
 local unique = require 'features.unique'
 local admission = require 'queueing.admission'
 local alike = require 'fast.alike'
@@ -117,39 +116,19 @@ local function store_plain(w, q, out, i, start, due, tail, row, line)
     if out.event then
         out.event[#out.event + 1] = id
     end
-    -- fast/alike.lua neither gives slots, nor lists a task at each of several limits.
+    -- fast/alike.lua does not list a task in :naming.
     return out.alike_until > i and (not q.lines[i] or line and not limits.names(q.lines[i])[2])
         and alike.store(q, out, i, row, queued, record, out.event) or i
 end
 
--- Returns true if a task of the call was due before now. It would come before those that are due
--- now, wherever it stands in the call.
-local function has_overdue_task(q)
-    if q.has_overdue_task == nil then
-        q.has_overdue_task = false
-        for start in pairs(q.start_counts) do
-            q.has_overdue_task = q.has_overdue_task or time_of(q, start) + 0 < q.now
-        end
-    end
-    return q.has_overdue_task
-end
-
--- Lets task i pass its limits if it need not wait for them (features/newcomers.lua). Returns the
--- row that the task has or would have in its line, or nil if it does not wait for limits yet.
-local function meet_limits(w, q, i, r, due)
-    local id = q.ids[i]
-    local row = limits.line_of(r) and limits.next_turn(w, id, r, due, q.now)
+-- Returns the row of a new task in its line, or nil if it enters no line yet.
+local function join_line(w, id, r, due)
+    r.line_priority = r.priority
+    local line = limits.line_of(r)
+    local row = line and limits.next_turn(w, id, line, due)
     -- A new task cannot have held up other tasks at its limits. With is_new, limits.line_up skips
     -- the work of checking for such tasks.
     r.is_new = row and row.is_behind and 'behind' or true
-    if r.is_new == 'behind' or r.disabled then
-        return row
-    elseif row and q.argv[6 * i + START] == '+0' and not has_overdue_task(q)
-        and newcomers.let_pass(w, id, r, row.turn, q.now) then
-        return row
-    elseif due + 0 <= q.now then
-        newcomers.hold_back(w, r.limits)
-    end
     if row then -- Further tasks of this row stand behind this one.
         row.is_behind = true
     end
@@ -159,38 +138,37 @@ end
 -- Like store_plain, for a task with limits that is otherwise plain.
 local function store_limited(w, q, out, i, start, due, tail)
     local line = q.lines[i]
-    local r = {status = 'QUEUED', limits = line, is_new = true}
-    local row = meet_limits(w, q, i, r, due)
+    local row = limits.next_turn(w, q.ids[i], line, due)
     if row.turn > 0 then
         tail = simple.first_pairs(q.rules[i], due, num(q.now), num(row.turn))
     end
-    tail = tail .. limits.pair_of(line)
-    if r.slot then
-        return store_plain(w, q, out, i, start, due,
-                           tail .. limits.pairs_of_slots(w, line, row.turn, q.now))
-    end
+    tail = tail .. limits.pairs_of(line, q.costs[i])
     row.score = row.turn > 0 and turns.score_of(due, row.turn) or due
-    limits.line_up(w, q.ids[i], r, row.score)
-    return store_plain(w, q, out, i, start, due, tail, row,
-                       writer.list(w, 'ZADD', q.base .. keys.LINE_OF .. line))
+    if not row.is_behind or limits.names(line)[2] then
+        local r = {limits = line, is_new = row.is_behind and 'behind' or true}
+        limits.line_up(w, q.ids[i], r, due, row.turn)
+    end
+    row.is_behind = true -- Further tasks of this row stand behind this one.
+    row.list = row.list or writer.list(w, 'ZADD', row.key or q.base .. keys.LINE_OF .. line)
+    row.list.is_ours = row.key ~= nil
+    return store_plain(w, q, out, i, start, due, tail, row, row.list)
 end
 
 -- Queues task i with the record `r`, and perhaps following tasks that are like it
 -- (fast/alike.lua). Returns the index of the last task that it has queued.
 local function queue_with_record(w, q, out, i, r, due)
     local id = q.ids[i]
-    local row_in_line = r.limits and meet_limits(w, q, i, r, due)
-    local row = not r.slot and row_in_line
+    local row = r.limits and join_line(w, id, r, due)
         or join_row(q, out, placement.queued_set(q.base, r, q.tasks[i]), q.argv[6 * i + START],
                     due, id)
     local turn = row.turn
-    if r.limits and (row_in_line or row).turn > 0 then
-        r.turn = num((row_in_line or row).turn)
+    if r.limits and turn > 0 then
+        r.turn = num(turn)
     end
     moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
-    -- fast/alike.lua neither gives slots, nor lists a task at each of several limits.
+    -- fast/alike.lua does not list a task in :naming.
     if out.alike_until <= i or not r.was_simple or r.has_children
-        or r.limits and (r.slot or limits.names(r.limits)[2]) then
+        or r.limits and (r.priority or limits.names(r.limits)[2]) then
         return i
     end
     local set = writer.list(w, 'ZADD', (placement.queued_set(q.base, r, q.tasks[i])))

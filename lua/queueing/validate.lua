@@ -59,6 +59,9 @@ end
 
 -- Lets each feature read and remove the rules that belong to it. Returns the remaining rules.
 local function read_feature_rules(q, i, rules)
+    if find(rules, 'limit=', 1, true) == 1 and not find(rules, ' ', 1, true) then
+        return admission.read_limits(q, i, rules)
+    end
     if find(rules, 'unique=', 1, true) then
         -- Remove unique=KEY first. KEY may contain a text such as "after=", which the searches
         -- below would mistake for a rule.
@@ -75,7 +78,7 @@ local function read_feature_rules(q, i, rules)
     if names_batch then
         rules = admission.read_batches(q, i, rules)
     end
-    if find(rules, 'limit=', 1, true) then
+    if find(rules, 'limit=', 1, true) or find(rules, 'cost=', 1, true) then
         rules = admission.read_limits(q, i, rules)
     end
     if q.n == 1 and find(rules, 'declare=', 1, true) then

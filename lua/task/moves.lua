@@ -124,7 +124,7 @@ function moves.requeue(w, id, r, due, task, turn)
     if r.late and r.status == 'RUNNING' and r.stop > 0 and not r.late_stop then -- It was reported.
         r.late_stop = num(r.start + time_allowed(id, r))
     end
-    due = w.hooks.on_requeue(w, id, r, due, task, turn)
+    due, turn = w.hooks.on_requeue(w, id, r, due, task, turn)
     if r.has_live_output or r.keeps_progress then
         keep_or_forget_output(w, id, r)
     end

@@ -17,7 +17,8 @@ placement.SUSPECTS = '!lost'
 
 -- Returns the name of the line in which a task with limits waits (features/limits.lua).
 function placement.line_name(r)
-    return r.keeps_place and r.limits .. (r.keeps_place == '2' and '!!' or '!') or r.limits
+    local name = r.line_priority and r.limits .. '^' .. r.line_priority or r.limits
+    return r.keeps_place and name .. (r.keeps_place == '2' and '!!' or '!') or name
 end
 
 -- Returns the sorted set in which a QUEUED task waits. If that set is keys.QUEUED_OF .. LEVEL,
@@ -69,7 +70,7 @@ end
 -- tasks of one ms (base/turns.lua).
 function placement.score_of(r, task)
     if r.status == 'QUEUED' then
-        -- A task that has passed its limits is sorted by r.slot (features/limits.lua). Any other
+        -- A task with the slots of its limits is sorted by r.slot (features/limits.lua). Any other
         -- task is sorted by the time when it is due.
         return tonumber(r.slot or r.next)
     elseif r.status == 'RUNNING' then -- Only a broadcast is in a sorted set while it runs.

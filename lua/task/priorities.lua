@@ -11,6 +11,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
+local line_fence = require 'task.line_fence'
 local placement = require 'task.placement'
 
 local find, match = string.find, string.match
@@ -103,7 +104,7 @@ end
 -- wake in base/writer.lua). Returns a table from each marker's key to the time when the first
 -- task for that marker is due.
 function priorities.markers(base, now)
-    local due = earlier(earlier(nil, base .. keys.QUEUED), base .. keys.GATES)
+    local due = earlier(line_fence.next_work(base, now), base .. keys.QUEUED)
     local levels = priorities.levels_of(base)
     for i = 1, #levels, 2 do
         if not find(levels[i], ':', 1, true) then

@@ -67,7 +67,8 @@ function request.new(base, argv, now, now_us)
         rules = {},        -- the rules that go into the record as they are
         parents = {},      -- the list of its parents (features/parents.lua)
         has_children = {}, -- '1' if a later task of the call depends on it
-        lines = {},        -- the name of its line: its limits, sorted and joined by +
+        lines = {},        -- its limits, sorted and joined by +
+        costs = {},        -- its r.costs
         batches = {},      -- the batch of which it is a member
         unique_keys = {},
         replaced = {},     -- the record of the unique task that it replaces

@@ -82,12 +82,18 @@ function series.reset_failures(r, status)
         r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
         r.runs_alone, r.runs_unshared, r.key_was_missing = nil, nil, nil
     end
+    if r.times_held then
+        r.times_held = nil
+    end
     r.planned = false
 end
 
 -- Forgets the failures and losses of the current run of the series, because the task has finished
 -- a step. So each step has all the retries.
 function series.note_progress(r)
+    if r.times_held then
+        r.times_held = nil
+    end
     if r.times_failed or r.free_failures or r.suspect_losses or r.losses then
         r.times_failed, r.free_failures = r.earlier_failures, nil
         r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
@@ -161,6 +167,7 @@ local function judge_failure(r, status, now, next_match, advice)
         and series.next_run(r, now, next_match)
     if due and due <= tonumber(r.stop_time or due) then
         r.earlier_failures, r.planned, r.free_failures = r.times_failed, false, nil
+        r.times_held = nil
         return nil, due
     end
     return status

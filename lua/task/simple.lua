@@ -14,7 +14,9 @@ local records = require 'base.records'
 local parse_rules = require('task.rules').parse
 local PERIOD = require('task.series').PERIOD
 
-local find, match, min, sub = string.find, string.match, math.min, string.sub
+local byte, find, match, min, sub = string.byte, string.find, string.match, math.min, string.sub
+
+local C = byte('c')
 
 -- The count that the record gets when its run ends, for each status.
 local COUNTED = {COMPLETED = ' run=1', FAILED = ' failed=1', TIMEOUT = ' failed=1', STOPPED = ''}
@@ -71,7 +73,8 @@ local function read_pairs(text, from)
     end
     local limits_at = find(text, ' limits=', at, true)
     if limits_at then
-        return rules_of(sub(text, at, limits_at - 1)), at, has_start_time, stop_time, nil, limits_at
+        return limits_at == at and NO_RULES or rules_of(sub(text, at, limits_at - 1)),
+            at, has_start_time, stop_time, nil, limits_at
     end
     local key_at, last = find(text, ' unique=', at, true)
     if not key_at then
@@ -83,19 +86,17 @@ local function read_pairs(text, from)
         sub(text, last + 1, after and after - 1)
 end
 
--- Reads " limits=LINE slot=TIME" at text[at]. Returns LINE, the position of the slot, and that of
--- the next pair if there is one. Returns nil if no slot follows the limits.
-local function read_slot(text, at)
-    local slot_at = find(text, ' ', at + 1, true)
-    if slot_at and find(text, ' slot=', slot_at, true) == slot_at then
-        return sub(text, at + #' limits=', slot_at - 1), slot_at, find(text, ' ', slot_at + 1, true)
+-- Reads the pairs from " limits=" at text[at] to the end. Returns r.limits, r.costs, and the
+-- position of the pair that follows them.
+local function read_limits(text, at)
+    local after = find(text, ' ', at + 1, true)
+    local names = sub(text, at + #' limits=', after and after - 1 or -1)
+    if after and byte(text, after + 1) == C then
+        local costs, after_costs = match(text, '^ costs=(%S+)()', after)
+        return names, costs, after_costs or after
     end
+    return names, nil, after or #text + 1
 end
-
--- Takes the pairs after the slot. Returns r.passed_under, unless they hold more than a pass leaves.
-local settings_in = memo.of(function(text)
-    return match(text, '^ under=(%S+)$') or match(text, '^ under=(%S+) stood=%d+$')
-end)
 
 local pairs_in_order = memo.of(function(rules)
     return records.encode_pairs(records.decode_pairs(' ' .. rules))
@@ -116,8 +117,8 @@ end
 -- Reads a QUEUED task. `text` is its record. A task without one needs its `score`, and the `batch`
 -- that its payload names. Returns a false value unless the task is simple and no worker has had it.
 -- Otherwise it returns the task's rules, and as text its due time, its pairs and its stop_time.
--- A task with limits must have passed them. Then its r.limits and r.passed_under follow, and the
--- pairs that it has once it runs.
+-- A task with limits must be in a line. Then the name of that line and r.costs follow, and the
+-- pairs lack r.line_priority.
 function simple.read_queued(text, score, batch)
     if not text then
         local tail = batch and ' batch=' .. batch or ''
@@ -131,10 +132,12 @@ function simple.read_queued(text, score, batch)
     if not limits_at then
         return rules, due, sub(text, from), stop_time
     end
-    local line, _, cut = read_slot(text, limits_at)
-    local under = cut and settings_in(sub(text, cut))
-    return under and rules, due, sub(text, from), stop_time, line, under,
-        under and sub(text, from, cut - 1)
+    local line, costs, cut = read_limits(text, limits_at)
+    if cut <= #text then
+        local priority = match(text, '^ rank=(%S+)$', cut)
+        line = priority and line .. '^' .. priority
+    end
+    return line and rules, due, line and sub(text, from, cut - 1), stop_time, line, costs
 end
 
 -- Takes the record of a RUNNING task whose run has ended with `status` at `now`, as text `stop`.
@@ -147,14 +150,17 @@ function simple.ended(text, from, status, now, stop)
     if not start or status ~= 'COMPLETED' and after_head <= #text then
         return nil -- The rules may ask for a retry.
     end
-    local journal = after_head <= #text and match(text, ' steps=%d+ bytes=%d+$', after_head)
+    local journal_at = after_head <= #text and find(text, ' steps=', after_head, true)
+    local journal = journal_at and match(text, '^ steps=%d+ bytes=%d+$', journal_at)
     text = journal and sub(text, 1, -#journal - 1) or text
     local rules, at, has_start_time, _, unique_key, limits_at = read_pairs(text, after_head)
-    local line, cut, after_slot
+    local line, _, cut
     if limits_at then
-        line, cut, after_slot = read_slot(text, limits_at)
+        line, _, cut = read_limits(text, limits_at)
     end
-    if not rules or limits_at and (not line or after_slot) or journal and rules.discard_results then
+    if not rules or limits_at and (find(text, ' slot=', cut, true) ~= cut
+                                   or find(text, ' ', cut + 1, true))
+        or journal and rules.discard_results then
         return nil
     end
     local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)

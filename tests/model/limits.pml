@@ -1,67 +1,122 @@
 /* SPDX-License-Identifier: MIT */
-/* Two limits, and four lines that never run empty: one for each limit, and two
- * that name both. A line may be looked at whenever it suits it least. No limit
- * gives out more slots than it has, and each line passes again and again. ROOM 1
- * stands for a rate of one: the order of running=1 is not modelled. Here all
- * arrivals have one order. In the rules a line may draw an early one at a limit where
- * the other does not stand, and so pass it once more. */
+/* Two limits, and four lines that never run empty: one for each limit, and two that name
+ * both (lua/features/lines.lua). A worker may look at a ready line or an open limit whenever
+ * it suits the others least. No limit gives out more slots than it has, and each line starts
+ * tasks again and again. That also holds if the worker that looks lacks the function.
+ *
+ * All weights are equal, so the tags at a limit are a queue. ROOM 1 stands for a rate of
+ * one: the order of running=1 is not modelled. */
 #include "rules.pml"
 
 #ifndef ROOM
 #define ROOM 2
 #endif
-#define LINES   4
-#define NOWHERE 2
+#define LINES  4
+#define READY  2
+#define NOBODY LINES
 #define names(l, x) ((l) >= 2 || (l) == (x))
-#define slots(x)    (runs[x] + runs[2] + runs[3])
+#define slots(x)    (runs[x] + runs[2] + runs[3] + (is_parked && names(watched, x)))
 
-byte runs[LINES];         /* tasks of the line that have slots */
-byte at[LINES] = NOWHERE; /* the limit in whose :turns it is */
-byte arrival[LINES];       /* 1 is the earliest; 0: none */
-byte arrivals;
-bit claims[LINES];
+byte runs[LINES];
+byte at[LINES] = READY; /* or the limit in whose :turns it is */
+byte ahead[LINES];      /* how many lines stand before it there */
+byte moves[LINES];
+byte age[LINES];        /* of a senior: 1 is the oldest; 0: it is none */
+bit is_open[2];
 byte watched;
-bit has_passed;           /* the watched line did, at its last look */
-hidden byte k, lacking;
+bit lacks_function;     /* the workers that look cannot run the tasks of the watched line */
+bit is_parked;          /* a task of the watched line has its slots, and waits for a worker */
+bit has_started;        /* a task of the watched line has, since its last look */
+hidden byte k, stop, was_at, was_ahead, n_before, line;
 
-#define earlier(m, l) (arrival[m] && (!arrival[l] || arrival[m] < arrival[l]))
-#define ahead(m, l, x) (at[m] == (x) && earlier(m, l))
-#define behind(l, x) (!MUTANT(M_turns_ignored) && \
-    (ahead(x, l, x) || ahead(2, l, x) || ahead(3, l, x)))
-#define spare(l) (claims[2] && earlier(2, l) || claims[3] && earlier(3, l))
-#define lacks(l, x) (names(l, x) && (slots(x) + spare(l) >= ROOM || behind(l, x)))
+#define is_first(m, x) (at[m] == (x) && ahead[m] == 0)
+#define first_at(x) (is_first(x, x) -> x : (is_first(2, x) -> 2 : (is_first(3, x) -> 3 : NOBODY)))
+#define claimant (age[2] == 1 -> 2 : (age[3] == 1 -> 3 : NOBODY))
+#define for_claim(l) (claimant != NOBODY && claimant != (l))
+#define for_first(l, x) (!MUTANT(M_turns_ignored) && at[l] != (x) && !age[l] && \
+    first_at(x) != NOBODY && first_at(x) != claimant)
+#define lacks(l, x) (names(l, x) && slots(x) + for_claim(l) + for_first(l, x) >= ROOM)
 
-inline pass(l) {
-    runs[l]++;
-    assert(slots(0) <= ROOM && slots(1) <= ROOM);
+inline leave(l) {
+    was_at = at[l];
+    was_ahead = ahead[l];
+    at[l] = READY;
+    ahead[l] = 0;
     for (k : 0 .. LINES - 1) {
-        arrival[k] = arrival[k] - (arrival[l] && arrival[k] > arrival[l])
+        ahead[k] = ahead[k] - (was_at != READY && at[k] == was_at && ahead[k] > was_ahead)
     }
-    arrivals = arrivals - (arrival[l] > 0);
-    arrival[l] = 0;
-    claims[l] = 0;
-    at[l] = NOWHERE
 }
 
-inline stand(l) {
+/* A senior stands behind older seniors only, and any other line at the end. */
+inline join(l, x) {
+    n_before = 0;
+    for (k : 0 .. LINES - 1) {
+        n_before = n_before + (at[k] == x && (!age[l] || age[k] && age[k] < age[l]))
+    }
+    for (k : 0 .. LINES - 1) { ahead[k] = ahead[k] + (at[k] == x && ahead[k] >= n_before) }
+    at[l] = x;
+    ahead[l] = n_before
+}
+
+inline take_slots(l) {
     if
-    :: !arrival[l] -> arrivals++; arrival[l] = arrivals
-    :: arrival[l] && lacking < at[l] && !MUTANT(M_no_claims) -> claims[l] = 1
+    :: l == watched && lacks_function -> is_parked = !MUTANT(M_parked_without_slots)
+    :: else -> runs[l]++; has_started = has_started || l == watched
+    fi;
+    assert(slots(0) <= ROOM && slots(1) <= ROOM);
+    if
+    :: age[l] -> /* It gives up its claims. */
+        age[5 - l] = (age[5 - l] > 0);
+        is_open[0] = 1;
+        is_open[1] = 1
     :: else
     fi;
-    at[l] = lacking
+    age[l] = 0;
+    moves[l] = 0;
+    if
+    :: at[l] != READY -> leave(l); join(l, was_at)
+    :: else
+    fi
 }
 
-proctype Gate(byte l) {
+inline wait_at(l) {
+    moves[l] = (at[l] != READY && moves[l] < 2 -> moves[l] + 1 : moves[l]);
+    if
+    :: moves[l] == 2 && !age[l] && !MUTANT(M_no_claims) -> age[l] = 1 + (age[5 - l] > 0)
+    :: else
+    fi;
+    leave(l);
+    join(l, stop);
+    is_open[stop] = is_open[stop] || slots(stop) < ROOM && ahead[l] == 0
+}
+
+inline look(l) {
+    stop = (at[l] != READY && lacks(l, at[l]) -> at[l] :
+           (at[l] != READY && MUTANT(M_one_limit_asked) -> READY :
+           (lacks(l, 0) -> 0 : (lacks(l, 1) -> 1 : READY))));
+    has_started = has_started && l != watched;
+    if
+    :: stop == READY && l == watched && lacks_function && is_parked /* One stands for all. */
+    :: stop == READY && !(l == watched && lacks_function && is_parked) -> take_slots(l)
+    :: stop != READY && stop == at[l] -> is_open[stop] = 0
+    :: else -> wait_at(l)
+    fi
+}
+
+proctype Ready(byte l) {
     do
-    :: d_step { /* look_at_line */
-        lacking = (at[l] != NOWHERE && lacks(l, at[l]) -> at[l] :
-               (at[l] != NOWHERE && MUTANT(M_one_limit_asked) -> NOWHERE :
-               (lacks(l, 0) -> 0 : (lacks(l, 1) -> 1 : NOWHERE))));
-        has_passed = (l == watched -> lacking == NOWHERE : has_passed);
+    :: d_step { at[l] == READY -> look(l) }
+    od
+}
+
+proctype Open(byte x) {
+    do
+    :: d_step {
+        is_open[x] ->
+        line = first_at(x);
         if
-        :: lacking == NOWHERE -> pass(l)
-        :: else -> stand(l)
+        :: line == NOBODY -> is_open[x] = 0
+        :: else -> look(line)
         fi
     }
     od
@@ -70,7 +125,19 @@ proctype Gate(byte l) {
 /* A run ends, or the reaper recovers it. */
 proctype Runs(byte l) {
     do
-    :: d_step { runs[l] > 0 -> runs[l]-- }
+    :: d_step {
+        runs[l] > 0 -> runs[l]--;
+        has_started = has_started && l != watched;
+        is_open[0] = is_open[0] || names(l, 0) && !MUTANT(M_not_opened);
+        is_open[1] = is_open[1] || names(l, 1)
+    }
+    od
+}
+
+/* A worker that knows the function starts the parked task. */
+proctype Knowing() {
+    do
+    :: d_step { is_parked -> is_parked = 0; runs[watched]++; has_started = 1 }
     od
 }
 
@@ -79,8 +146,13 @@ init {
     atomic {
         CHOOSE_MUTANT;
         select(watched : 0 .. 2);
-        for (i : 0 .. LINES - 1) { run Gate(i); run Runs(i) }
+        select(i : 0 .. 1);
+        lacks_function = i;
+        for (i : 0 .. LINES - 1) { run Ready(i); run Runs(i) }
+        run Open(0);
+        run Open(1);
+        run Knowing()
     }
 }
 
-ltl live { [] <> has_passed }
+ltl live { [] <> has_started }

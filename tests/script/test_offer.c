@@ -121,9 +121,10 @@ TEST(test_a_task_with_limits_takes_an_offer_if_they_have_room)
     assert_string_equal(offered("a", "limit=api/k retry=1"), "RUNNING");
     assert_string_equal(offered("b", "limit=gpu limit=api/k"), "RUNNING");
     assert_string_equal(offered("c", "limit=api/k"), "QUEUED");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), ""); /* c has its turn */
     assert_string_equal(offered("d", "limit=api/other"), "RUNNING");
     completes("b");
-    REDIS("c a", "ZRANGE " G ":slots:api/k 0 -1");
+    REDIS("a", "ZRANGE " G ":slots:api/k 0 -1");
     REDIS("0", "EXISTS " G ":slots:gpu");
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "c");
     completes("a");
@@ -145,7 +146,7 @@ TEST(test_a_handed_task_counts_for_its_rate)
     assert_string_equal(offered("c", "limit=api"), "RUNNING");
     rules_now += 1000;
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
-    REDIS("0", "EXISTS " G ":starts:api " G ":gates");
+    REDIS("0", "EXISTS " G ":ready " G ":timers");
 }
 
 TEST(test_a_handed_task_passes_no_retry)

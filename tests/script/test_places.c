@@ -55,7 +55,8 @@ TEST(test_a_replaced_task_keeps_its_place)
         rules_queue("a", rules_text("unique=k%s", limits[i]));
         queue_many("after", 2, "f", "");
         replace("+0", limits[i]);
-        completes("before0");
+        if (i == 0)
+            completes("before0"); /* Otherwise its line has the first turn. */
         completes("a");
     }
 }
@@ -83,7 +84,7 @@ TEST(test_a_later_start_time_moves_it_back)
 
 /* ---- Limits --------------------------------------------------------------- */
 
-TEST(test_a_run_that_is_cut_off_starts_first)
+TEST(test_a_run_that_is_cut_off_is_first_in_its_line)
 {
     for (int has_rate = 0; has_rate < 2; has_rate++) {
         rules_clean(NULL);
@@ -94,40 +95,23 @@ TEST(test_a_run_that_is_cut_off_starts_first)
         queue_many("backlog", 5, "f", "");
         NEXT("a0");
         EXPECT("OK", "release", "w1", "a0", rules_ticket("a0"));
+        completes("backlog0"); /* Its line has had a turn. */
         completes("a0");
-        completes("a1");
-        NEXT("backlog0"); /* a2 joins the end. */
     }
 }
 
 TEST(test_a_workflow_keeps_its_place_only_at_a_shutdown)
 {
-    static const char *const limits[] = {"", "limit=api"};
-    for (int i = 0; i < 2; i++) {
-        rules_clean(NULL);
-        EXPECT("OK", "set_limit", "api", "running", "2");
-        queue_many("a", 1, "f", limits[i]);
-        queue_many("backlog", 2, "f", "");
-        NEXT("a0");
-        continues("a0", "CONTINUED !left0");
-        NEXT("a0");
-        continues("a0", "CONTINUED !next0");
-        NEXT("backlog0");
-    }
+    queue_many("a", 1, "f", "");
+    queue_many("backlog", 2, "f", "");
+    NEXT("a0");
+    continues("a0", "CONTINUED !left0");
+    NEXT("a0");
+    continues("a0", "CONTINUED !next0");
+    NEXT("backlog0");
 }
 
-TEST(test_a_lowered_limit_costs_no_turn)
-{
-    EXPECT("OK", "set_limit", "api", "running", "3");
-    queue_many("a", 2, "f", "limit=api");
-    queue_many("backlog", 5, "f", "");
-    EXPECT("OK", "set_limit", "api", "running", "2");
-    assert_string_equal(rules_assign("w1", 1, 0, "f"), "backlog0");
-    completes("a0");
-    completes("a1");
-}
-
-TEST(test_a_task_that_has_waited_for_a_rate_keeps_its_place)
+TEST(test_a_backlog_keeps_no_rate_from_being_used)
 {
     EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
     queue_many("a", 2, "f", "limit=api");
@@ -141,7 +125,7 @@ TEST(test_a_task_that_has_waited_for_a_rate_keeps_its_place)
 /* w2 lacks the function of both customers, and looks at each task first. */
 TEST(test_a_worker_without_the_function_changes_no_turn)
 {
-    static const char *const order[] = {"big0", "big1", "small0", "big2"};
+    static const char *const order[] = {"big0", "small0", "big1", "big2"};
     EXPECT("OK", "set_limit", "customer", "running", "2");
     EXPECT("", "offer", "w1", "0", "g");
     queue_many("big", 20, "g", "limit=customer/big");
@@ -228,25 +212,39 @@ TEST(test_why_blames_a_rate_only_for_starts)
 {
     EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
     queue_many("a", 2, "f", "limit=api");
-    assert_non_null(strstr(why_of("a1"), "no slot is free"));
-    assert_non_null(
-        strstr(why_of("a1"), "Task a0 keeps a slot, and waits for a worker."));
+    assert_non_null(strstr(why_of("a0"), "next"));
+    assert_non_null(strstr(why_of("a1"), "an earlier task comes first"));
     NEXT("a0");
     assert_non_null(strstr(why_of("a1"), "its rate is used up"));
 }
 
-TEST(test_why_counts_the_older_tasks_at_a_rate)
+TEST(test_why_names_the_turn)
 {
-    EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
-    EXPECT("OK", "set_limit", "customer", "running", "1");
-    queue_many("a", 5, "f", "limit=api");
-    queue_many("c", 3, "f", "limit=customer");
+    EXPECT("OK", "set_limit", "customer", "running", "5", "weight", "3");
+    queue_many("a", 2, "f", "limit=customer/a");
+    queue_many("b", 2, "f", "limit=customer/b");
     queue_many("plain", 1, "f", "");
-    queue_many("later", 2, "f", "limit=api");
+    assert_non_null(strstr(why_of("b1"), "it waits for its turn."));
+    assert_non_null(strstr(why_of("b1"), "1 task is ahead of it."));
+    assert_non_null(strstr(why_of("b1"), "1 other key have their turn first."));
+    assert_non_null(strstr(why_of("b1"), "it gets 3 turns for one."));
+    assert_non_null(strstr(why_of("plain0"), "every second start"));
+    queue_many("urgent", 1, "f", "limit=customer/b level=1");
     assert_non_null(
-        strstr(why_of("plain0"),
-               "Up to 4 older tasks at a rate limit may also go first"));
-    assert_null(strstr(why_of("a0"), "at a rate limit may also go first"));
+        strstr(why_of("plain0"), "a higher priority also go first"));
+    assert_non_null(strstr(why_of("a0"), "a higher priority also go first"));
+    assert_non_null(strstr(why_of("urgent0"), "next"));
+}
+
+TEST(test_why_names_the_cost_and_the_hold)
+{
+    EXPECT("OK", "set_limit", "llm", "rate", "100", "per", "1000");
+    queue_many("a", 2, "f", "limit=llm cost=llm:70");
+    NEXT("a0");
+    assert_non_null(strstr(why_of("a1"), "costs 70, and 30 of 100 are left"));
+    ASK("set_limit", "llm", "hold", "5000");
+    assert_non_null(strstr(why_of("a1"), "llm: it is held"));
+    assert_non_null(strstr(why_of("a1"), "There is room in 5"));
 }
 
 RULES_MAIN()

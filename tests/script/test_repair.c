@@ -62,7 +62,7 @@ TEST(test_indexes)
         {"ASSIGNED", "",
          "SMOVE {stint:main}:assigned:w1 "
          "{stint:main}:running:w1 a"},
-        {"QUEUED", "limit=api", "ZREM {stint:main}:slots:api a"},
+        {"ASSIGNED", "limit=api", "ZREM {stint:main}:slots:api a"},
         {"RUNNING", "limit=api", "ZREM {stint:main}:slots:api a"},
         {"RUNNING", "", "SREM {stint:main}:running:w1 a"},
         {"RUNNING", "", "SADD {stint:main}:running:w2 a"},

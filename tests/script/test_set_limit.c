@@ -11,8 +11,8 @@ static const char *next_of(const char *id, int n)
 
 static void nothing_is_left(void)
 {
-    static const char *const kinds[] = {
-        "slots:", "line", "turns:", "claims:", "gates", "naming", "starts:"};
+    static const char *const kinds[] = {"slots:", "line",   "turns:", "claims:",
+                                        "ready",  "timers", "naming", "peers:"};
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
         REDIS("", "KEYS *:%s*", kinds[i]);
 }
@@ -172,9 +172,8 @@ TEST(test_keys_take_turns)
     rules_queue("b0", "limit=api/b");
     advance(1);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a0");
-    assert_string_equal(next_of("a0", 1), "a1");
-    assert_string_equal(next_of("a1", 1), "b0");
-    assert_string_equal(next_of("b0", 1), "a2");
+    assert_string_equal(next_of("a0", 1), "b0");
+    assert_string_equal(next_of("b0", 1), "a1");
 }
 
 /* The same where both wait for a limit that they share. */
@@ -185,11 +184,11 @@ TEST(test_keys_take_turns_at_a_shared_limit)
         rules_queue(rules_text("a%d", i), "limit=gpu limit=api/acme");
     for (int i = 0; i < 3; i++)
         rules_queue(rules_text("b%d", i), "limit=api/b limit=gpu");
-    assert_string_equal(rules_assign("w1", 9, 0, "f"), "a0 a1");
-    assert_string_equal(next_of("a0", 9), "a2");
-    assert_string_equal(next_of("a1", 9), "b0");
-    assert_string_equal(next_of("a2", 9), "a3");
-    assert_string_equal(next_of("b0", 9), "b1");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "a0 b0");
+    assert_string_equal(next_of("a0", 9), "a1");
+    assert_string_equal(next_of("a1", 9), "b1");
+    assert_string_equal(next_of("b0", 9), "a2");
+    assert_string_equal(next_of("b1", 9), "b2");
 }
 
 /* No slot is held while a task waits for another limit. */
@@ -199,10 +198,11 @@ TEST(test_all_limits_have_room_or_none_is_taken)
     EXPECT("OK", "set_limit", "b", "running", "2");
     rules_queue("b0", "limit=b");
     rules_queue("b1", "limit=b");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "b0 b1");
     rules_queue("ab", "limit=b limit=a");
     rules_queue("a0", "limit=a");
     rules_queue("a1", "limit=a");
-    assert_string_equal(rules_assign("w1", 9, 0, "f"), "b0 b1 a0 a1");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "a0 a1");
     assert_string_equal(next_of("a0", 9), "");
     assert_string_equal(next_of("b0", 9), "ab");
     assert_string_equal(next_of("ab", 9), "");
@@ -211,28 +211,29 @@ TEST(test_all_limits_have_room_or_none_is_taken)
     nothing_is_left();
 }
 
-/* Both limits stay full, and ab is passed at each: then both keep a slot for it. */
+/* Both limits stay full, and ab is passed at each: then both keep a slot for it.
+ * The first free slot of a would go to a4. */
 static void queue_one_that_claims(void)
 {
     EXPECT("OK", "set_limit", "a", "running", "2");
     EXPECT("OK", "set_limit", "b", "running", "2");
     for (int i = 0; i < 7; i++) {
-        if (i == 2)
-            rules_queue("ab", "limit=a limit=b");
         rules_queue(rules_text("a%d", i), "limit=a");
         rules_queue(rules_text("b%d", i), "limit=b");
     }
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "a0 b0 a1 b1");
+    rules_queue("ab", "limit=a limit=b");
     assert_string_equal(next_of("a0", 9), "a2");
+    assert_string_equal(next_of("a1", 9), "a3");
     assert_string_equal(next_of("b0", 9), "b2");
     assert_string_equal(next_of("b1", 9), "");
+    REDIS("a+b", "ZRANGE {stint:main}:claims:b 0 -1");
 }
 
 TEST(test_two_full_limits_starve_nobody)
 {
     queue_one_that_claims();
     assert_string_equal(next_of("b2", 9), "b3"); /* one slot, no more */
-    assert_string_equal(next_of("a1", 9), "a3"); /* it had its ticket */
     assert_string_equal(next_of("a2", 9), "ab");
     REDIS("", "KEYS *:claims:*");
 }
@@ -244,10 +245,21 @@ TEST(test_a_claim_goes_with_its_task)
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "b3");
 }
 
+TEST(test_no_slot_is_kept_for_a_task_that_is_paused_or_held)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        queue_one_that_claims();
+        ASK("set_limit", "a", i ? "hold" : "paused", "1");
+        assert_string_equal(rules_assign("w1", 9, 0, "f"), "b3");
+    }
+}
+
 TEST(test_repair_drops_a_claim_without_a_task)
 {
     rules_is_quick = 1;
-    EXPECT("OK", "set_limit", "a", "rate", "1", "per", "1000");
+    EXPECT("OK", "set_limit", "a", "running", "2");
+    rules_bring("r", "RUNNING", "limit=a");
     REDIS("1", "ZADD {stint:main}:claims:a 1 a+b");
     rules_queue("t", "limit=a");
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
@@ -262,10 +274,10 @@ TEST(test_a_full_key_leaves_turns_to_others)
     EXPECT("OK", "set_limit", "gpu", "running", "2");
     for (int i = 0; i < 9; i++)
         rules_queue(rules_text("a%d", i), "limit=api/acme limit=gpu");
-    rules_queue("b0", "limit=api/b limit=gpu");
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "a0 a1");
-    assert_string_equal(next_of("a0", 9), "a2");
-    assert_string_equal(next_of("a1", 9), "b0");
+    rules_queue("b0", "limit=api/b limit=gpu");
+    assert_string_equal(next_of("a0", 9), "b0");
+    assert_string_equal(next_of("a1", 9), "a2");
 }
 
 /* It has the slot, so it must not wait behind those that wait for the slot. */
@@ -302,35 +314,48 @@ TEST(test_strict_order_with_other_limits)
     nothing_is_left();
 }
 
+/* Asks for tasks until none is left to start. Returns how many run then. */
+static int start_all(void)
+{
+    for (int i = 0; i < 999; i++)
+        if (strchr(ASK("assign", "w1", "t", "30", "0", "f"), ' ')[1] == '0')
+            break;
+    return atoi(rules_redis("SCARD {stint:main}:running:w1"));
+}
+
 TEST(test_changed_while_thousands_wait)
 {
-    int n = 0;
-
     rules_is_quick = 1;
     EXPECT("OK", "set_limit", "api", "running", "1");
     for (int i = 0; i < 3000; i++)
         rules_queue(rules_text("t%04d", i),
                     rules_text("limit=api/%d", i % 500));
-    REDIS("500", "ZCARD {stint:main}:queued");
+    assert_int_equal(start_all(), 500);
     EXPECT("OK", "set_limit", "api", "running", "3");
-    /* Whoever comes by lets more of them through. */
-    for (int i = 0; i < 200 && n < 1500; i++) {
-        assert_string_equal(rules_assign("w1", 0, 0, "f"), "");
-        n = atoi(rules_redis("ZCARD {stint:main}:queued"));
-    }
-    assert_int_equal(n, 1500);
+    assert_int_equal(start_all(), 1500);
     EXPECT("OK", "set_limit", "api/7", "running", "5");
-    REDIS("5", "ZCARD {stint:main}:slots:api/7");
-    /* Less: those that are through stay. */
-    EXPECT("OK", "set_limit", "api", "running", "2");
-    REDIS("1502", "ZCARD {stint:main}:queued");
+    assert_int_equal(start_all(), 1502);
+    EXPECT("OK", "set_limit", "api", "running", "2"); /* The runs go on. */
+    assert_int_equal(start_all(), 1502);
     EXPECT("NONE", "set_limit", "api/7");
     EXPECT("NONE", "set_limit", "api");
-    for (int i = 0; i < 400 && n < 3000; i++) {
-        assert_string_equal(rules_assign("w1", 0, 0, "f"), "");
-        n = atoi(rules_redis("ZCARD {stint:main}:queued"));
+    assert_int_equal(start_all(), 3000);
+}
+
+TEST(test_zero_allows_nothing_and_0_everything)
+{
+    static const char *const settings[] = {"running", "rate"};
+
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        EXPECT("OK", "set_limit", "api", settings[i], "zero");
+        EXPECT("OK", "set_limit", "api/old", settings[i], "0");
+        rules_queue("a", "limit=api/a");
+        rules_queue("old", "limit=api/old");
+        assert_string_equal(rules_assign("w1", 9, 0, "f"), "old");
+        EXPECT("OK", "set_limit", "api/a", settings[i], "none");
+        assert_string_equal(rules_assign("w1", 9, 0, "f"), "a");
     }
-    assert_int_equal(n, 3000);
 }
 
 TEST(test_more_than_may_wait_are_refused)
@@ -354,23 +379,30 @@ TEST(test_more_than_may_wait_are_refused)
 TEST(test_refused)
 {
     static const char no_name[] =
-        "are not NAME or NAME/KEY of A-Za-z0-9_.-, with %XX "
+        "limits are not NAME or NAME/KEY of A-Za-z0-9_.-, with %XX "
         "for the other bytes of a KEY";
+    static const char no_cost[] =
+        "costs must be from 0 to 1000000000, each for a limit of the task";
     static const struct {
         const char *rules, *text;
     } rows[] = {{"limit=a//b", no_name},
                 {"limit=a+b", no_name},
-                {"limit=a limit=b limit=c limit=d", "are more than three"},
-                {"limit=a cast=1", "do not go with broadcast"}};
+                {"limit=a limit=b limit=c limit=d limit=e",
+                 "limits are more than four"},
+                {"limit=a cost=b:5", no_cost},
+                {"cost=a:5", no_cost},
+                {"limit=a cost=a:1000000001", no_cost},
+                {"limit=a cost=a:-1", no_cost},
+                {"limit=a cast=1", "limits do not go with broadcast"}};
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
-        EXPECT(rules_text("0 INVALID limits %s", rows[i].text), "queue_task",
-               "0", "t", "f", "+0", "", rows[i].rules, "{}");
+        EXPECT(rules_text("0 INVALID %s", rows[i].text), "queue_task", "0", "t",
+               "f", "+0", "", rows[i].rules, "{}");
     EXPECT("-INVALID a limit is NAME or NAME/KEY, with a NAME of "
            "A-Za-z0-9_.- and any KEY of up to 512 bytes",
            "set_limit", "a b", "running", "1");
     EXPECT("-INVALID the settings of a limit are running, rate, per, burst, "
-           "waiting and paused",
+           "waiting, weight, paused and hold",
            "set_limit", "a", "runing", "1");
     EXPECT("-INVALID running must be from 0 to 1000000", "set_limit", "a",
            "running", "1000001");
@@ -415,7 +447,7 @@ TEST(test_meets_the_other_rules)
     rules_queue("c", "limit=api after=p");
     rules_queue("t", "limit=api");
     rules_queue_at("l", "f", "+9000", "", "limit=api");
-    assert_string_equal(rules_assign("w1", 9, 0, "f"), "p t");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "t p");
     assert_string_equal(next_of("p", 9), "");
     assert_string_equal(next_of("t", 9), "c");
     /* run_now makes it due, and does not pass the gate. */
@@ -514,15 +546,14 @@ TEST(test_many_keys_hold_up_no_other_limit)
     advance(2);
     rules_queue("urgent", "limit=db level=1");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "urgent");
-    REDIS("1", "EXISTS {stint:main}:slots:api/0"); /* the oldest go on, too */
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "t000");
 }
 
-TEST(test_many_keys_are_assigned_and_recovered_in_steps)
+TEST(test_many_keys_are_recovered_in_steps)
 {
     queue_keys(42, "+0");
     rules_is_quick = 0;
     rules_assign("w1", 250, 0, "f");
-    assert_string_equal(rules_assign("w1", 250, 0, "f"), "t040 t041");
     EXPECT("40 1", "recover", "150", "0", "w1", "");
     EXPECT("2 0", "recover", "150", "0", "w1", "");
 }

@@ -125,6 +125,7 @@ TEST(test_who_drains_does_not_wait_for_a_signal)
         rules_now += 500;
         TAKES("a");
         ENDS("CONTINUED !signal315576000000", "0:");
+        TAKES("");
         EXPECT("STANDS ", "awaited", "", "a", "b");
         assert_string_equal(strrchr(ASK("stats", "dormant"), ' '),
                             rules_text(" %d", n));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Limits are set, raised, lowered and deleted, of names and of keys. */
+/* Limits are set, raised, lowered, weighted, held and deleted, of names and of keys. */
 #include "err.h"
 #include "sim_client.h"
 
@@ -25,6 +25,35 @@ static void limit_set(struct sim_client *c, const char *name,
     }
 }
 
+int act_limit_send(struct sim_client *c, const char *group, const char *name,
+                   const char *setting, int64_t value, struct stint_err *err)
+{
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, name);
+    args_add_str(&a, setting);
+    args_add_i64(&a, value);
+    struct redisReply *r = client_call(&c->s, SCRIPT_SET_LIMIT, group, &a, err);
+    args_close(&a);
+    client_reply_free(r);
+    return r != NULL ? 0 : -1;
+}
+
+/* Gives a limit a weight, or holds it for a while. It is no fault if that is lost. */
+static void limit_bend(struct sim_client *c)
+{
+    const char *name = limits[dice_random(&c->dice, LIMITS)];
+    int holds = dice_chance(&c->dice, 500);
+    int64_t value = holds ? dice_between(&c->dice, 0, 3000)
+                          : dice_between(&c->dice, 1, SIM_WEIGHT_MAX);
+    for (int i = 0; i < SIM_NAMED; i++) {
+        struct stint_err err = {0};
+        if (c->sim->groups >> i & 1)
+            (void)act_limit_send(c, sim_groups[i], name,
+                                 holds ? "hold" : "weight", value, &err);
+    }
+}
+
 /* Faults can delay a change until act_no_limits has passed. If the seed is to end
  * without limits, such a change is taken back. */
 static void limit_change(struct sim_client *c, const char *name,
@@ -32,6 +61,8 @@ static void limit_change(struct sim_client *c, const char *name,
 {
     struct sim *s = c->sim;
     limit_set(c, name, o);
+    if (dice_chance(&c->dice, 400))
+        limit_bend(c);
     if (!sim_progress_keeps_rules(s) && s->now_ms >= s->end_ms + NO_LIMITS_MS)
         limit_set(c, name, NULL);
 }

@@ -20,11 +20,13 @@
 #define BUSY_RUNNING   2 /* of each customer */
 #define BUSY_RATE      2
 #define BUSY_PER_MS    1000
+#define BUSY_WEIGHT    3
 
 /* BILLING always fails, and MAIL until it is fixed. No worker knows NOBODY. */
 enum busy_function { ALPHA, BETA, BILLING, MAIL, NOBODY, BUSY_FUNCTIONS };
 
-enum busy_limit { UNLIMITED, RATED, BIG, OTHER_BIG, SMALL, BUSY_LIMITS };
+/* RATED and GOLD share a rate, of which GOLD has BUSY_WEIGHT parts for one. */
+enum busy_limit { UNLIMITED, RATED, GOLD, BIG, OTHER_BIG, SMALL, BUSY_LIMITS };
 
 /* How the first run of a task goes. Later runs complete. */
 enum busy_course { COMPLETES, FAILS, PAUSES, LASTS };
@@ -43,16 +45,15 @@ struct busy_task {
     uint64_t digest; /* of its record */
     int has_slots, was_parked;
 
-    /* These three last until a run has ended. Times are by Redis's clock. */
+    /* These two last until a run has ended. Times are by Redis's clock. */
     int64_t due_ms;   /* when it became due, or 0 */
-    int64_t place_ms; /* its place in the queue, or 0 while it has none */
-    int has_passed;   /* It has got a customer's slot. */
+    int64_t place_ms; /* its place in a queue, or 0 while it is in a line */
     int n_runs;
 
     int64_t ready_ms;              /* since when it may start, or 0 */
     int n_passed[SIM_WORKERS_MAX]; /* starts of others in its turn */
     int n_idle[SIM_WORKERS_MAX];   /* looks that have found a slot free */
-    int n_before[BUSY_LIMITS];     /* starts of each customer before it */
+    int n_before[BUSY_LIMITS];     /* starts of each kind that had their turn */
 };
 
 struct busy_worker {
@@ -82,6 +83,7 @@ struct busy {
     int64_t fixed_ms;   /* when MAIL was fixed, or 0 */
     int64_t changed_ms; /* when a task last changed */
     int64_t rated_ms[BUSY_RATE]; /* the last starts of RATED, oldest first */
+    int n_rated[2]; /* turns of RATED and GOLD, since both have a backlog */
     struct busy_worker workers[SIM_WORKERS_MAX];
     struct busy_run *runs; /* an owned list */
     struct busy_task tasks[BUSY_TASKS_MAX];
@@ -114,9 +116,11 @@ int busy_follow(struct sim *s, const struct sim_call_view *c,
 /* Sets ready_ms of all tasks. */
 void busy_note_ready(struct sim *s);
 int busy_is_waiting(const struct busy_task *t);
+int busy_is_in_line(const struct busy_task *t);
+int busy_is_rated(enum busy_limit limit);
 int busy_is_customer(enum busy_limit limit);
 int busy_rated_starts(const struct sim *s); /* within the rate's period */
-/* Returns 1 if the order of their part lets `a` start before `b`. */
+/* For two tasks in queues, returns 1 if the order of their part lets `a` start before `b`. */
 int busy_may_precede(const struct busy_task *a, const struct busy_task *b);
 
 /* busy_turns.c */

@@ -25,6 +25,8 @@ static void ahead_check(struct sim *s, const struct busy_task *t, int64_t ahead,
         const struct busy_task *o = &s->busy->tasks[i];
         if (o == t || o->part != t->part || !busy_is_waiting(o))
             continue;
+        if (busy_is_in_line(o) && !o->rec.parked)
+            continue;
         if (o->rec.status[0] == 'Q') {
             most += busy_may_precede(o, t);
             least += o->ready_ms != 0 && !busy_may_precede(t, o) &&

@@ -29,7 +29,7 @@ static void run_end(struct sim *s, struct busy_run *r,
     s->busy->workers[r->life->slot].n_live[r->task->function] -=
         !r->task->is_broadcast;
     if (result->outcome != RUN_STOPPED)
-        r->task->due_ms = r->task->place_ms = r->task->has_passed = 0;
+        r->task->due_ms = r->task->place_ms = 0;
     held_on_done(run, result, &r->life->worker);
 }
 

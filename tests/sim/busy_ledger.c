@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Which tasks of a busy fleet may start, and where they stand. This follows
  * "Which task starts next" in docs/guides/groups.md: a task's place is the time
- * when it became due or, for a customer with `running`, when it got its slot.
- * It keeps that place until a run has ended. */
+ * when it became due. A task with limits has no place, but its line has turns. If it
+ * is parked with the slot of a customer, its place is the time when it got that. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +22,16 @@ int busy_is_waiting(const struct busy_task *t)
 {
     return !t->is_broadcast &&
            (t->rec.status[0] == 'Q' || t->rec.status[0] == 'A');
+}
+
+int busy_is_in_line(const struct busy_task *t)
+{
+    return t->limit != UNLIMITED && t->rec.status[0] == 'Q' && !t->has_slots;
+}
+
+int busy_is_rated(enum busy_limit limit)
+{
+    return limit == RATED || limit == GOLD;
 }
 
 int busy_is_customer(enum busy_limit limit)
@@ -57,22 +67,37 @@ static void due_note(const struct sim *s, struct busy_task *t)
 {
     if (t->due_ms == 0 && is_due(s, t))
         t->due_ms = t->rec.next_ms;
-    if (!busy_is_customer(t->limit))
+    if (busy_is_in_line(t))
+        t->place_ms = 0;
+    else if (!busy_is_customer(t->limit))
         t->place_ms = t->due_ms;
+    else if (t->place_ms == 0 && t->has_slots)
+        t->place_ms = sim_redis_ms(s);
 }
 
-/* The task has got its slot. So the customer's earlier tasks must have one. */
-static void slot_note(const struct sim *s, struct busy_task *t)
+/* Returns 1 if the kind has more tasks in its line than a call can take. */
+static int has_backlog(const struct sim *s, enum busy_limit limit)
 {
-    t->place_ms = sim_redis_ms(s);
-    t->has_passed = 1;
-    for (int i = 0; i < s->busy->n_tasks && t->n_runs == 0; i++) {
-        struct busy_task *o = &s->busy->tasks[i];
-        if (o->limit == t->limit && o->place_ms == 0 && o->n_runs == 0 &&
-            !o->rec.parked && is_due(s, o) && o->due_ms != 0 &&
-            o->due_ms < t->due_ms)
-            o->place_ms = t->place_ms;
+    int n = 0;
+    for (int i = 0; i < s->busy->n_tasks; i++) {
+        const struct busy_task *t = &s->busy->tasks[i];
+        n += t->limit == limit && busy_is_in_line(t) && !t->rec.parked &&
+             t->priority == 0 && !t->rec.keeps && is_due(s, t);
     }
+    return n > BUSY_RATE;
+}
+
+/* A task of the shared rate has left its line. */
+static void weight_note(struct sim *s, const struct busy_task *t)
+{
+    int *n = s->busy->n_rated;
+    if (!has_backlog(s, RATED) || !has_backlog(s, GOLD))
+        n[0] = n[1] = 0;
+    else if (t->priority == 0 && t->n_runs == 0)
+        n[t->limit == GOLD]++;
+    if (abs(n[1] - BUSY_WEIGHT * n[0]) > 3 * BUSY_WEIGHT)
+        sim_fail(s, "weights: 1 : %d has given %d : %d turns", BUSY_WEIGHT,
+                 n[0], n[1]);
 }
 
 static void rate_note(struct sim *s, const struct busy_task *t)
@@ -96,6 +121,7 @@ static int record_follow(struct sim *s, struct busy_task *t, const char *text,
     if (digest == t->digest)
         return 0;
     char was = t->rec.status[0];
+    int was_in_line = busy_is_in_line(t) && !t->rec.parked;
     t->digest = digest;
     check(task_state_decode(&t->rec, text, len) == 0);
     t->has_slots = strstr(text, " slot=") != NULL;
@@ -104,15 +130,11 @@ static int record_follow(struct sim *s, struct busy_task *t, const char *text,
     due_note(s, t);
     if (t->rec.status[0] != was) /* Each status has its own bound. */
         memset(t->n_passed, 0, sizeof(t->n_passed));
-    if (t->limit == RATED && t->rec.status[0] == 'R' && was != 'R')
+    if (busy_is_rated(t->limit) && t->rec.status[0] == 'R' && was != 'R')
         rate_note(s, t);
-    if (busy_is_customer(t->limit) && !t->has_passed &&
+    if (busy_is_rated(t->limit) && was_in_line &&
         (t->has_slots || t->rec.parked))
-        slot_note(s, t);
-    /* A task that no worker can run gives up its slot, and its place. */
-    if (busy_is_customer(t->limit) && t->rec.parked && !t->has_slots &&
-        !busy_is_served(s))
-        t->place_ms = t->has_passed = 0;
+        weight_note(s, t);
     return 1;
 }
 
@@ -158,38 +180,37 @@ static int is_held(const struct sim *s, const struct busy_task *t)
             (b->fixed_ms == 0 || s->now_ms < b->fixed_ms + RAMP_MS));
 }
 
-/* The first due task of a line, and how many tasks have a slot of its limit. */
-struct line {
-    struct busy_task *first;
-    int n_slots;
-};
-
-static void line_count(const struct sim *s, struct line *l, struct busy_task *t)
+/* Returns 1 if `a` leaves the line of its limit before `b`. */
+static int is_earlier(const struct busy_task *a, const struct busy_task *b)
 {
-    if (t->has_slots) /* A rate counts a run that has begun as a start. */
-        l->n_slots += t->limit != RATED || busy_is_waiting(t);
-    else if (is_due(s, t) && (l->first == NULL || t->due_ms < l->first->due_ms))
-        l->first = t;
+    return a->priority != b->priority ? a->priority > b->priority
+                                      : a->rec.next_ms < b->rec.next_ms;
 }
 
 void busy_note_ready(struct sim *s)
 {
     struct busy *b = s->busy;
-    struct line lines[BUSY_LIMITS] = {0};
-    for (int i = 0; i < b->n_tasks; i++) {
-        due_note(s, &b->tasks[i]);
-        line_count(s, &lines[b->tasks[i].limit], &b->tasks[i]);
-    }
+    const struct busy_task *first[BUSY_LIMITS] = {0};
+    int room[BUSY_LIMITS] = {[RATED] = BUSY_RATE - busy_rated_starts(s)};
     for (int k = BIG; k < BUSY_LIMITS; k++)
-        if (lines[k].first != NULL && lines[k].first->place_ms == 0 &&
-            lines[k].n_slots < BUSY_RUNNING && s->paused_ms[b->limited] == 0)
-            lines[k].first->place_ms = sim_redis_ms(s);
-    if (lines[RATED].n_slots + busy_rated_starts(s) >= BUSY_RATE)
-        lines[RATED].first = NULL;
+        room[k] = BUSY_RUNNING;
     for (int i = 0; i < b->n_tasks; i++) {
         struct busy_task *t = &b->tasks[i];
-        if (!is_due(s, t) || t->place_ms == 0 || is_held(s, t) ||
-            (t->limit == RATED && !t->has_slots && t != lines[RATED].first)) {
+        due_note(s, t);
+        if (t->has_slots && busy_is_rated(t->limit))
+            room[RATED] -= busy_is_waiting(t); /* A run counts as a start. */
+        else if (t->has_slots)
+            room[t->limit]--;
+        else if (is_due(s, t) &&
+                 (first[t->limit] == NULL || is_earlier(t, first[t->limit])))
+            first[t->limit] = t;
+    }
+    room[GOLD] = room[RATED];
+    for (int i = 0; i < b->n_tasks; i++) {
+        struct busy_task *t = &b->tasks[i];
+        if (!is_due(s, t) || is_held(s, t) ||
+            (busy_is_in_line(t) &&
+             (t != first[t->limit] || room[t->limit] <= 0))) {
             t->ready_ms = 0;
         } else if (t->ready_ms == 0) {
             t->ready_ms = s->now_ms;

@@ -32,9 +32,12 @@ static struct busy_task *task_new(struct sim *s, const struct busy_task *kind)
 static void task_queue(struct sim_client *c, const struct busy_task *t,
                        struct stint_task_options o)
 {
-    static const char *const limits[BUSY_LIMITS] = {
-        NULL, "[\"api\"]", "[\"customer/a\"]", "[\"customer/b\"]",
-        "[\"customer/c\"]"};
+    static const char *const limits[BUSY_LIMITS] = {NULL,
+                                                    "[\"api\"]",
+                                                    "[\"api\",\"plan/gold\"]",
+                                                    "[\"customer/a\"]",
+                                                    "[\"customer/b\"]",
+                                                    "[\"customer/c\"]"};
     struct stint_errors errors;
     struct stint_err err = {0};
     size_t done, bad;
@@ -60,7 +63,9 @@ static struct busy_task kind_draw(struct sim_client *c, int may_be_limited,
                                  dice_chance(&c->dice, 600) ? ALPHA : BETA};
     if (may_be_limited && dice_chance(&c->dice, 450)) {
         kind.named = c->sim->busy->limited;
-        kind.limit = dice_chance(&c->dice, 300) ? RATED : customer;
+        kind.limit = dice_chance(&c->dice, 500)   ? customer
+                     : dice_chance(&c->dice, 500) ? RATED
+                                                  : GOLD;
     }
     return kind;
 }
@@ -371,6 +376,8 @@ static void groups_set_up(struct sim_client *c)
     must(c, stint_set_parts(&c->s, sim_groups[0], b->parts, &err), &err);
     must(c, stint_set_limit(&c->s, group, "api", &api, &err), &err);
     must(c, stint_set_limit(&c->s, group, "customer", &customer, &err), &err);
+    must(c, act_limit_send(c, group, "plan/gold", "weight", BUSY_WEIGHT, &err),
+         &err);
     if (b->has_breakers) /* Single tasks fail, too, but never so often. */
         must(c, stint_set_breaker(&c->s, group, 8, 30, &err), &err);
 }

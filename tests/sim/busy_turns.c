@@ -33,13 +33,32 @@ static int turn_bound(const struct busy *b, const struct busy_worker *w,
            (w->is_tight ? WIDE_MAX * w->slots : 0);
 }
 
-/* A customer has at most BUSY_RUNNING tasks before any other task. */
+/* Returns how many starts of this kind may come before a task in a line. A round
+ * has a turn for each line, also for that of a limit's retries, and more by weight.
+ * Tasks without limits get as many starts as all lines together. */
+static int round_of(enum busy_limit limit)
+{
+    int turns = limit == GOLD ? BUSY_WEIGHT : 1;
+    return 2 * (limit == UNLIMITED ? BUSY_LIMITS + BUSY_WEIGHT : turns);
+}
+
 static int goes_before(const struct busy_task *started, struct busy_task *t)
 {
-    return t->rec.status[0] == 'Q' && busy_may_precede(started, t) &&
-           (!busy_is_customer(started->limit) || started->limit == t->limit ||
-            started->priority > t->priority ||
-            t->n_before[started->limit]++ < BUSY_RUNNING);
+    if (t->rec.status[0] != 'Q' || started->part != t->part)
+        return 0;
+    if (started->rec.lost > 0 || started->priority != t->priority)
+        return busy_may_precede(started, t);
+    if (busy_is_in_line(t))
+        return started->limit == t->limit ||
+               (started->limit != UNLIMITED && started->was_parked) ||
+               t->n_before[started->limit]++ < round_of(started->limit);
+    if (started->limit != UNLIMITED && !started->was_parked)
+        return t->n_before[started->limit]++ <
+               BUSY_RUNNING; /* Lines get half. */
+    if (!busy_may_precede(started, t))
+        return 0;
+    memset(t->n_before, 0, sizeof(t->n_before));
+    return 1;
 }
 
 static void turn_count(struct sim *s, int slot, const struct busy_task *started,

@@ -248,9 +248,11 @@ struct sim_place {
     unsigned names; /* a bit for each of sim_limit_names */
     enum sim_stage stage;
     int64_t due_ms;
+    int priority;     /* twice the priority, and 1 more if it is immediate */
     unsigned arrival; /* among those of the same ms; 0: nobody can tell */
-    int keeps;        /* its place: it has passed before */
-    int is_known;     /* the gate has known of it during the whole last call */
+    int keeps;        /* its place: it has begun before */
+    int is_known;     /* its line has had it during the whole last call */
+    int may_start;    /* it has its slots, or nothing keeps it from them */
 };
 
 /* A task, or a part of a broadcast, as it was queued and as Redis had it after
@@ -267,21 +269,20 @@ struct sim_task {
     int exists; /* a queue_task that named it was carried out */
     int acked;  /* and the client knows */
     int pruned;
-    int64_t changed_ms; /* when its record did, by Redis's clock */
-    int64_t starves_ms; /* it could have begun then (mono); 0: not */
-    int64_t slot_ms;    /* its field "slot" at the last look; 0: none */
-    int64_t passed_ms;  /* when that changed, as its limits let it pass */
-    unsigned kept;      /* its field "keeps" at the last look */
-    int is_to_stop;     /* stop_task said that it will be */
-    int disabled;       /* the last word of disable or enable */
-    int deleted;        /* and not queued again, */
-    int is_coming;      /* but a client is about to */
-    int is_reborn;      /* it was deleted once: fences begin anew */
-    int is_requeued;    /* by requeue_task: due when it says */
-    int is_early;       /* by run_now: the same */
-    int64_t begin_ms;   /* start_time, by Redis's clock */
-    int64_t expire_ms;  /* stop_time, 0: none */
-    int is_late;        /* queued again behind it: it runs once */
+    int64_t changed_ms;        /* when its record did, by Redis's clock */
+    int64_t starves_ms;        /* it could have begun then (mono); 0: not */
+    int64_t slot_ms;           /* its field "slot" at the last look; 0: none */
+    unsigned kept;             /* its field "keeps" at the last look */
+    int is_to_stop;            /* stop_task said that it will be */
+    int disabled;              /* the last word of disable or enable */
+    int deleted;               /* and not queued again, */
+    int is_coming;             /* but a client is about to */
+    int is_reborn;             /* it was deleted once: fences begin anew */
+    int is_requeued;           /* by requeue_task: due when it says */
+    int is_early;              /* by run_now: the same */
+    int64_t begin_ms;          /* start_time, by Redis's clock */
+    int64_t expire_ms;         /* stop_time, 0: none */
+    int is_late;               /* queued again behind it: it runs once */
     char text[SIM_RECORD_MAX]; /* its record, "": none yet */
     struct task_state rec;
     struct task_state before; /* its record before it changed */
@@ -409,20 +410,24 @@ struct sim_breaker {
 struct sim_limit {
     char set[96];       /* what held at the last look */
     int n_slots;        /* tasks that had a slot then */
-    int n_reserved;     /* those of them whose start a rate will count */
-    int64_t settled_ms; /* since then all that start have passed what is set;
-                           0: not yet (mono) */
-    int64_t starts_ms[64];
+    int n_running;      /* those of them that ran */
+    int64_t promised;   /* the costs of the others */
+    int64_t held_ms;    /* when its hold ends, by Redis's clock */
+    int64_t settled_ms; /* since when it is set so (mono) */
+    struct {
+        int64_t at_ms, cost;
+        int64_t paid_ms; /* if it has cost more than the rate */
+    } starts[64];
     unsigned n_starts;
 };
 
-#define SIM_LINES (3 << SIM_LIMITS)
+#define SIM_WEIGHT_MAX 3
+#define SIM_COST_MAX   3
+#define SIM_LINES      (3 << SIM_LIMITS)
 
 /* The tasks that name the same limits, since the first of them waits. */
 struct sim_line {
-    uint64_t passed_by; /* lines that got slots meanwhile */
-    unsigned passed_at; /* limits at which one did so again, in this round */
-    int n_rounds;
+    unsigned char n_passed[SIM_LINES]; /* starts of each other line meanwhile */
 };
 
 /* One incarnation of a worker. Kept to the end of the seed, so that events
@@ -922,10 +927,17 @@ const char *sim_limits_draw(const struct sim *s, uint64_t *dice);
 int sim_limits_are_crowded(const struct sim *s);
 /* After the records were read. */
 void sim_limits_look(struct sim *s, const struct sim_call_view *c);
-/* Has a limit become stricter since the task got its slots? key: of its group. */
-int sim_limits_are_tightened(struct sim *s, const char *key,
-                             const struct sim_task *t);
-/* It waits in a line, or did, and only its place changed. */
+/* Returns 1 if a limit may send the task back that has its slots. */
+int sim_limits_may_stop(const struct sim *s, const struct sim_task *t);
+/* Gives a new task a cost at the limit "fast", which follows from its id. */
+void sim_limits_add_cost(stint_task *task);
+/* Returns 1 if a task that cost more than the rate may still delay it. */
+int sim_limits_have_debt(const struct sim *s, const struct sim_limit *l);
+/* Returns what the task costs at the rate of sim_limit_names[limit]. */
+int64_t sim_limits_cost(const struct sim_task *t, int limit);
+/* Returns the costs of the starts within the limit's period. */
+int64_t sim_limits_spent(const struct sim *s, const struct sim_limit *l);
+/* Returns 1 if the task has only moved between its line and its slots. */
 int sim_limits_is_gate(const struct sim_task *t);
 
 /* sim_deploy.c */

@@ -48,6 +48,9 @@ void sim_actions_course(struct sim *s);
 
 /* act_*.c: each is a row there, or what another leads to. */
 void act_queue(struct sim_client *c);
+/* Changes one setting of a limit, in one try. */
+int act_limit_send(struct sim_client *c, const char *group, const char *name,
+                   const char *setting, int64_t value, struct stint_err *err);
 void act_declare(struct sim_client *c);
 void act_edit(struct sim_client *c);
 void act_replace(struct sim_client *c);

@@ -66,7 +66,10 @@ stint_task *sim_task_new(const struct stint_task_options *options,
     UNSET_DEFAULT(result_ttl_s);
     UNSET_DEFAULT(failed_ttl_s);
     UNSET_DEFAULT(discard_results);
-    return stint_task_new(&o, errors, err);
+    stint_task *task = stint_task_new(&o, errors, err);
+    if (task != NULL)
+        sim_limits_add_cost(task);
+    return task;
 }
 
 static void draw_rules(uint64_t *dice, struct stint_task_options *o)

@@ -83,9 +83,10 @@ static const struct object *index_shelf(const struct index_look *l,
         return index_key(l, ":broadcast", "", key);
     const char *limits = strstr(text, " limits=");
     if (limits != NULL && strstr(text, " slot=") == NULL && !rec->parked) {
+        int is_ranked = record_get(text, " level=", level);
         limits += strlen(" limits=");
-        snprintf(rest, sizeof(rest), "%.*s%s", (int)strcspn(limits, " "),
-                 limits,
+        snprintf(rest, sizeof(rest), "%.*s%s%s%s", (int)strcspn(limits, " "),
+                 limits, is_ranked ? "^" : "", is_ranked ? level : "",
                  rec->keeps == 2 ? "!!"
                  : rec->keeps    ? "!"
                                  : "");

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Limits by key: whatever else happens, there are never more tasks with a slot than
- * the limit says, and all that run have one; nor do more start within its time.
- * No task starves: others pass it a few times only. sim_model.c checks the order, and
+ * the limit says, and all that run have one; nor do starts cost more than its rate.
+ * Nothing starts during a hold. No task starves: others pass it a few times only.
+ * sim_model.c checks the order, and
  * that no task waits without a reason. */
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "err.h"
 #include "sim.h"
@@ -42,6 +45,19 @@ const char *sim_limits_draw(const struct sim *s, uint64_t *dice)
     return texts[dice_random(dice, sizeof(texts) / sizeof(*texts))];
 }
 
+void sim_limits_add_cost(stint_task *task)
+{
+    int cost = task->id[strlen(task->id) - 1] % (SIM_COST_MAX + 1);
+    if (cost < 2 || strstr(task->rules, "limit=fast/x") == NULL)
+        return;
+    size_t cap = strlen(task->rules) + sizeof(" cost=fast:9");
+    char *rules = malloc(cap);
+    check(rules != NULL);
+    snprintf(rules, cap, "%s cost=fast:%d", task->rules, cost);
+    free(task->rules);
+    task->rules = rules;
+}
+
 int64_t sim_limits_value(const char *text, const char *name)
 {
     const char *at = strstr(text, name);
@@ -55,20 +71,34 @@ int sim_limits_is_gate(const struct sim_task *t)
            strcmp(t->rec.status, "QUEUED") == 0;
 }
 
-/* By its record: a unique task may have taken over what another one names. */
-static int is_named(const struct sim_task *t, const char *name)
+/* Returns the position of the limit among those of the task, from 1, or 0. It goes
+ * by the record: a unique task may have taken over what another one names. */
+static int position_of(const struct sim_task *t, const char *name)
 {
     const char *at = strstr(t->text, " limits=");
     size_t len = strlen(name);
+    int position = 1;
     if (at == NULL)
         return 0;
     at += strlen(" limits=");
     for (size_t n; *at != ' ' && *at != '\0'; at += n + (at[n] == '+')) {
         n = strcspn(at, "+ ");
         if (n == len && memcmp(at, name, len) == 0)
-            return 1;
+            return position;
+        position++;
     }
     return 0;
+}
+
+int64_t sim_limits_cost(const struct sim_task *t, int limit)
+{
+    const char *at = strstr(t->text, " costs=");
+    if (at == NULL)
+        return 1;
+    at = strchr(at, '=');
+    for (int i = position_of(t, sim_limit_names[limit]); i > 1; i--)
+        at = strchr(at + 1, ',');
+    return strtoll(at + 1, NULL, 10);
 }
 
 /* What is set for it, as Redis has it: the values of the key come first. */
@@ -83,89 +113,115 @@ static void limit_read(struct sim *s, const char *key, const char *name,
     sim_redis_free(s, r);
 }
 
-/* 0 is no limit. */
-static int is_lower(int64_t value, int64_t was)
+static int64_t hold_read(struct sim *s, const char *key, const char *name)
 {
-    return value != 0 && (was == 0 || value < was);
-}
-
-int sim_limits_are_tightened(struct sim *s, const char *key,
-                             const struct sim_task *t)
-{
-    const char *names = strstr(t->text, " limits=");
-    const char *under = strstr(t->text, " under=");
-    int is_tightened = 0;
-    names = names != NULL ? strchr(names, '=') : "";
-    under = under != NULL ? strchr(under, '=') : NULL;
-    for (size_t n; *names == '=' || *names == '+'; names += n + 1) {
-        char name[32], set[96], *end;
-        int64_t was[4] = {0}; /* running, rate, per, burst */
-        n = strcspn(names + 1, "+ ");
-        snprintf(name, sizeof(name), "%.*s", (int)n, names + 1);
-        limit_read(s, key, name, set);
-        for (int i = 0; i < 4 && under != NULL; i++, under = end)
-            was[i] = strtoll(under + 1, &end, 10);
-        int64_t rate = sim_limits_value(set, "rate=");
-        is_tightened |=
-            is_lower(sim_limits_value(set, "running="), was[0]) ||
-            is_lower(rate, was[1]) ||
-            (rate != 0 && (sim_limits_value(set, "per=") > was[2] ||
-                           is_lower(sim_limits_value(set, "burst="), was[3])));
+    int64_t ends_ms = 0;
+    for (int i = 0; i < 2; i++) {
+        redisReply *r = sim_redis_ask(s, "ZSCORE %s:holds %b", key, name,
+                                      i ? strlen(name) : strcspn(name, "/"));
+        if (r->type == REDIS_REPLY_STRING)
+            ends_ms = MAX(ends_ms, strtoll(r->str, NULL, 10));
+        sim_redis_free(s, r);
     }
-    return is_tightened;
+    return ends_ms;
 }
 
-/* Starts of this call; the last ones are kept. */
-static void limit_started(struct sim *s, struct sim_limit *l, const char *name)
+int64_t sim_limits_spent(const struct sim *s, const struct sim_limit *l)
+{
+    int64_t sum = 0, since_ms = s->now_ms - sim_limits_value(l->set, "per=");
+    for (unsigned i = 0; i < l->n_starts && i < 64; i++)
+        sum += l->starts[i].at_ms > since_ms ? l->starts[i].cost : 0;
+    return sum;
+}
+
+int sim_limits_have_debt(const struct sim *s, const struct sim_limit *l)
+{
+    for (unsigned i = 0; i < l->n_starts && i < 64; i++)
+        if (s->now_ms <= l->starts[i].paid_ms)
+            return 1;
+    return 0;
+}
+
+int sim_limits_may_stop(const struct sim *s, const struct sim_task *t)
+{
+    for (int i = 0; i < SIM_LIMITS; i++) {
+        const struct sim_limit *l = &s->limits[t->group][i];
+        int64_t running = sim_limits_value(l->set, "running="),
+                rate = sim_limits_value(l->set, "rate=");
+        if (position_of(t, sim_limit_names[i]) &&
+            (l->held_ms > sim_redis_ms(s) || running == 1 ||
+             (running > 0 && l->n_slots > running) || s->back_at_ms != 0 ||
+             (rate > 0 &&
+              (sim_limits_spent(s, l) + l->promised > rate ||
+               sim_limits_have_debt(s, l) || s->faults & FAULT_CLOCK))))
+            return 1;
+    }
+    return 0;
+}
+
+/* A run of this call has begun. Only a task that has its period to itself may cost
+ * more than the rate. */
+static void limit_started(struct sim *s, struct sim_limit *l, const char *name,
+                          int64_t cost)
 {
     int64_t rate = sim_limits_value(l->set, "rate="),
-            per_ms = sim_limits_value(l->set, "per=");
-    l->starts_ms[l->n_starts++ % 64] = s->now_ms;
-    if (rate == 0 || l->n_starts <= (unsigned)rate || l->settled_ms == 0 ||
-        s->now_ms - l->settled_ms < per_ms || s->back_at_ms != 0 ||
-        (s->faults & FAULT_CLOCK))
-        return;
-    int64_t first_ms = l->starts_ms[(l->n_starts - 1 - (unsigned)rate) % 64];
-    if (s->now_ms - first_ms < per_ms)
-        sim_fail(s, "%" PRId64 " tasks of %s began within %" PRId64 " ms: %s",
-                 rate + 1, name, s->now_ms - first_ms, l->set);
+            before = sim_limits_spent(s, l);
+    l->starts[l->n_starts % 64].at_ms = s->now_ms;
+    l->starts[l->n_starts % 64].paid_ms =
+        rate > 0 && cost > rate
+            ? s->now_ms + 1 + sim_limits_value(l->set, "per=") * cost / rate
+            : 0;
+    l->starts[l->n_starts++ % 64].cost = cost;
+    if (rate > 0 && before > 0 && cost > 0 && before + cost > rate &&
+        s->now_ms - l->settled_ms >= sim_limits_value(l->set, "per=") &&
+        s->back_at_ms == 0 && !(s->faults & FAULT_CLOCK))
+        sim_fail(s, "starts of %s have cost %" PRId64 " within a period: %s",
+                 name, before + cost, l->set);
 }
 
-static void limit_look(struct sim *s, const struct sim_call_view *c,
-                       struct sim_limit *l, const char *name)
+static void limit_look(struct sim *s, const struct sim_call_view *c, int limit)
 {
+    struct sim_limit *l = &s->limits[c->group][limit];
+    const char *name = sim_limit_names[limit];
     char set[96];
-    int n = 0, n_ready = 0;
-    l->n_reserved = 0;
+    int n = 0, n_running = 0, n_started = 0;
+    l->promised = 0;
+    l->held_ms = hold_read(s, c->key, name);
     limit_read(s, c->key, name, set);
     if (strcmp(set, l->set) != 0) {
         strcpy(l->set, set);
-        l->settled_ms = 0;
+        l->settled_ms = s->now_ms;
         memset(s->lines[c->group], 0, sizeof(s->lines[c->group]));
     }
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
-        if (!t->exists || t->pruned || t->group != c->group ||
-            t->ended != NULL || !is_named(t, name))
+        if (!(sim_limits_named(t, c->group) >> limit & 1))
             continue;
         int has_slot = strstr(t->text, " slot=") != NULL;
+        int is_running = strcmp(t->rec.status, "RUNNING") == 0;
         if (sim_is_held(&t->rec) && !has_slot)
             sim_fail(s, "%s is held, but has no slot: %s", t->id, t->text);
         n += has_slot;
-        n_ready += has_slot && strcmp(t->rec.status, "RUNNING") != 0;
-        l->n_reserved += has_slot && strcmp(t->rec.status, "RUNNING") != 0 &&
-                         !t->rec.is_waking;
-        if (t->changed == s->n_calls && strcmp(t->rec.status, "RUNNING") == 0 &&
-            strcmp(t->before.status, "RUNNING") != 0 && !t->before.is_waking)
-            limit_started(s, l, name);
+        n_running += is_running;
+        if (has_slot && !is_running)
+            l->promised += MAX(sim_limits_cost(t, limit), 1);
+        if (t->changed != s->n_calls || !is_running ||
+            strcmp(t->before.status, "RUNNING") == 0)
+            continue;
+        n_started++;
+        if (!t->before.is_waking)
+            limit_started(s, l, name, sim_limits_cost(t, limit));
     }
     int64_t running = sim_limits_value(set, "running=");
-    if (running > 0 && n > running && n > l->n_slots && s->back_at_ms == 0)
-        sim_fail(s, "after %s %d tasks of %s have a slot: %s", c->verb, n, name,
-                 set);
+    if (running > 0 && s->back_at_ms == 0 &&
+        ((n > running && n > l->n_slots) ||
+         (n_running > running && n_started > 0)))
+        sim_fail(s, "after %s %d tasks of %s have a slot, and %d run: %s",
+                 c->verb, n, name, n_running, set);
+    if (n_started > 0 && l->held_ms > sim_redis_ms(s))
+        sim_fail(s, "a task of %s has started during its hold", name);
     l->n_slots = n;
-    if (l->settled_ms == 0 && n_ready == 0)
-        l->settled_ms = s->now_ms;
+    l->n_running = n_running;
 }
 
 /* ---- No task starves ---------------------------------------------------- */
@@ -176,7 +232,7 @@ unsigned sim_limits_named(const struct sim_task *t, int group)
     if (!t->exists || t->pruned || t->group != group || t->ended != NULL)
         return 0;
     for (int i = 0; i < SIM_LIMITS; i++)
-        line |= (unsigned)is_named(t, sim_limit_names[i]) << i;
+        line |= (unsigned)(position_of(t, sim_limit_names[i]) != 0) << i;
     return line;
 }
 
@@ -188,79 +244,62 @@ static unsigned line_of(const struct sim_task *t, int group)
     return line != 0 ? line | (unsigned)t->rec.keeps << SIM_LIMITS : 0;
 }
 
-static int is_at_gate(const struct sim *s, const struct sim_task *t)
+static int is_in_line(const struct sim *s, const struct sim_task *t)
 {
     return strstr(t->text, " slot=") == NULL && !t->rec.disabled &&
            !t->rec.parked && t->rec.waits == 0 &&
            t->rec.next_ms <= sim_redis_ms(s);
 }
 
-/* A task of line `by` got its slots while `line` waited. Each line may do so once.
- * Beyond that, a round is lost when it has happened at each limit of `line`. */
+/* A task of line `by` got its slots while `line` waited. It may do so once in each
+ * round, or as often as its weight and its lower cost allow. A line waits a round
+ * for a worker, and two at each of its limits until it is a senior. */
 static void line_passed(struct sim *s, int group, unsigned line, unsigned by)
 {
-    struct sim_line *l = &s->lines[group][line];
-    unsigned limiting = 0;
-    for (int i = 0; i < SIM_LIMITS; i++) {
-        const char *set = s->limits[group][i].set;
-        if (!(line >> i & 1))
-            continue;
-        if (sim_limits_value(set, "running=") == 1)
-            return; /* all earlier tasks come first */
-        if (sim_limits_value(set, "running=") > 0 ||
-            sim_limits_value(set, "rate=") > 0)
-            limiting |= 1u << i;
-    }
-    if (l->passed_by >> by & 1)
-        l->passed_at |= by & limiting;
-    l->passed_by |= UINT64_C(1) << by;
-    if (limiting == 0 || l->passed_at != limiting)
-        return;
-    l->passed_at = 0;
-    if (++l->n_rounds >= 2 * __builtin_popcount(limiting))
-        sim_fail(s, "line %#x starves: it has lost %d rounds, the last to %#x",
-                 line, l->n_rounds, by);
-}
-
-/* Returns 1 if a rate of the line is used up. A workflow that wakes does not wait
- * for a rate, and it takes nothing that this line could use. */
-static int lacks_rate(const struct sim *s, int group, unsigned line)
-{
+    int n_limits = __builtin_popcount(line % (1u << SIM_LIMITS)), each = 1;
     for (int i = 0; i < SIM_LIMITS; i++) {
         const struct sim_limit *l = &s->limits[group][i];
-        int64_t rate = sim_limits_value(l->set, "rate="), n = l->n_reserved;
-        int64_t since_ms = s->now_ms - sim_limits_value(l->set, "per=");
-        for (unsigned k = 0; k < l->n_starts && k < 64; k++)
-            n += l->starts_ms[k] > since_ms;
-        if (line >> i & 1 && rate > 0 && n >= rate)
-            return 1;
+        if (line >> i & 1 && (sim_limits_value(l->set, "running=") == 1 ||
+                              l->held_ms > sim_redis_ms(s)))
+            return; /* All earlier tasks come first, or nobody starts. */
+        if (by >> i & 1)
+            each *= (int)MAX(sim_limits_value(l->set, "weight="), 1) *
+                    (sim_limits_value(l->set, "rate=") > 0 ? SIM_COST_MAX : 1);
     }
-    return 0;
+    /* Only those count that take what the line waits for. */
+    if (line & by & ((1u << SIM_LIMITS) - 1) &&
+        ++s->lines[group][line].n_passed[by] >
+            MIN((2 * n_limits + 2) * each, 250))
+        sim_fail(s, "line %#x starves: %#x has passed it %d times", line, by,
+                 s->lines[group][line].n_passed[by]);
 }
 
 static void lines_look(struct sim *s, const struct sim_call_view *c)
 {
     uint64_t waiting = 0, passed = 0, doomed = 0; /* a bit a line */
-    uint64_t started = 0; /* those of `passed` whose task has not just woken */
+    /* The lowest priority that has started in a line, and the highest that waits. */
+    int started[SIM_LINES], best[SIM_LINES];
+    for (unsigned line = 0; line < SIM_LINES; line++)
+        best[line] = -(started[line] = INT_MAX);
     for (int i = 0; i < s->n_tasks; i++) {
         struct sim_task *t = &s->tasks[i];
         unsigned line = line_of(t, c->group);
         if (line == 0)
             continue;
         int64_t slot_ms = sim_limits_value(t->text, " slot=");
-        /* One call may let it pass, and park it. */
-        int is_through = t->changed == s->n_calls && t->slot_ms == 0 &&
-                         t->rec.parked && !t->before.parked;
-        if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through) {
+        int priority = 2 * t->rec.priority + t->rec.immediate;
+        int is_parked = t->changed == s->n_calls && t->rec.parked;
+        if (t->slot_ms == 0 && (slot_ms != 0 || is_parked)) {
             unsigned by = sim_limits_named(t, c->group) | t->kept << SIM_LIMITS;
             passed |= UINT64_C(1) << by;
-            if (!t->rec.is_waking && !t->before.is_waking)
-                started |= UINT64_C(1) << by;
+            if (slot_ms != 0 && !t->before.is_waking) /* That takes no rate. */
+                started[by] = MIN(started[by], priority);
         }
-        waiting |= (uint64_t)is_at_gate(s, t) << line;
+        if (is_in_line(s, t)) {
+            waiting |= UINT64_C(1) << line;
+            best[line] = MAX(best[line], priority);
+        }
         doomed |= (uint64_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
-        if (slot_ms != t->slot_ms)
-            t->passed_ms = sim_redis_ms(s);
         t->slot_ms = slot_ms;
         t->kept = line >> SIM_LIMITS;
     }
@@ -270,9 +309,8 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
             s->lines[c->group][line] = (struct sim_line){0};
             continue;
         }
-        uint64_t rivals = lacks_rate(s, c->group, line) ? started : passed;
         for (unsigned by = 1; by < SIM_LINES; by++)
-            if (rivals >> by & 1)
+            if (started[by] <= best[line])
                 line_passed(s, c->group, line, by);
     }
 }
@@ -282,7 +320,7 @@ void sim_limits_look(struct sim *s, const struct sim_call_view *c)
     if (sim_dice(s, FEATURE_LIMITS_AT) == NULL)
         return;
     for (int i = 0; i < SIM_LIMITS; i++)
-        limit_look(s, c, &s->limits[c->group][i], sim_limit_names[i]);
+        limit_look(s, c, i);
     lines_look(s, c);
     sim_model_look(s, c);
 }

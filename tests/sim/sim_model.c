@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* A plain model of limits and their order, as docs/guides/limits.md has them. It knows
- * no lines, tickets or gates: it compares each task with each other one. After every
+ * no lines, tags or timers: it compares each task with each other one. After every
  * call, the scripts must agree with it in both directions:
  * - A task that got its slots was allowed to.
- * - A due task that still waits has a reason, and reasons form no circle. */
+ * - If no worker is asked to come, each due task has a reason to wait, and reasons
+ *   form no circle. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "sim.h"
 
@@ -52,29 +54,27 @@ static int count_slots(const struct model *m, int limit)
     return n;
 }
 
-/* Starts within the limit's time, and tasks that may start at any moment. */
-static int count_starts(const struct model *m, int limit)
-{
-    const struct sim_limit *l = &m->limits[limit];
-    int n = 0;
-    for (unsigned i = 0; i < l->n_starts && i < 64; i++)
-        n += m->s->now_ms - l->starts_ms[i] < m->rules[limit].per_ms;
-    for (int i = 0; i < m->n; i++)
-        n += m->tasks[i]->place.stage == STAGE_READY &&
-             has(m->tasks[i]->place.names, limit);
-    return n;
-}
-
-/* How many more tasks may get a slot. */
-static int64_t count_room(const struct model *m, int limit)
+/* Returns 1 if the limit has room for the task, and for n_others tasks beside it. */
+static int has_room(const struct model *m, const struct sim_task *t, int limit,
+                    int n_others)
 {
     const struct rule *r = &m->rules[limit];
-    int64_t room = r->running ? r->running - count_slots(m, limit) : INT64_MAX;
-    int64_t starts = r->rate ? r->rate - count_starts(m, limit) : INT64_MAX;
-    /* Then the model does not know which starts count. */
-    if (r->rate && (m->s->faults & FAULT_CLOCK || m->s->back_at_ms != 0))
-        starts = 0;
-    return room < starts ? room : starts;
+    const struct sim_limit *l = &m->limits[limit];
+    if (l->held_ms > m->now_ms ||
+        (r->running && count_slots(m, limit) + n_others >= r->running))
+        return 0;
+    if (r->rate == 0 ||
+        t->rec.keeps == 2) /* No rate holds a workflow that wakes. */
+        return 1;
+    /* In these cases the model does not know which starts count. */
+    if (m->s->faults & FAULT_CLOCK || m->s->back_at_ms != 0 ||
+        sim_limits_have_debt(m->s, l) ||
+        m->s->now_ms - l->settled_ms < r->per_ms)
+        return 0;
+    return sim_limits_spent(m->s, l) + l->promised +
+               MIN(sim_limits_cost(t, limit), r->rate) +
+               n_others * SIM_COST_MAX <=
+           r->rate;
 }
 
 /* Must a come before b, where order counts? Those that keep their place come first,
@@ -97,14 +97,14 @@ static int share_strict_limit(const struct model *m, const struct sim_place *a,
     return 0;
 }
 
-/* Order counts at running=1, and among tasks that name just the same limits, unless
- * the earlier one is parked. */
+/* Order counts at running=1, and among tasks with just the same limits and priority,
+ * unless the earlier one is parked. */
 static int are_ordered(const struct model *m, const struct sim_place *a,
                        const struct sim_place *b)
 {
     return share_strict_limit(m, a, b) ||
-           (a->names == b->names && !a->keeps && !b->keeps &&
-            a->stage != STAGE_PARKED);
+           (a->names == b->names && a->priority == b->priority && !a->keeps &&
+            !b->keeps && a->stage != STAGE_PARKED);
 }
 
 /* ---- What has passed ------------------------------------------------------ */
@@ -140,32 +140,38 @@ static int has_own_reason(const struct model *m, const struct sim_task *t)
         t->rec.doomed_ms > m->now_ms)
         return 1;
     for (int k = 0; k < SIM_LIMITS; k++)
-        if (has(p->names, k) && count_room(m, k) <= 0 &&
-            (t->rec.keeps != 2 || m->rules[k].running != 0))
-            return 1; /* A rate alone holds no workflow that wakes. */
-    return 0;
-}
-
-/* May p wait because o does? o may come first, or have the last slot reserved. */
-static int may_wait_for(const struct model *m, const struct sim_place *p,
-                        const struct sim_place *o)
-{
-    if (share_strict_limit(m, o, p) && !p->keeps && !comes_first(p, o))
-        return 1;
-    if (o->stage == STAGE_WAITING && o->names == p->names &&
-        o->keeps == p->keeps && o->due_ms <= p->due_ms)
-        return 1;
-    if (o->stage == STAGE_PARKED || o->due_ms > m->now_ms ||
-        __builtin_popcount(o->names) < 2)
-        return 0;
-    for (int k = 0; k < SIM_LIMITS; k++)
-        if (has(p->names & o->names, k) && m->rules[k].running != 1 &&
-            count_room(m, k) == 1)
+        if (has(p->names, k) && !has_room(m, t, k, 0))
             return 1;
     return 0;
 }
 
-static void check_waiting(const struct model *m)
+/* May t wait because `other` does? That one may come first, or have the room kept. */
+static int may_wait_for(const struct model *m, const struct sim_task *t,
+                        const struct sim_task *other)
+{
+    const struct sim_place *p = &t->place, *o = &other->place;
+    if (t == other || !is_waiting(o))
+        return 0;
+    if (share_strict_limit(m, o, p) && !p->keeps && !comes_first(p, o))
+        return 1;
+    if (o->stage == STAGE_PARKED)
+        return 0;
+    if (o->names == p->names && o->priority == p->priority &&
+        o->keeps == p->keeps && o->due_ms <= p->due_ms)
+        return 1;
+    if (o->due_ms > m->now_ms || o->priority < p->priority)
+        return 0;
+    for (int k = 0; k < SIM_LIMITS; k++)
+        if (has(p->names & o->names, k) &&
+            ((m->rules[k].rate && !has_room(m, other, k, 0)) ||
+             (m->rules[k].running != 1 && __builtin_popcount(o->names) > 1 &&
+              !has_room(m, t, k, 1))))
+            return 1;
+    return 0;
+}
+
+/* Notes which tasks may start. There must be none if the lines are at rest. */
+static void check_waiting(const struct model *m, int is_at_rest)
 {
     int has_reason[SIM_TASKS_MAX], is_new = 1;
     for (int i = 0; i < m->n; i++)
@@ -176,13 +182,16 @@ static void check_waiting(const struct model *m)
         for (int i = 0; i < m->n; i++)
             for (int o = 0; o < m->n && !has_reason[i]; o++)
                 if (has_reason[o] && is_waiting(&m->tasks[i]->place) &&
-                    may_wait_for(m, &m->tasks[i]->place, &m->tasks[o]->place))
+                    may_wait_for(m, m->tasks[i], m->tasks[o]))
                     has_reason[i] = is_new = 1;
     }
-    for (int i = 0; i < m->n; i++)
-        if (is_waiting(&m->tasks[i]->place) && !has_reason[i])
-            sim_fail(m->s, "model: %s waits for no reason: %s", m->tasks[i]->id,
-                     m->tasks[i]->text);
+    for (int i = 0; i < m->n; i++) {
+        struct sim_task *t = m->tasks[i];
+        int is_free = is_waiting(&t->place) && !has_reason[i];
+        t->place.may_start = is_free || has_slots(&t->place);
+        if (is_free && is_at_rest)
+            sim_fail(m->s, "model: %s waits for no reason: %s", t->id, t->text);
+    }
 }
 
 /* ---- From the records to the model ---------------------------------------- */
@@ -214,23 +223,20 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     p->names = names;
     p->stage = stage_of(t);
     p->due_ms = t->rec.next_ms;
+    p->priority = 2 * t->rec.priority + t->rec.immediate;
     /* One call may let a task pass, and then send an earlier one back because its
      * limit has become stricter, or because it was parked. With running=1, that one
      * had the only slot, or was ahead in the order. */
     int is_back = (was.stage == STAGE_READY || was.stage == STAGE_PARKED) &&
                   p->stage == STAGE_WAITING && !share_strict_limit(m, p, p);
     p->is_known = (was.stage != STAGE_AWAY || is_made) && !is_back;
-    int has_passed = has_slots(p) && is_changed &&
-                     (is_made || !has_slots(&was) ||
-                      (was.stage == STAGE_RUNNING && p->stage == STAGE_READY));
+    int has_passed =
+        has_slots(p) && is_changed && (is_made || !has_slots(&was));
     int has_run = !is_made && was.stage == STAGE_RUNNING && is_changed;
     if (!has_passed)
         p->keeps = strstr(t->text, " keeps=") != NULL;
-    else if (has_run || is_made)
-        p->keeps = has_run && is_retry(t);
-    /* A workflow that wakes may get its place back and pass in one call. */
-    if (has_passed && t->rec.is_waking)
-        p->keeps |= strstr(t->text, " stood=first") != NULL;
+    else if (is_made)
+        p->keeps = 0;
     if (is_made && p->stage != STAGE_AWAY)
         p->arrival = ++s->n_arrivals;
     else if (is_changed && !(has_passed && was.stage == STAGE_WAITING &&
@@ -241,11 +247,8 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
                      strstr(t->text, " listens=") == NULL &&
                      t->rec.times_failed > t->before.times_failed &&
                      t->rec.next_ms >= t->begin_ms && t->moved_ms == 0;
-    int is_parked = p->stage == STAGE_PARKED && was.stage == STAGE_READY &&
-                    !t->before.parked;
-    if (is_waiting(p) && !p->keeps &&
-        ((is_parked && share_strict_limit(m, p, p)) ||
-         (has_failed && !(s->features & FEATURE_DECLARE))))
+    if (is_waiting(p) && !p->keeps && has_failed &&
+        !(s->features & FEATURE_DECLARE))
         sim_fail(s, "model: %s has lost its place: %s", t->id, t->text);
     return has_passed;
 }
@@ -261,13 +264,16 @@ static void number_arrivals(const struct model *m,
     }
 }
 
-/* Has the gate dealt with all that is due? A call does only so much. */
+/* Returns 1 if no line waits for a worker to look at it. */
 static int is_at_rest(const struct model *m, const char *key)
 {
-    redisReply *r =
-        sim_redis_ask(m->s, "ZCOUNT %s:gates -inf %" PRId64, key, m->now_ms);
-    int is_none = r->type == REDIS_REPLY_INTEGER && r->integer == 0;
-    sim_redis_free(m->s, r);
+    redisReply *due =
+        sim_redis_ask(m->s, "ZCOUNT %s:timers -inf %" PRId64, key, m->now_ms);
+    redisReply *ready = sim_redis_ask(m->s, "ZCARD %s:ready", key);
+    int is_none = due->type == REDIS_REPLY_INTEGER && due->integer == 0 &&
+                  ready->type == REDIS_REPLY_INTEGER && ready->integer == 0;
+    sim_redis_free(m->s, due);
+    sim_redis_free(m->s, ready);
     return is_none && m->s->back_ms == 0; /* or it goes by the old clock */
 }
 
@@ -303,6 +309,5 @@ void sim_model_look(struct sim *s, const struct sim_call_view *c)
     for (int i = 0; i < m.n; i++)
         if (has_passed[i])
             check_passed(&m, m.tasks[i]);
-    if (n_waiting > 0 && is_at_rest(&m, c->key))
-        check_waiting(&m);
+    check_waiting(&m, n_waiting > 0 && is_at_rest(&m, c->key));
 }

@@ -77,8 +77,9 @@ void sim_progress_begin(struct sim *s)
 static void find_left(struct sim *s, char key[static 80])
 {
     static const char *const kinds[] = {
-        "slots:*",  "line:*", "lines",  "naming:*", "turns:*", "claims:*",
-        "breakers", "levels", "unique", "starts:*", "gates"};
+        "slots:*",  "line:*",   "lines",  "naming:*", "turns:*",
+        "claims:*", "breakers", "levels", "unique",   "peers:*",
+        "ready",    "holds",    "timers"};
     /* The last two wait for a clock that went back. */
     size_t n = sizeof(kinds) / sizeof(*kinds) - (s->back_ms > 0 ? 2 : 0);
     *key = '\0';

@@ -241,11 +241,8 @@ static void check_taken(struct sim *s, const struct sim_call_view *c,
         sim_fail(s, "%s was taken %" PRId64 " ms before it is due", t->id,
                  due_ms - now_ms);
     int64_t since_ms = s->resumed_ms[t->group];
-    /* A task may keep an earlier place, so its slot does not tell when its
-     * limits let it pass. */
-    int64_t slot_ms = record_number(t, " slot=");
-    int64_t passed_ms = slot_ms == t->slot_ms ? t->passed_ms : now_ms;
-    since_ms = slot_ms != 0 && passed_ms > since_ms ? passed_ms : since_ms;
+    if (strstr(t->text, " limits=") != NULL) /* sim_model.c checks its wait. */
+        since_ms = now_ms;
     since_ms = t->changed_ms > since_ms ? t->changed_ms : since_ms;
     check_late(s, t, since_ms > due_ms ? since_ms : due_ms);
     if (sim_is_too_late(t, now_ms))

@@ -22,7 +22,7 @@ static int is_due(const struct sim *s, const struct sim_task *t)
     return t->exists && t->ended == NULL && !t->options.broadcast &&
            strcmp(t->rec.status, "QUEUED") == 0 && !t->rec.disabled &&
            t->rec.waits == 0 && t->rec.next_ms <= now_ms &&
-           (strstr(t->text, " limits=") == NULL || strstr(t->text, " slot=")) &&
+           (strstr(t->text, " limits=") == NULL || t->place.may_start) &&
            !sim_breaker_holds(s, t) && !sim_is_too_late(t, now_ms) &&
            s->paused_ms[t->group] == 0;
 }

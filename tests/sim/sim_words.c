@@ -128,8 +128,8 @@ static void check_held(struct sim *s, const struct sim_call_view *c,
     if (strcmp(c->verb, "start") == 0 && strcmp(word, "EXPIRED") != 0 &&
         strcmp(t->rec.status, "ASSIGNED") == 0)
         is_live = is_live && s->paused_ms[t->group] == 0 &&
-                  !sim_limits_are_tightened(s, c->key, t) &&
-                  !is_before_its_time(s, t);
+                  !is_before_its_time(s, t) &&
+                  (strcmp(word, "STALE") != 0 || !sim_limits_may_stop(s, t));
     if (is_live == (strcmp(word, "STALE") == 0))
         sim_fail(s, "%s of %s, which is %s, is answered %s", c->verb, t->id,
                  t->rec.status, word);

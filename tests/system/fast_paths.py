@@ -25,7 +25,8 @@ RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "unique=KEY dup=1", "batch=b", "batch=b", "retry=1 batch=c",
          "batch=c unique=KEY", "limit=wide", "limit=wide retry=1",
          "limit=api limit=wide", "limit=one discard=1", "limit=wide level=3",
-         "limit=paced limit=wide/k", "limit=paced"]
+         "limit=paced limit=wide/k", "limit=paced",
+         "limit=paced cost=paced:2", "unique=KEY former=ab dup=2 level=1"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
 # Returns all keys under a base, with their contents, in a fixed order.

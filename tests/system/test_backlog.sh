@@ -199,20 +199,20 @@ exits "without a reaper" 0 "$STINT" backlog --group many
 contains "the count says that it is not complete" "there may be more" "$errout"
 R DEL '{stint}:leader' >/dev/null # Do not wait for the lease of the killed reaper.
 broker b2
-is_counted() { "$STINT" backlog --group many --json | grep -q '"name":"customer","tasks":731,.*"complete":true'; }
+is_counted() { "$STINT" backlog --group many --json | grep -q '"name":"customer","tasks":733,.*"complete":true'; }
 until_true 20 "the reaper counts all keys" is_counted
 kill_hard "$broker_pid"
-equal "the limit has the total" 731 "$(limit tasks_waiting customer --group many)"
-equal "the fullest key is the last one" "limit customer/zebra 30" "$(late many | grep -m 1 /)"
+equal "the limit has the total" 733 "$(limit tasks_waiting customer --group many)"
+equal "the fullest key is the last one" "limit customer/zebra 31" "$(late many | grep -m 1 /)"
 contains "the key with the longest wait is there" "limit customer/yak 1" "$(late many)"
 equal "the group knows that wait" 1 \
     $(($("$STINT" stats --group many --json | json_field oldest_due_ms) >= 86400000))
 zebra=(list --group many --waits-for limit --limit-key customer/zebra --page --json)
-equal "the list of a key" 30 "$("$STINT" "${zebra[@]}" | grep -o '"flood-[0-9]*"' | wc -l)"
-equal "looks at no other key" 30 "$(R FCALL stint_search 1 '{stint:many}' 1 0 150 '' \
+equal "the list of a key" 31 "$("$STINT" "${zebra[@]}" | grep -o '"flood-[0-9]*"' | wc -l)"
+equal "looks at no other key" 31 "$(R FCALL stint_search 1 '{stint:many}' 1 0 150 '' \
     'QUEUED LIMIT /customer/zebra' '' '' '' '' '' '' '' | sed -n 3p)"
 S delete-task flood-2
-equal "the keys themselves are read anew" "limit customer/zebra 29" "$(late many | grep -m 1 /)"
+equal "the keys themselves are read anew" "limit customer/zebra 30" "$(late many | grep -m 1 /)"
 fsck_clean
 
 R HSET '{stint:many}:totals' 'done' damaged >/dev/null
@@ -222,7 +222,7 @@ contains "and names it" "a count of the limits cannot be read" "$out$errout"
 "$STINT" fsck --repair >/dev/null 2>&1
 fsck_clean
 for _ in $(seq 35); do echo 'FCALL stint_sample 1 {stint:many} 1 0'; done | R >/dev/null
-equal "samples alone make a new count" 730 "$(limit tasks_waiting customer --group many)"
+equal "samples alone make a new count" 732 "$(limit tasks_waiting customer --group many)"
 S group many --purge --yes
 worker w2 --group many # It removes the lines that have become empty.
 keeps_no_count() {

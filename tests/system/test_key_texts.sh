@@ -27,9 +27,9 @@ for i in "${!keys[@]}"; do
     equal "and the limit" "mail/$key" "$(member "['limits'][0]" <<<"$status")"
     row=$("$STINT" limit "mail/$key" --json)
     equal "the limit has its name" "mail/$key" "$(member "['limit']" <<<"$row")"
-    equal "and only its own tasks" 1 "$(member "['tasks_waiting']" <<<"$row")"
-    equal "a search finds the task that waits" "second$i" \
-        "$("$STINT" list --limit-key "mail/$key" --waits-for limit --json | member "['id']")"
+    equal "and only its own tasks" 2 "$(member "['tasks_waiting']" <<<"$row")"
+    equal "a search finds the tasks that wait" 2 \
+        "$("$STINT" list --limit-key "mail/$key" --waits-for limit --json | grep -c .)"
 done
 contains "why names the key" "limit mail/${keys[0]}:" "$("$STINT" why second0)"
 contains "so does the list of limits" "api/$long" "$("$STINT" limits --json)"

@@ -110,8 +110,8 @@ contains "also of a limit that no group has" "limit nowhere is not in group far"
 exits "it is set there" 0 "$STINT" limits
 equal "the warning goes" "" "$errout"
 "$STINT" queue-task none --group far --limit api/k --id next >/dev/null
-contains "why names the task with the slot" \
-    "no slot is free. Task stray keeps a slot, and waits for a worker." "$("$STINT" why next)"
+contains "why names the task that gets the slot" \
+    "Task stray is ahead, and waits for a worker." "$("$STINT" why next)"
 
 # A key has the settings of its name that it does not override.
 "$STINT" limit sms --group heirs --running 1 --rate 5/1 --waiting 9 >/dev/null 2>&1

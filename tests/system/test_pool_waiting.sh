@@ -45,7 +45,7 @@ cat >worker.json <<END
  "tasks": {"sleep_ms": {"module": "$NOOP_MODULE"}}}
 END
 "$STINT" limit wide --rate 1000/1 >/dev/null
-for limits in '' ',"limits":["wide"]'; do
+for limits in '' ',"limits":["wide"],"priority":-1'; do
     queue_many 3000 "q${#limits}-" sleep_ms '[0]'
     queue_many 30 "z${#limits}-" sleep_ms "[600000]$limits"
     serve ahead --config worker.json --shutdown 0.1

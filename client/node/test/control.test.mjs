@@ -193,7 +193,7 @@ test('enabling frees postponed tasks', async () => {
                      '9000000000000', 'line');
     await client.stopTask('h1');
     assert.equal((await client.act('enable', {function: 'half'})).done, 1);
-    assert.ok(await stored('h2', 'slot') > 0);
+    assert.doesNotMatch(await server.cli('HGET', '{stint:main}:state', 'h2'), /doomed/);
     await client.stopTask('h2');
     await server.stint('limit', 'half', '--delete');
 });
@@ -202,7 +202,7 @@ test('why at a limit', async () => {
     await server.stint('limit', 'solo', '--running', '1', '--group', 'gated');
     for (const [id, limits, text] of [
         ['l1', ['solo/a', 'unset'], /Its limit unset has no settings/],
-        ['l2', ['solo/a', 'solo/b'], /Task l1 keeps a slot/],
+        ['l2', ['solo/a', 'solo/b'], /Task l1 is ahead/],
         ['l3', ['solo/b'], /Task l2 is ahead/]]) {
         await client.queueTasks([{id, function: 'f', group: 'gated', limits}]);
         assert.match((await client.why(id)).reason, text);
@@ -212,15 +212,13 @@ test('why at a limit', async () => {
 
 test('a key keeps its order', async () => {
     await server.stint('limit', 'turn', '--running', '1', '--group', 'turns');
-    // Redis notes each limit without settings that a task passes.
     await client.queueTasks(['o1', 'o2', 'o3'].map((id, n) =>
         ({id, function: 'f', group: 'turns', limits: ['turn', id], start_time: 1700000000 + n})));
     await client.stopTask('o1');
     await client.requeueTask('o1');
     await client.act('disable', {group: 'turns'});
-    assert.doesNotMatch(await server.cli('ZRANGE', '{stint:turns}:unset', '0', '-1'), /o3/);
     await client.act('enable', {group: 'turns'});
-    assert.match((await client.why('o1')).reason, /Task o2 keeps a slot/);
+    assert.match((await client.why('o1')).reason, /Task o2 is ahead/);
     await client.act('delete', {group: 'turns'});
 });
 

@@ -52,7 +52,7 @@ class Control(WithServer):
             c.act("disable", function="turn")
         self.assertEqual(ready[1:], [0, 0])
         c.act("enable", function="turn")
-        self.assertIn("Task o2 keeps a slot", c.why("o1")["reason"])
+        self.assertIn("Task o2 is ahead", c.why("o1")["reason"])
         c.act("delete", function="turn")
         c.delete_limit("turn")
 
@@ -87,7 +87,7 @@ class Control(WithServer):
         c._link.call("postpone_task", "main", "h2", 9000000000000, "line")
         c.stop_task("h1")
         self.assertEqual(c.act("enable", function="half")["done"], 1)
-        self.assertEqual(c.limits(limit="half")[0]["tasks_ready"], 1)
+        self.assertNotIn("about to be stopped", c.why("h2")["reason"])
         c.act("delete", function="half")
         c.delete_limit("half")
 
@@ -144,7 +144,7 @@ class Control(WithServer):
         c.queue_task("lim", id="l2", limits=["one/a", "one/b"])
         c.queue_task("lim", id="l3", limits=["one/b"])
         for id, text in (("l1", "Its limit unset has no settings"),
-                         ("l2", "Task l1 keeps a slot"),
+                         ("l2", "Task l1 is ahead"),
                          ("l3", "Task l2 is ahead")):
             self.assertIn(text, c.why(id)["reason"])
             self.alike([c.why(id)], "why", id)

@@ -62,7 +62,7 @@ local function read_edit(argv, r, task, now)
         return nil
     end
     new.next, new.start_time = tonumber(start), new.start_time or start
-    new.limits, new.disabled, new.meaning = r.limits, r.disabled, nil
+    new.limits, new.costs, new.disabled, new.meaning = r.limits, r.costs, r.disabled, nil
     return new
 end
 

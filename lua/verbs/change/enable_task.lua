@@ -9,12 +9,10 @@
 -- Reply: <now_us> OK
 -- Refuses: NOTFOUND, STATE
 -- end generated: call
-local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
 local put = require('base.writer').put
@@ -23,21 +21,6 @@ local placement = require 'task.placement'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
-
--- While the task `r` was disabled, a later task may have got the slot of a limit with running=1.
--- If that task has not started, this makes it pass its limits anew, so that the earlier of the two
--- runs first. The verbs assign and start send it back to its line: see limits.is_tightened.
-local function recall_slots(w, r)
-    for _, name in ipairs(limits.names(r.limits)) do
-        local id = limits.of(w, name).running == 1
-            and redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0', '0')[1]
-        local other = id and reads.look_up(w.base, id)
-        if other and other.passed_under and other.turn_in_line ~= 'first' then
-            other.passed_under = nil
-            put(w, 'HSET', w.base .. keys.STATE, id, records.encode(other))
-        end
-    end
-end
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
@@ -53,9 +36,6 @@ return function(KEYS, ARGV)
         if r.status == 'QUEUED' then
             put(w, 'ZREM', old_set, id)
             moves.requeue(w, id, r, r.next, task, turns.turn_in(old_set, id))
-            if limits.line_of(r) then
-                recall_slots(w, r)
-            end
         else
             moves.save(w, id, r)
             events.tell(w, id, r, payloads.function_of(task))

@@ -71,7 +71,7 @@ return function(KEYS, ARGV)
     if r.next < tonumber(at) and not stays then
         r.next = tonumber(at)
         if is_in_line(r) then
-            limits.line_up(w, id, r, at)
+            limits.line_up(w, id, r, r.next)
         end
         put(w, 'ZADD', (placement.set_of(base, r)), at, id)
     end

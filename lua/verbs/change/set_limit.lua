@@ -1,17 +1,18 @@
 -- set_limit: sets how many tasks that name a limit may run, start and wait.
 --
--- If the limit now has more room, this call lets some waiting tasks pass, and later calls let the
--- others pass (features/gates.lua). If the limit has become stricter, some tasks may have passed
--- it that have not begun to run. The verbs assign and start make such tasks wait again.
+-- The new settings hold for every task that has not started. This call reconsiders some of the
+-- lines that wait, and later calls the others (features/lines.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <limit> [<setting:running|rate|per|burst|waiting|paused> <value>]...
+-- Arguments: <limit> [<setting:running|rate|per|burst|waiting|weight|paused|hold> <value>]...
 --   ARGV[3] limit    `NAME` for each key of a limit, or `NAME/KEY` for one key.
---   ARGV[4] setting  What to set. `rate` counts starts within `per` ms. While `paused` is 1, no
---                    task of the limit starts.
---   ARGV[5] value    The number. 0 means no limit. If it is empty, `NAME/KEY` takes the value of
---                    `NAME`.
+--   ARGV[4] setting  What to set. `rate` counts the costs of the starts within `per` ms. A key
+--                    gets `weight` turns for one. While `paused` is 1, no task of the limit
+--                    starts, and with `hold` none starts for so many ms.
+--   ARGV[5] value    The number. `none` and 0 mean no restriction, and end a hold. `zero` allows
+--                    nothing, as `running`, `rate` or `waiting`. If it is empty, `NAME/KEY` takes
+--                    the value of `NAME`.
 -- Reply: <now_us> <verdict:OK|NONE>
 --   verdict  NONE means that the limit has no settings any more.
 -- Refuses: INVALID, STATE
@@ -23,16 +24,21 @@ local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
 local put = require('base.writer').put
+local line_fence = require 'task.line_fence'
+local costs = require 'features.costs'
 local hooks = require 'features.hooks'
+local limit_holds = require 'features.limit_holds'
 local limits = require 'features.limits'
 
 local find, match = string.find, string.match
 
 local LIMITS_MAX = 100000 -- in one group
+local LINES_TOUCHED = 20  -- With more lines at a key, a change of that key reconsiders all lines.
 
--- The settings, each with its highest value. `rate` counts the starts within `per` ms.
-local MOST = {running = 1000000, rate = 100000, per = 31 * DAY, burst = 100000, waiting = 10 ^ 9,
-              paused = 1}
+-- The settings, each with its highest value. `rate` counts the costs within `per` ms.
+local MOST = {running = 1000000, rate = costs.MAX, per = 31 * DAY, burst = costs.MAX,
+              waiting = 10 ^ 9, weight = 1000, paused = 1, hold = limit_holds.MS_MAX}
+local MAY_BE_ZERO = {running = true, rate = true, waiting = true}
 
 -- Returns `values` with the settings of the call applied, or nil and an error reply.
 local function apply_settings(values, argv)
@@ -40,14 +46,17 @@ local function apply_settings(values, argv)
         return {}
     end
     for i = 4, #argv, 2 do
-        local setting, value = argv[i], argv[i + 1]
+        local setting, value = argv[i], argv[i + 1] == 'none' and '0' or argv[i + 1]
         local n = tonumber(value or nil)
         if not MOST[setting] then
-            return nil, redis.error_reply(
-                'INVALID the settings of a limit are running, rate, per, burst, waiting and paused')
+            return nil, redis.error_reply('INVALID the settings of a limit are running, rate, per, '
+                                          .. 'burst, waiting, weight, paused and hold')
+        elseif value == limits.ZERO and MAY_BE_ZERO[setting] then
+            n = value
         elseif value ~= '' and not (find(value or '', '^%d+$') and n <= MOST[setting]) then
             return nil, redis.error_reply(
-                setting == 'per' and 'INVALID per must be from 0 to 31 days'
+                (setting == 'per' or setting == 'hold')
+                    and string.format('INVALID %s must be from 0 to 31 days', setting)
                 or string.format('INVALID %s must be from 0 to %d', setting, MOST[setting]))
         end
         values[setting] = n
@@ -56,13 +65,14 @@ local function apply_settings(values, argv)
     return values
 end
 
--- Returns true if the limit now has running=1, and several lines of tasks wait for it. So far
--- those lines were served in the order of their arrival. From now on the limit serves tasks by
--- their due times (rule 3 in features/gates.lua), so all lines have to be tested again.
-local function needs_new_order(base, name, plain_name, values)
-    local running = values.running
-        or limits.read_values(redis.call('HGET', base .. keys.LIMITS, plain_name)).running
-    return running == 1 and redis.call('ZCARD', base .. keys.ARRIVALS_OF .. name) > 1
+-- Has the lines reconsidered that wait at a key, or have claims on it.
+local function touch_lines_of(w, name)
+    for _, set in ipairs({keys.TURNS_OF, keys.CLAIMS_OF}) do
+        local found = redis.call('ZRANGE', w.base .. set .. name, '0', num(LINES_TOUCHED))
+        for _, line in ipairs(found) do
+            limits.touch(w, found[LINES_TOUCHED + 1] and '*' or '=' .. line)
+        end
+    end
 end
 
 return function(KEYS, ARGV)
@@ -79,7 +89,7 @@ return function(KEYS, ARGV)
     local values, refusal = apply_settings(limits.read_values(stored), ARGV)
     if not values then
         return refusal
-    elseif (values.rate or 0) > 0 and (values.per or 0) == 0 then
+    elseif (tonumber(values.rate) or 0) > 0 and (values.per or 0) == 0 then
         return redis.error_reply('INVALID a rate needs its period: set per, too')
     elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
         return redis.error_reply('STATE the group has 100000 limits already')
@@ -93,11 +103,16 @@ return function(KEYS, ARGV)
     end
     local plain_name = match(name, '^[^/]+')
     put(w, 'ZREM', base .. keys.UNSET, plain_name)
-    local is_reordered = needs_new_order(base, name, plain_name, values)
-        or values.paused and redis.call('EXISTS', base .. keys.CLAIMS_OF .. name) == 1
-    -- Have features/gates.lua check which waiting tasks can pass now. With '*', it checks all
-    -- lines of waiting tasks in the group. With '+', it checks only those that wait for this key.
-    limits.touch(w, (name == plain_name or is_reordered) and '*' or '+' .. name)
+    if values.hold then
+        limit_holds.set(w, name, now + values.hold)
+    end
+    limits.touch(w, '+' .. name)
+    if name == plain_name then -- It may concern any line.
+        limits.touch(w, '*')
+    else
+        touch_lines_of(w, name)
+    end
     writer.flush(w, now)
+    line_fence.put_up(w)
     return {num(now_us), text == '' and 'NONE' or 'OK'}
 end

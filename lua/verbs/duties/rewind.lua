@@ -118,13 +118,13 @@ local function correct_task(w, call, id, r, task)
         moves.requeue(w, id, r, max(0, r.next - jump), task)
         return true
     elseif r.slot and r.next <= now then
-        -- The task is due, but the time when it passed its limits now lies in the future. That
+        -- The task is due, but the time when it took its slots now lies in the future. That
         -- time is its score, so no worker would take the task.
         r.slot = num(now)
         moves.requeue(w, id, r, r.next, task)
         return true
     elseif r.slot and r.status == 'QUEUED' and not r.parked then
-        -- The task has passed its limits, but has to wait for its date again. Meanwhile its slots
+        -- The task has its slots, but has to wait for its date again. Meanwhile its slots
         -- would hold back tasks that are due, so it goes back to its line.
         moves.leave(w, id, r, task)
         moves.requeue(w, id, r, r.next, task, limits.step_back(w, id, r))
@@ -151,13 +151,14 @@ local function correct_set(w, call, key, fn, room)
     return n, left <= n
 end
 
--- Corrects the leases of a group, and has features/gates.lua check again all tasks that wait for
+-- Corrects the leases of a group, and has features/lines.lua check again all tasks that wait for
 -- limits. The first call for a group does this. Returns true if there may be more leases.
 local function begin_group(w, call)
     if redis.call('EXISTS', w.base .. keys.LINES) == 1 then
         limits.touch(w, '*') -- The times at which the limits have room again follow the old clock.
     end
     local has_more = correct_leases(w, call, w.base .. keys.WORKERS, 1000)
+    has_more = correct_leases(w, call, w.base .. keys.HOLDS, 1000) or has_more
     return correct_leases(w, call, w.base .. keys.RESTING, 1000) or has_more
 end
 

@@ -24,6 +24,7 @@ local texts = require 'base.texts'
 local reads = require 'base.reads'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
+local demand = require 'features.demand'
 local limit_totals = require 'features.limit_totals'
 
 local max = math.max
@@ -110,8 +111,12 @@ local function add_functions(rows, base, now, reason, queues, total)
         return
     end
     local ids, waits
-    if total > SLICES * SLICE then
-        ids, waits = sample_flood(queues, total, now)
+    local n_listed = 0 -- If the queues are a sample of lines, `total` is more.
+    for _, queue in ipairs(queues) do
+        n_listed = n_listed + queue.tasks
+    end
+    if n_listed > SLICES * SLICE then
+        ids, waits = sample_flood(queues, n_listed, now)
     else
         ids, waits = read_all(queues, now)
     end
@@ -176,8 +181,9 @@ local function add_parked(rows, base, now, queue_reason)
 end
 
 -- Adds the tasks that wait for limits. The count `c` (features/limit_totals.lua) may be some
--- minutes old. It gives the totals and chooses the limits, whose own numbers are read anew.
-local function add_limits(rows, base, now, c)
+-- minutes old. It gives the totals and chooses the limits, whose own numbers are read anew. The
+-- total leaves out the tasks for which the limits have room, but the rows of the limits have them.
+local function add_limits(rows, base, now, c, n_startable)
     local chosen, is_chosen, named = {}, {}, {}
     for _, top in ipairs({c.fullest, c.oldest}) do
         for _, entry in ipairs(top) do
@@ -203,7 +209,7 @@ local function add_limits(rows, base, now, c)
         end
     end
     if most > 0 then
-        add(rows, 'limit', '', most, longest)
+        add(rows, 'limit', '', max(most - n_startable, 0), most > n_startable and longest or 0)
         for _, row in ipairs(named) do
             rows[#rows + 1] = row
         end
@@ -217,7 +223,12 @@ return function(KEYS, ARGV)
     add_queues(rows, base, now, queue_reason)
     local has_all_parked = add_parked(rows, base, now, queue_reason)
     local c, is_finished = limit_totals.read(base, now)
-    add_limits(rows, base, now, c)
+    local n_startable, _, wait, fronts = demand.in_lines(base, now)
+    if n_startable > 0 then
+        add(rows, queue_reason, '', n_startable, wait)
+        add_functions(rows, base, now, queue_reason, fronts, n_startable)
+    end
+    add_limits(rows, base, now, c, n_startable)
     add_set(rows, 'parent', base .. keys.WAITING, now)
     local is_complete = {
         ['function'] = has_all_parked, breaker = has_all_parked,

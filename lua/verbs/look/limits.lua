@@ -10,11 +10,12 @@
 --                   of `NAME` include the running and the waiting tasks of all its keys.
 -- Reply: <now_us> <cursor> [<limit> <settings> <slots> <running> <waiting> <started>]...
 --    or: <now_us> 0 [<limit>]...
---   settings  What is set, such as `running=5 rate=100 per=60000`.
+--   settings  What is set, such as `running=5 rate=100 per=60000`. During a hold, `held=MS` says
+--             how long it lasts.
 --   slots     How many tasks have a slot.
 --   running   How many of the tasks that have a slot are running.
 --   waiting   How many tasks wait for the limit.
---   started   How many tasks have started within the last `per` ms.
+--   started   What the starts within the last `per` ms have cost together.
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
@@ -25,6 +26,8 @@ local texts = require 'base.texts'
 local hooks = require 'features.hooks'
 local limit_totals = require 'features.limit_totals'
 local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
+local rates = require 'features.rates'
 
 local NO_KEYS = {waiting = 0, running = 0}
 
@@ -39,14 +42,17 @@ end
 
 local function add_limit(reply, w, name, settings, now)
     local base, n, keyed = w.base, #reply, totals_of_keys(w, name, now)
-    local slots, rate_window = base .. keys.SLOTS_OF .. name, limits.of(w, name).per or 0
+    local slots, limit = base .. keys.SLOTS_OF .. name, limits.of(w, name)
+    local held_until = obstacles.held_until(w, name, now)
+    if held_until then
+        settings = settings .. (settings == '' and 'held=' or ' held=') .. num(held_until - now)
+    end
     reply[n + 1] = texts.limit_shown(name)
     reply[n + 2] = settings -- such as "running=5 rate=100 per=60000", or ''
     reply[n + 3] = num(redis.call('ZCARD', slots) + keyed.running) -- the tasks that have a slot
     reply[n + 4] = num(redis.call('ZCOUNT', slots, '1', '+inf') + keyed.running) -- and have started
     reply[n + 5] = num(limits.count_waiting(base, name) + keyed.waiting)
-    reply[n + 6] = num(redis.call('ZCOUNT', base .. keys.STARTS_OF .. name, -- the recent starts
-                                  '(' .. num(now - rate_window), num(now)))
+    reply[n + 6] = num(limit.rate and rates.spent(rates.of(w, name, limit, now)) or 0)
 end
 
 return function(KEYS, ARGV)

@@ -43,8 +43,8 @@
 --                   have them.
 --   idle            1 if no task is due, runs or waits for others, and the history shows no
 --                   change for two minutes.
---   behind          About how many tasks of `due_held` more workers would get done: the tasks
---                   that have the slots of their limits only wait for a worker.
+--   behind          About how many tasks of `due_held` more workers would get done: their limits
+--                   have room, and the tasks before them only wait for a worker.
 --   behind_wait     How long the oldest of those tasks has been due, in ms.
 --   outbox_wait     How long the oldest unsent row of the group's outbox has waited, in ms. While
 --                   the relay does not run, it is how long a row may have waited. The reply has
@@ -59,10 +59,12 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local breaker = require 'features.breaker'
 local census = require 'features.census'
-local demand = require 'features.demand'
 local measures = require 'features.measures'
 local outbox = require 'features.outbox'
 local samples = require 'features.samples'
+
+-- A task needs a moment to reach even an idle worker. So those behind it count only after this.
+local HANDOVER_MS = 100
 
 local function count_open_breakers(base, now)
     local all, n = breaker.read_breakers(base, now), 0
@@ -113,8 +115,11 @@ return function(KEYS, ARGV)
         local busy = counts.due + counts.limited + counts.parked + counts.assigned + counts.running
             + waiting + broadcasts
         reply[#reply + 1] = busy == 0 and samples.is_quiet(base, now) and '1' or '0'
-        local behind, wait = demand.behind_limits(base, counts.first, now)
-        reply[#reply + 1], reply[#reply + 2] = num(math.min(behind, counts.due_held)), num(wait)
+        local behind = counts.behind_wait >= HANDOVER_MS
+            and math.min(counts.behind, counts.due_held)
+            or 0
+        reply[#reply + 1], reply[#reply + 2] = num(behind),
+            num(behind > 0 and counts.behind_wait or 0)
         if has_living then
             outbox.add_stats(reply, base, now)
         end

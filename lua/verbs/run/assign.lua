@@ -1,7 +1,8 @@
 -- assign: gives a worker tasks that are due. They become RUNNING as long as the worker has room
 -- to start them. Further tasks become ASSIGNED, which means prefetched.
 --
--- The highest priority goes first, and within a priority the task that has been due longest. No
+-- The highest priority goes first, and within a priority the task that has been due longest. Tasks
+-- with limits take turns, and get half of the starts of their priority (assigning/serve.lua). No
 -- task starts after its stop_time. If the worker does not know the function of a due task, the
 -- task is parked for other workers, so that it does not block the queue. The worker's copies of
 -- broadcasts always become RUNNING, and do not count against its room for other tasks.
@@ -50,6 +51,7 @@ local assignment = require 'assigning.assignment'
 local hand_out = require 'assigning.hand_out'
 local pick = require 'assigning.pick'
 local queues = require 'assigning.queues'
+local serve = require 'assigning.serve'
 local wakeups = require 'assigning.wakeups'
 
 return function(KEYS, ARGV)
@@ -63,6 +65,9 @@ return function(KEYS, ARGV)
     queues.survey(a)
     if a.is_paused then -- Wake no idle workers here. resume_group will wake them.
         return a.reply
+    end
+    if a.has_lines then
+        serve.prepare(a)
     end
     queues.catch_up(a)
     queues.put_in_order(a)
@@ -83,6 +88,9 @@ return function(KEYS, ARGV)
 
     -- Write, and wake other workers for the tasks that are left.
     writer.flush(a.w, now)
+    if a.ready then
+        serve.finish(a)
+    end
     local next_due = wakeups.pass_on(a)
     a.reply[2], a.reply[3] = num(next_due or 0), a.has_more and '1' or '0'
     return a.reply

@@ -43,6 +43,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local put = require('base.writer').put
+local line_fence = require 'task.line_fence'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local damage = require 'features.damage'
@@ -154,7 +155,7 @@ end
 local function due_tasks(base, now)
     local may_be_due = redis.call('EXISTS', base .. keys.LEVELS, base .. keys.SUSPECTS) > 0
         or tonumber(ranges.first_score(base .. keys.QUEUED) or now + 1) <= now
-        or tonumber(ranges.first_score(base .. keys.GATES) or now + 1) <= now
+        or (line_fence.next_work(base, now) or now + 1) <= now
     return may_be_due and ' due' or ''
 end
 

@@ -27,7 +27,9 @@
 --                       earlier in this call.
 --                     - `batch=NAME` names the batch of which the task is a member.
 --                     - `behind=NAME` names a batch for whose end the task waits.
---                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have three.
+--                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have four.
+--                     - `cost=NAME:N` or `cost=NAME/KEY:N` says what the task costs at the rate
+--                       of one of them. The default is 1.
 --                     - `unique=KEY` is the task's unique key. Both kinds of KEY have the stored
 --                       form that docs/keys.md describes.
 --                     - `former=HEX` is the key under which data before 0.3.0 may hold the task.

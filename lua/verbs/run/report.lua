@@ -9,7 +9,8 @@
 --   ARGV[4] id       The id of a task.
 --   ARGV[5] ticket   `FENCE TOKEN`, with which the worker proves that the run is its own. Both
 --                    are in the record that the worker was given.
---   ARGV[6] ending   `STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ @FUNCTION]`:
+--   ARGV[6] ending   `STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ $LIMIT=COST]...[ &LIMIT][
+--                    @FUNCTION]`:
 --                    - STATUS is COMPLETED, FAILED, TIMEOUT, STOPPED, or CONTINUED if the task
 --                      has a next step.
 --                    - MATCH is the next time that matches the task's cronline, in ms.
@@ -25,6 +26,10 @@
 --                    - LATE is how many ms after its recorded start the run really began.
 --                    - DIGEST is a digest of the error, by which the circuit breaker tells errors
 --                      apart.
+--                    - COST is what the run has really cost at the rate of LIMIT, which is a NAME
+--                      or NAME/KEY.
+--                    - `&LIMIT` follows FAILED with an ADVICE of MS. It holds that limit of the
+--                      task for so long. The run costs no attempt, up to 100 times in a row.
 --                    - FUNCTION is the task's function. It may be left out.
 --   ARGV[7] outcome  The result, error and output of the run as a JSON object. It may be empty.
 --                    With CONTINUED, `LENGTH:` and a state of that many bytes come first.
@@ -45,6 +50,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
+local is_limit = require('base.texts').is_limit
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local outcomes = require 'task.outcomes'
@@ -54,9 +60,11 @@ local series = require 'task.series'
 local simple = require 'task.simple'
 local batches = require 'features.batches'
 local breaker = require 'features.breaker'
+local costs = require 'features.costs'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
+local limit_holds = require 'features.limit_holds'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
 local offers = require 'features.offers'
@@ -98,16 +106,39 @@ local function is_advice(advice, status)
         or #advice <= 13 and match(advice, '^!%d+$')
 end
 
+-- Takes the words $LIMIT=COST and &LIMIT from the end of `head`. Returns the rest, a table from
+-- each limit to its cost or nil, and the limit that is to be held. A malformed word stays in the
+-- rest.
+local function take_limit_words(head)
+    local rest, held = match(head, '^(.-) &(%S+)$')
+    head, held = held and is_limit(held) and rest or head, held
+    local spent
+    for _ = 1, limits.NAMES_MAX do
+        local before, name, cost = match(head, '^(.*) %$([^%s=]+)=(%d+)$')
+        if not name or cost + 0 > costs.MAX then
+            break
+        end
+        head, spent = before, spent or {}
+        spent[name] = cost + 0
+    end
+    return head, spent, held
+end
+
 -- Splits the argument `ending` into its words. `head` is the status with MATCH and ADVICE.
 local words_of = memo.of(function(text)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
+    local spent, held
     head = head or text
+    if find(head, '[$&]') then
+        head, spent, held = take_limit_words(head)
+    end
     local rest, digest = match(head, '^(.-) #(%x+)$')
     head = fn and digest and #digest <= 40 and rest or head
     local before, late = match(head, '^(.-) ~(%d+)$')
     local status, next_match, advice = match(before or head, '^(%u+) ?(%d*) ?(!?%w*)$')
     return {head = before or head, status = status, next_match = tonumber(next_match),
-            advice = advice, late = tonumber(late), digest = digest, fn = fn}
+            advice = advice, late = tonumber(late), digest = digest, fn = fn, spent = spent,
+            held = held}
 end)
 
 -- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
@@ -119,9 +150,11 @@ local function read_result(w, text, i)
     local status, fn = words.status, words.fn
     local step = status == 'CONTINUED' and steps.read_result(words.head, fn, workflows.ENDINGS)
     if step then
+        step.spent = words.spent
         return step
     elseif not measures.ENDS[status or ''] or #(fn or '') > 128
-        or not is_advice(words.advice, status) then
+        or not is_advice(words.advice, status)
+        or words.held and (status ~= 'FAILED' or not find(words.advice, '^!%d')) then
         error({err = 'INVALID report: not a status: ' .. num(i)})
     end
     local result = measures.new_tally(w, measures.ENDS[status], fn or '')
@@ -129,7 +162,9 @@ local function read_result(w, text, i)
     result.late, result.digest = words.late, words.digest
     result.has_failed = status == 'FAILED' or status == 'TIMEOUT'
     result.is_watched = result.has_failed and breaker.is_set(w)
-    result.is_ruled = result.late or result.is_watched or find(words.advice, '^!%d')
+    result.spent, result.held = words.spent, words.held
+    result.is_ruled = result.late or result.is_watched or result.spent
+        or find(words.advice, '^!%d')
     return result
 end
 
@@ -164,13 +199,34 @@ local function replay(c, id, r, result, outcome)
     moves.requeue(c.w, id, r, (workflows.go_on(c.w, id, r, result, c.now)), nil, c.turn)
 end
 
+-- Holds the limit that a failed run has named. Returns true if that costs the task no attempt, and
+-- it is queued again. It returns to the front of its line, where it waits for the hold.
+local function hold_limit(c, id, r, result, outcome)
+    local w, ms, n_held = c.w, tonumber(sub(result.advice, 2)), tonumber(r.times_held or 0)
+    local is_own = limit_holds.by_run(w, r, result.held, ms, c.now)
+    if n_held >= limit_holds.FREE_MAX or r.stopping or r.renew_at or r.copy_of or r.must_replay then
+        return false
+    end
+    measures.tally(result, r.start, c.now)
+    measures.tally_requeued(w, r, result.fn, result.status)
+    moves.add_to_history(w, id, r, result.status, c.now, outcome)
+    r.times_held, r.has_held, r.trial, r.stop = num(n_held + 1), true, nil, c.now
+    moves.requeue(w, id, r, is_own and math.min(r.next, c.now) or c.now + ms)
+    return true
+end
+
 -- Ends one run, whatever rules its task has.
 local function end_run(c, id, r, result, outcome)
     local w, now, status = c.w, c.now, result.status
     if result.digest and result.has_failed then
         outcomes.cut_alike(w, id, r, result.digest, outcome)
     end
-    if (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
+    if result.spent and r.limits then
+        limit_holds.correct_costs(w, r, result.spent, now)
+    end
+    if result.held and hold_limit(c, id, r, result, outcome) then
+        return
+    elseif (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
         return -- The breaker has queued the task again.
     elseif result.awaits then
         steps.continue(w, id, r, result, outcome, now, c.turn)

@@ -24,6 +24,7 @@ local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
+local obstacles = require 'features.obstacles'
 
 local match, sub = string.match, string.sub
 
@@ -58,15 +59,13 @@ local function start(w, id, r, tally, now, paused_turn)
     -- The clock may have gone back since the assignment. A task that is taken from its worker stays
     -- due, as in moves.give_back. One that would begin its first run waits for its time again, as
     -- it would in the queue (verbs/duties/rewind.lua).
-    local is_tightened = r.limits and limits.is_tightened(w, r)
-    local is_taken = is_tightened or paused_turn
+    local is_taken = paused_turn or r.limits and obstacles.stop_holder(w, id, r, now)
     local is_early = not is_taken and r.next > now and r.start == 0
     if is_taken or is_early then
-        local loses_slots = is_tightened or is_early and r.limits
         r.token = '-'
         local verb = events.tell_as(w, 'release')
         moves.requeue(w, id, r, is_early and r.next or math.min(r.next, now), nil,
-                      loses_slots and limits.step_back(w, id, r) or paused_turn or nil)
+                      paused_turn or nil)
         events.tell_as(w, verb)
         return 'STALE'
     end

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The gate of limits: order and progress while limits and workers change. */
+/* The lines of limits: order and progress while limits and workers change. */
 #include "rules.h"
 #include "why.h"
 
@@ -29,8 +29,8 @@ static void run_in_order(const char *ids)
 
 static void nothing_is_left(void)
 {
-    static const char *const kinds[] = {
-        "slots:", "line", "turns:", "claims:", "gates", "naming"};
+    static const char *const kinds[] = {"slots:", "line",   "turns:", "claims:",
+                                        "ready",  "timers", "naming", "peers:"};
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
         REDIS("", "KEYS *:%s*", kinds[i]);
 }
@@ -106,7 +106,7 @@ TEST(test_retries_do_not_wait_for_each_other)
     nothing_is_left();
 }
 
-/* The line of `late` has the earlier ticket. */
+/* The line of `late` has the earlier turn. */
 TEST(test_a_key_is_lowered_to_1)
 {
     limit("api/k", "2");
@@ -115,8 +115,8 @@ TEST(test_a_key_is_lowered_to_1)
     TAKES("r1 r2");
     rules_queue("late", "limit=api/k limit=x");
     rules_queue_at("early", "f", "-5", "", "limit=api/k limit=y");
+    TAKES("");
     limit("api/k", "1");
-    REDIS("0", "ZCOUNT {stint:main}:turns:api/k 1 9"); /* no ticket is left */
     rules_report("r1", "COMPLETED");
     rules_report("r2", "COMPLETED");
     run_in_order("early late");
@@ -166,7 +166,7 @@ TEST(test_more_children_than_one_call_tells)
     TAKES("c0");
 }
 
-TEST(test_each_stricter_value_reaches_tasks_that_have_slots)
+TEST(test_each_stricter_value_reaches_tasks_that_wait)
 {
     static const char *const rows[][3] = {
         {"running", "2", "f e"}, {"rate", "3", "f e d"}, {"burst", "1", "f"}};
@@ -212,7 +212,8 @@ TEST(test_a_retry_that_loses_its_slot_keeps_its_place)
     fails("f");
     rules_now += 1000;
     limit("one", "1");
-    assert_string_not_equal(rules_field("f", "slot"), "");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "f");
+    EXPECT("OK", "release", "w1", "f", rules_ticket("f"));
     EXPECT("OK", "set_limit", "one", "rate", "9", "per", "1");
     run_in_order("f e d c b a");
 }
@@ -238,7 +239,6 @@ TEST(test_no_task_passes_a_doomed_one)
     nothing_is_left();
 }
 
-/* Each gets its slot just before it is disabled. */
 TEST(test_a_disabled_task_keeps_its_turn)
 {
     limit("one", "1");
@@ -260,7 +260,7 @@ TEST(test_enabling_frees_a_doomed_task)
     nothing_is_left();
 }
 
-/* The later task has got the slot meanwhile, but no worker has started it. */
+/* The later task has got the slot meanwhile, but has not started. */
 TEST(test_an_enabled_task_comes_before_one_that_has_the_slot)
 {
     limit("one", "1");
@@ -268,7 +268,9 @@ TEST(test_an_enabled_task_comes_before_one_that_has_the_slot)
     ASK("disable_task", "f");
     ASK("disable_task", "e");
     ASK("enable_task", "e");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "e");
     ASK("enable_task", "f");
+    EXPECT("STALE", "start", "w1", "e", rules_ticket("e"));
     run_in_order("f e d c b a");
     nothing_is_left();
 }
@@ -294,8 +296,8 @@ TEST(test_a_task_that_is_not_due_takes_no_free_slot)
     limit("api", "3");
     EXPECT("", "queue_task", "0", TASK("a", "limit=api"),
            TASK("b", "limit=api"), "c", "f", "+60000", "", "limit=api", "{}");
-    REDIS("2", "ZCARD {stint:main}:slots:api");
     TAKES("a b");
+    REDIS("2", "ZCARD {stint:main}:slots:api");
 }
 
 TEST(test_a_line_does_not_take_all_slots_from_another)
@@ -339,22 +341,16 @@ TEST(test_a_worker_that_lacks_the_function_changes_no_order)
 TEST(test_a_task_that_moves_back_lets_the_next_one_pass)
 {
     limit("one", "1");
-    rules_queue_at("a", "f", "+10", "", "limit=one");
+    rules_queue_at("a", "f", "+10", "", "limit=one limit=y");
     rules_queue_at("b", "f", "+20", "", "limit=one limit=x");
     rules_now += 20;
-    rules_is_quick = 1; /* the gate has come to b, and not yet to a */
-    REDIS("1", "ZREM {stint:main}:gates =one+x");
-    REDIS("1", "ZADD {stint:main}:turns:one 1 one+x");
+    ASK("set_limit", "y", "paused", "1");
+    TAKES("");
     EXPECT("OK", "postpone_task", "a", "1000009000000");
     TAKES("b");
 }
 
-/* ---- New tasks that need no line ------------------------------------------ */
-
-static int has_slots(const char *id)
-{
-    return *rules_field(id, "slot") != '\0';
-}
+/* ---- The tasks of one call ------------------------------------------------ */
 
 TEST(test_an_overdue_task_of_the_same_call_comes_first)
 {
@@ -388,7 +384,8 @@ TEST(test_the_tasks_of_one_call_share_the_room)
         rules_queue("b", "limit=api");
         EXPECT("", "queue_task", "0", TASK("c", "limit=api"),
                TASK("d", "limit=api"));
-        assert_true(has_slots("c") && !has_slots("d"));
+        TAKES("b c");
+        TAKES("");
     }
 }
 
@@ -401,8 +398,7 @@ static void share_a_limit(void)
     rules_queue_at("g", "g", "+0", "", "limit=api");
     for (int i = 0; i < 5; i++)
         rules_queue(rules_text("f%d", i), "limit=api");
-    assert_string_equal(take("w2", "f"), "f0");
-    assert_string_equal(take("w2", "f"), "f1"); /* g takes no slot */
+    assert_string_equal(take("w2", "f"), "f0 f1"); /* g takes no slot */
     assert_string_equal(take("w1", "g"), "");
 }
 
@@ -417,7 +413,7 @@ TEST(test_a_faster_worker_starves_no_function)
     free_a_slot();
     assert_string_equal(take("w2", "f"), "");
     assert_string_equal(take("w1", "g"), "g");
-    REDIS("0", "EXISTS {stint:main}:gates");
+    REDIS("0", "EXISTS {stint:main}:timers");
 }
 
 TEST(test_a_slot_is_not_kept_for_a_worker_that_is_gone)
@@ -455,7 +451,6 @@ TEST(test_tasks_of_an_unknown_function_count_as_waiting)
     }
 }
 
-/* Without `running`, each task gets its slot at once. No worker asks for them. */
 TEST(test_tasks_that_have_not_started_count_as_waiting)
 {
     ASK("set_limit", "api", "waiting", "2");
@@ -496,8 +491,8 @@ TEST(test_why_names_the_task_that_holds_it_up)
     limit("one", "1");
     rules_queue("a", "limit=one retry=1 delay=1000");
     rules_queue("b", "limit=one");
-    why_says("b", "one: no slot is free",
-             "Task a keeps a slot, and waits for a worker.");
+    why_says("b", "one: an earlier task comes first",
+             "Task a is ahead, and waits for a worker.");
     assert_string_equal(take("w2", "g"), "");
     why_says("b", "one: an earlier task comes first",
              "Task a is ahead, and waits for a worker that can run it. To "
@@ -527,6 +522,14 @@ TEST(test_limits_without_settings_are_noted)
 
 /* ---- Data of older versions ----------------------------------------------- */
 
+/* Leaves the lines as 0.3 has them: with an entry of :gates, and in no other set. */
+static void make_old(void)
+{
+    rules_redis(
+        "DEL {stint:main}:gates {stint:main}:ready {stint:main}:timers");
+    rules_redis("ZADD {stint:main}:gates 5 *");
+}
+
 /* The retry keeps this slot, instead of its place. */
 static void keeps_a_slot(const char *id, const char *name)
 {
@@ -547,6 +550,7 @@ TEST(test_kept_slots_are_given_back)
     keeps_a_slot("t1", "a");
     keeps_a_slot("t2", "b");
     rules_queue("t3", "limit=a");
+    make_old();
     rules_now += 2000;
     run_in_order("t1 t2 t3");
     nothing_is_left();
@@ -560,8 +564,48 @@ TEST(test_scores_without_turns)
         rules_redis("ZADD {stint:main}:naming:one XX %lld %s",
                     (long long)rules_now, id);
     }
+    make_old();
     run_in_order("d c b a");
 }
+
+TEST(test_old_tasks_with_a_priority_get_their_own_lines)
+{
+    rules_is_quick = 1;
+    ASK("set_limit", "api", "paused", "1");
+    for (int i = 0; i < 130; i++)
+        rules_queue(rules_text("t%03d", i), rules_text("limit=api/%d", i % 2));
+    for (int i = 127; i < 130; i++)
+        rules_redis("HSET {stint:main}:state t%d %s", i,
+                    rules_text("QUEUED 0 - - %lld 0 0 level=5 limits=api/%d",
+                               (long long)rules_now, i % 2));
+    make_old();
+    for (int i = 0; i < 250; i++)
+        rules_redis("ZADD {stint:main}:gates 5 +api/%d", i);
+    rules_is_quick = 0;
+    ASK("stop_task", "t127");
+    for (int i = 0; i < 4; i++)
+        TAKES("");
+    REDIS("api/0 api/0^5 api/1 api/1^5", "ZRANGE {stint:main}:lines 0 -1");
+    REDIS("0", "EXISTS {stint:main}:timers");
+    ASK("set_limit", "api", "paused", "0");
+    assert_string_equal(rules_assign("w1", 2, 0, "f"), "t128 t129");
+}
+
+TEST(test_old_starts_count_in_the_rate)
+{
+    EXPECT("OK", "set_limit", "api", "rate", "3", "per", "1000");
+    rules_redis("ZADD {stint:main}:starts:api %lld x %lld y",
+                (long long)rules_now - 700, (long long)rules_now - 10);
+    queue_backlog("limit=api");
+    TAKES("f");
+    REDIS("0", "EXISTS {stint:main}:starts:api");
+    rules_now += 299;
+    TAKES("");
+    rules_now += 1;
+    TAKES("e");
+}
+
+/* ---- Many lines, and the clock -------------------------------------------- */
 
 TEST(test_a_line_alone_fills_its_limit_and_goes_on_waiting)
 {
@@ -570,7 +614,7 @@ TEST(test_a_line_alone_fills_its_limit_and_goes_on_waiting)
         rules_queue(id, "limit=a");
     TAKES("a b c");
     REDIS("a", "ZRANGE {stint:main}:turns:a 0 -1");
-    REDIS("0", "EXISTS {stint:main}:gates");
+    REDIS("0", "EXISTS {stint:main}:ready");
     limit("a", "5");
     TAKES("d e");
     REDIS("a", "ZRANGE {stint:main}:turns:a 0 -1");
@@ -594,6 +638,8 @@ TEST(test_many_keys_keep_their_own_values)
     }
     TAKES("a1 b1 c1 d1 e1 e2 f1");
     limit("k", "3"); /* one call looks at all keys */
+    assert_int_equal(strlen(take("w1", "f")),
+                     strlen("a2 a3 b2 b3 c2 c3 d2 d3 f2 f3"));
     REDIS("3", "ZCARD {stint:main}:slots:k/d");
     REDIS("2", "ZCARD {stint:main}:slots:k/e");
     REDIS("3", "ZCARD {stint:main}:slots:k/f");
@@ -619,8 +665,9 @@ TEST(test_a_task_that_its_worker_loses_stays_due_after_the_clock_went_back)
     rules_queue("off", "limit=a");
     assert_string_equal(rules_assign("w1", 0, 2, "f"), "held off");
     rules_now -= HOUR;
-    limit("a", "2");
+    ASK("set_limit", "a", "paused", "1");
     EXPECT("STALE", "start", "w1", "held", rules_ticket("held"));
+    ASK("set_limit", "a", "paused", "0");
     EXPECT("OK", "disable_task", "off");
     run_in_order("held");
     EXPECT("OK", "enable_task", "off");
@@ -632,24 +679,30 @@ TEST(test_a_task_that_its_worker_loses_stays_due_after_the_clock_went_back)
 
 static void is_found_and_mended(const char *key)
 {
-    assert_non_null(strstr(check_keys("fsck_keys", key), "limits for ever"));
+    assert_non_null(strstr(check_keys("fsck_keys", key), "for ever"));
     assert_non_null(strstr(check_keys("repair_keys", key), "MENDED"));
 }
 
-/* What an older version made of test_lowered_while_a_retry_waits. */
-TEST(test_fsck_finds_tasks_that_wait_for_each_other)
+TEST(test_fsck_finds_a_line_without_a_place)
 {
     limit("a", "1");
-    limit("b", "1");
-    rules_queue("t1", "limit=a limit=b retry=1 delay=1000");
-    fails("t1");
-    rules_queue("t2", "limit=a limit=b");
-    keeps_a_slot("t1", "b");
-    rules_now += 1000;
-    rules_redis("DEL {stint:main}:gates");
-    rules_redis("ZADD {stint:main}:turns:a %lld a+b!", (long long)rules_now);
-    is_found_and_mended(":line:a+b!");
-    run_in_order("t1 t2");
+    rules_queue("t1", "limit=a limit=b");
+    REDIS("1", "DEL {stint:main}:ready");
+    is_found_and_mended(":line:a+b");
+    run_in_order("t1");
+}
+
+TEST(test_fsck_finds_a_free_limit_that_is_not_open)
+{
+    limit("a", "1");
+    rules_queue("t1", "limit=a");
+    TAKES("t1");
+    rules_queue("t2", "limit=a");
+    TAKES("");
+    rules_report("t1", "COMPLETED");
+    REDIS("1", "DEL {stint:main}:ready");
+    is_found_and_mended(":turns:a");
+    run_in_order("t2");
 }
 
 TEST(test_fsck_finds_a_rate_without_its_time)
@@ -658,8 +711,8 @@ TEST(test_fsck_finds_a_rate_without_its_time)
     rules_queue("t1", "limit=a");
     rules_queue("t2", "limit=a");
     TAKES("t1");
-    REDIS("1", "DEL {stint:main}:gates");
-    is_found_and_mended(":line:a");
+    REDIS("1", "DEL {stint:main}:timers");
+    is_found_and_mended(":turns:a");
     rules_now += 1000;
     TAKES("t2");
 }

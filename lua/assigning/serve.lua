@@ -1,0 +1,246 @@
+-- The phase of assign that gives the lines of limits their turns (features/lines.lua).
+--
+-- A *look* tests all limits of a line's first task. The task then takes all its slots and goes to
+-- assigning/hand_out.lua, or the line moves to the limit that stops it. Like all phases, this one
+-- only notes its writes. So w.line_offsets says how many tasks the call has taken from each line.
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local reads = require 'base.reads'
+local writer = require 'base.writer'
+local line_fence = require 'task.line_fence'
+local moves = require 'task.moves'
+local hooks = require 'features.hooks'
+local limits = require 'features.limits'
+local lines = require 'features.lines'
+local obstacles = require 'features.obstacles'
+local old_lines = require 'features.old_lines'
+local rounds = require 'features.rounds'
+local hand_out = require 'assigning.hand_out'
+
+local byte, ceil, floor, min = string.byte, math.ceil, math.floor, math.min
+local STRIDE = rounds.STRIDE
+
+local LOOKS_MAX = 100 -- the budget of a call. A look costs 1 for each limit of its line
+-- A line may take a part of the worker's room at once, and pays for each task.
+local TOGETHER_PART, TOGETHER_MAX = 8, 8
+local PLUS = byte('+')
+
+local serve = {}
+
+-- Lets parked holders keep their slots for another while if a worker can still run them. The others
+-- give them back.
+local function check_holders(w, ids, now)
+    local bytes = 0
+    for _, id in ipairs(ids) do
+        local r, task = reads.look_up(w.base, id)
+        local is_holder = r and r.status == 'QUEUED' and r.parked and r.slot
+        local worker = is_holder and limits.worker_for(w, r, task, now)
+        if worker then
+            limits.seek(w, id, r, worker, now)
+        elseif is_holder then
+            r.sought_by = nil
+            moves.requeue(w, id, r, r.next, task)
+        end
+        writer.put(w, 'ZREM', w.base .. keys.TIMERS, '-' .. id)
+        bytes = bytes + #(task or '')
+        if bytes > bounds.ROOM then
+            break
+        end
+    end
+end
+
+-- Does the work on lines that has become due. It has a writer of its own, so the later phases find
+-- its results in Redis. Sets a.ready if lines may have tasks for the worker.
+function serve.prepare(a)
+    a.fence_value = line_fence.read(a.base)
+    if not a.fence_value and not old_lines.begin(a.w, a.now) then
+        a.has_more = true
+        return
+    end
+    local due = lines.due_timers(a.base, a.now)
+    if due[1] then
+        local w = hooks.writer(a.base, 'assign')
+        w.has_fence = true
+        check_holders(w, lines.run_timers(w, due, a.now), a.now)
+        writer.flush(w, a.now)
+    end
+    a.w.has_fence, a.n_looks = true, 0
+    a.together = math.max(min(floor(a.n_wanted / TOGETHER_PART), TOGETHER_MAX), 1)
+    a.ready = a.n_wanted > 0 and lines.ready(a.w, ceil(a.n_wanted / a.together) + 1)
+end
+
+-- Reads the first tasks that the call has left in a line. Returns the ids of up to `most` + 1 that
+-- are due, their scores as far as they were read, and when the next one is due if that is later.
+local function read_line(a, line, most)
+    local key, offsets = a.base .. keys.LINE_OF .. line.name, a.w.line_offsets
+    local offset, ids, scores = offsets and offsets[line.name] or 0, {}, {}
+    if most > 1 and limits.of(a.w, line[1]).running ~= 1 then -- Redis is slow to print scores.
+        ids = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. num(a.now + 1), 'LIMIT', num(offset),
+                         num(most + 1))
+    end
+    local found = #ids <= most
+        and redis.call('ZRANGE', key, num(offset + #ids), num(offset + most), 'WITHSCORES')
+    for i = 1, found and #found or 0, 2 do
+        if found[i + 1] + 0 >= a.now + 1 then
+            return ids, scores, floor(found[i + 1])
+        end
+        ids[#ids + 1], scores[#ids + 1] = found[i], found[i + 1]
+    end
+    return ids, scores
+end
+
+-- Hands out the first n of the tasks `ids`. Returns how many of them have left the line, and the
+-- time until which the next one blocks it, if it does.
+local function hand_out_first(a, line, ids, scores, n)
+    local w, due = a.w, {ids = {unpack(ids, 1, n)}, scores = scores, line = line}
+    local n_gone = hand_out.page(a, due)
+    if n_gone > 0 then
+        limits.leave_line(w, line, ids, n_gone)
+        w.line_offsets = w.line_offsets or {}
+        w.line_offsets[line.name] = (w.line_offsets[line.name] or 0) + n_gone
+    end
+    return n_gone, due.blocked_until
+end
+
+-- Returns true if the worker collects tasks of another function than that of the task.
+local function is_passed_over(a, id)
+    local task = a.collects and (reads.small_task(a.base, id) or '')
+    return task and string.find(task, a.argv[7] .. ' ', 1, true) ~= 1
+end
+
+-- Looks at a line, which stands in :ready, or at the limit `at` with the score `rank`. Returns a
+-- word, how many tasks have left the line, and the head of the first:
+--   'on'     the line has further tasks that are due
+--   'gone'   the caller has to take the line out of its set
+--   'stays'  `at` stops it
+--   'later'  this call cannot go on with it
+local function look(a, line, at, rank, room)
+    local w, now = a.w, a.now
+    local most = line[2] and 1 or min(a.together, room)
+    local ids, scores, later = read_line(a, line, most)
+    local head = {line = line, id = ids[1], score = scores[1] and scores[1] + 0, at = at,
+                  rank = rank}
+    local n, blocked_until = 0, nil
+    a.n_looks = a.n_looks + #line
+    if head.id then
+        local name, reason, room_at = obstacles.find(w, head, now)
+        if name and name == at then
+            if room_at then
+                lines.set_timer(w, '+' .. at, room_at)
+            end
+            return 'stays', 0
+        elseif name then
+            lines.wait_at(w, head, name, reason, now)
+            return 'gone', 0
+        elseif is_passed_over(a, head.id) then
+            return 'later', 0
+        end
+        n, blocked_until = hand_out_first(a, line, ids, scores,
+                                          obstacles.count_together(w, line, min(most, #ids)))
+        if n == 0 and not blocked_until then
+            return 'later', 0
+        end
+    end
+    if rank and rounds.is_senior(rank) then
+        lines.set_claims(w, line, false, now)
+    end
+    if ids[n + 1] and not blocked_until then
+        return 'on', n, head
+    end
+    lines.put_away(w, line, blocked_until or later)
+    return 'gone', n
+end
+
+-- Gives the turn of an open limit to a line that waits there. Returns the word of the look, and
+-- the stride of the limit's entry in :ready.
+local function look_at_limit(a, name, room)
+    local w, waiting = a.w, lines.turns_at(a.w, name)
+    local line, rank = lines.next_at(w, name)
+    local word, n, head = look(a, line, name, rank, room)
+    local stride = n > 0 and n * STRIDE / lines.weight_of(w, line) / rounds.count(waiting) or 0
+    if word == 'gone' then
+        rounds.set(waiting, line.name, false)
+    elseif word == 'on' and rank ~= rounds.FRONT then
+        rounds.set(waiting, line.name,
+                   rounds.after(rounds.is_senior(rank) and rounds.clock(waiting, line.band) or rank,
+                                n * lines.stride_of(w, head, name)))
+    end
+    if word == 'later' then
+        return word
+    end
+    -- The call that frees a slot opens the limit again.
+    local is_full = limits.of(w, name).running and obstacles.room(w, name, a.now) == 0
+    return (word == 'stays' or is_full and n > 0 or not rounds.first(waiting)) and 'gone' or 'on',
+        stride
+end
+
+-- Gives the first entry of :ready its turn. Returns false if the call cannot go on with it.
+local function take_turn(a, entry, score, room)
+    local w, word, stride = a.w
+    if byte(entry) ~= PLUS then
+        local line = limits.parse_line(entry)
+        word, stride = look(a, line, nil, nil, room)
+        stride = word == 'on' and stride * STRIDE / lines.weight_of(w, line)
+    else
+        local name = string.sub(entry, 2)
+        local first = rounds.first(lines.turns_at(w, name))
+        if first and limits.parse_line(first).band <= rounds.band_of(score) then
+            word, stride = look_at_limit(a, name, room)
+        else -- The lines of that priority have left.
+            a.n_looks = a.n_looks + 1
+            rounds.set(a.ready, entry, false)
+            lines.open(w, name, a.now)
+            return true
+        end
+    end
+    if word == 'later' and not a.collects then
+        return false
+    elseif word == 'later' then
+        rounds.hide(a.ready, entry)
+    else
+        rounds.set(a.ready, entry, word == 'on' and rounds.after(score, stride))
+    end
+    return true
+end
+
+-- Returns the band of the line whose turn it is, or nil if no line is ready.
+function serve.first_band(a)
+    local _, score = rounds.first(a.ready)
+    return score and rounds.band_of(score)
+end
+
+-- Serves the lines of the bands below `end_band`, until the worker has got `n_taken` tasks in all.
+-- Returns false if the budget of the call has ended that.
+function serve.lines(a, end_band, n_taken)
+    while a.taken < n_taken do
+        local entry, score = rounds.first(a.ready)
+        if not entry or score >= end_band then
+            break
+        elseif a.n_looks >= LOOKS_MAX or not hand_out.has_budget(a)
+            or not take_turn(a, entry, score, n_taken - a.taken) then
+            return false
+        end
+    end
+    return true
+end
+
+-- Returns the lines' half of the worker's room. Lines and queues get the odd start in turns.
+function serve.half_of_room(a)
+    local room = a.n_wanted - a.taken
+    if room % 2 == 1 then
+        room = room + (a.fence_value == 'queues' and -1 or 1)
+        a.fence_value = a.fence_value == 'queues' and 'lines' or 'queues'
+        a.is_fence_changed = true
+    end
+    return room / 2
+end
+
+-- Writes what the flush does not.
+function serve.finish(a)
+    if a.is_fence_changed then
+        line_fence.write(a.base, a.fence_value)
+    end
+end
+
+return serve
