@@ -37,10 +37,10 @@ end
 
 -- Returns the outcome with only its error, the class of that, and how its program has ended.
 -- Returns nil if that saves nothing. A script cannot read an encrypted outcome, so a long one gets
--- the error `stand_in`.
+-- the error `stand_in`, if there is one.
 local function message_of(outcome, stand_in)
     local m = members_from_error(outcome)
-    if not m.error and #outcome <= OPAQUE_MAX then
+    if not m.error and (#outcome <= OPAQUE_MAX or not stand_in) then
         return nil
     end
     local text = format('{"error":"%s"%s', m.error or stand_in,
@@ -49,6 +49,11 @@ local function message_of(outcome, stand_in)
         text = type(m[name]) == 'number' and format('%s,"%s":%d', text, name, m[name]) or text
     end
     return #text + 1 < #outcome and text .. '}' or nil
+end
+
+-- Returns the outcome without its output, unless it is encrypted or its error cannot be found.
+function outcomes.brief(outcome)
+    return message_of(outcome) or outcome
 end
 
 -- Cuts entry i of the task's history, if that run has failed. Returns how many bytes that frees, or

@@ -6,6 +6,7 @@
 
 #include "err.h"
 #include "handle/client.h"
+#include "status.h"
 #include "time/clock.h"
 
 enum { LOOK_MS_MAX = 3000 };
@@ -83,8 +84,9 @@ static int schedule_look(const struct stint_schedule *c, void *arg)
         return 0;
     if (clock_mono_ms() > x->until_ms)
         return x->f->is_cut = 1;
-    struct stint_status *t = stint_task_status(
-        x->s, c->task->group_name, c->task->id, STINT_WITH_RUNS, &why);
+    struct stint_status *t =
+        stint_task_status(x->s, c->task->group_name, c->task->id,
+                          STINT_WITH_RUNS | STATUS_ERRORS_ONLY, &why);
     if (t == NULL && why.code != STINT_NOT_FOUND)
         x->err = why;
     if (t != NULL && (runs_tell(x->f, t) || first_tell(x->f, c, t)))

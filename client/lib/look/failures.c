@@ -12,6 +12,7 @@
 #include "failed_runs.h"
 #include "search.h"
 #include "sized.h"
+#include "status.h"
 #include "text/error_digest.h"
 #include "text/json_text.h"
 #include "text/last_line.h"
@@ -296,8 +297,8 @@ static int tally_retried(struct tally *y, stint *s,
 static void tally_note_runs_of(struct tally *y, stint *s, const char *group,
                                const char *id)
 {
-    struct stint_status *t =
-        stint_task_status(s, group, id, STINT_WITH_RUNS, NULL);
+    struct stint_status *t = stint_task_status(
+        s, group, id, STINT_WITH_RUNS | STATUS_ERRORS_ONLY, NULL);
     for (size_t i = 0; t != NULL && i < t->n_runs; i++) {
         struct stint_status run = *t;
         int64_t ms = t->runs[i].stop_time_ms;

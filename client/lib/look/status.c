@@ -344,7 +344,8 @@ static int box_runs(struct stint *s, struct status_box *b,
     parts_route(s, b->pub.group_name, b->pub.id, base);
     while (rc == 0 && l.more && (flags & STINT_WITH_RUNS || l.n == 0)) {
         char how[32];
-        snprintf(how, sizeof(how), "runs %zu", l.n);
+        snprintf(how, sizeof(how), "runs %zu%s", l.n,
+                 flags & STATUS_ERRORS_ONLY ? " brief" : "");
         struct redisReply *r = status_call(s, base, how, &b->pub.id, 1, err);
         if (r == NULL)
             return -1;
@@ -711,7 +712,9 @@ static struct stint_status *status_look(stint *s, const char *group,
     group_name in;
     if (status_locate(s, group, id, in, err))
         return NULL;
-    struct redisReply *r = status_call(s, in, "runs 0", &id, 1, err);
+    struct redisReply *r = status_call(
+        s, in, flags & STATUS_ERRORS_ONLY ? "runs 0 brief" : "runs 0", &id, 1,
+        err);
     if (r == NULL)
         return NULL;
     struct stint_status *t = status_of_reply(s, in, id, flags, r, err);

@@ -58,6 +58,9 @@ int status_is_there(const struct redisReply *r, size_t i);
 int status_locate(struct stint *s, const char *group, const char *id,
                   group_name found, struct stint_err *err);
 
+/* A further flag of stint_task_status: of failed runs, it reads only the errors. */
+enum { STATUS_ERRORS_ONLY = 0x100 };
+
 /* Finds the part that has the task. Errors: NOT_FOUND, and those above. */
 int status_find(struct stint *s, const char *group, const char *id,
                 group_name part, struct stint_err *err);

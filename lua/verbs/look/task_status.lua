@@ -9,7 +9,7 @@
 --                     tasks, the caller asks for the others again.
 --                   - `runs N`: the earlier runs of one task, from the Nth on. With N = 0, which
 --                     is the newest run, the reply also has the payload, the outcome and the
---                     saved state.
+--                     saved state. `runs N brief` leaves out the output of failed runs.
 --                   - `1`: the payloads. `2` adds the outcomes, and `3` also the earlier runs.
 --                     These are meant for one task, because the caller does not ask again.
 --   ARGV[4] id      The id of a task.
@@ -34,6 +34,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
+local outcomes = require 'task.outcomes'
 local kept_ids = require 'features.kept_ids'
 local signals = require 'features.signals'
 local steps = require 'features.steps'
@@ -103,6 +104,14 @@ local function look_at_runs(base, id, record, first, found)
     found.runs[1] = runs
 end
 
+local function drop_outputs(found)
+    found.outcomes[1] = found.outcomes[1] and outcomes.brief(found.outcomes[1])
+    for i, run in ipairs(found.runs[1]) do
+        local head = match(run, '^%u+ %d+ %S+ %d+ %d+ ') or run
+        found.runs[1][i] = string.format('%s%s', head, outcomes.brief(string.sub(run, #head + 1)))
+    end
+end
+
 local function look_by_number(base, ids, detail, found)
     local room = WHOLE_ROOM
     if #ids == 1 or reads.fitting(base .. keys.TASK, ids, 1, room) == #ids then
@@ -134,13 +143,16 @@ return function(KEYS, ARGV)
     end
     local states = reads.fetch(base .. keys.STATE, ids)
     local found = {tasks = {}, outcomes = {}, runs = {}, last = nil} -- `last` ends the reply
-    local first_run = match(detail, '^runs (%d+)$')
+    local first_run, manner = match(detail, '^runs (%d+) ?(%l*)$')
     if detail == 'there' then
         look_for_presence(base, ids, found)
     elseif detail == 'outcomes' then
         look_at_outcomes(base, ids, found)
     elseif first_run then
         look_at_runs(base, ids[1], states[1], tonumber(first_run), found)
+        if manner == 'brief' then
+            drop_outputs(found)
+        end
     else
         look_by_number(base, ids, detail, found)
     end
