@@ -57,6 +57,12 @@ static void kind_count(const char *kind, int64_t tasks, void *arg)
     kinds_json_add(kind, tasks, st->kinds);
 }
 
+static void count_put(json_t *o, const char *name, uint64_t n)
+{
+    if (n)
+        json_put(o, name, json_of_number((int64_t)n));
+}
+
 static void step_answer(struct http_call *c, const struct step *st,
                         const struct stint_acted *acted, const char *cursor)
 {
@@ -66,21 +72,11 @@ static void step_answer(struct http_call *c, const struct step *st,
     json_put(o, "failed", json_of_number((int64_t)acted->failed));
     json_put(o, "reason", json_of_text(acted->failed ? st->why : NULL));
     json_put(o, "scanned", json_of_number((int64_t)acted->scanned));
-    if (acted->needed)
-        json_put(o, "needed", json_of_number((int64_t)acted->needed));
-    if (acted->kept_failures)
-        json_put(o, "kept_failures",
-                 json_of_number((int64_t)acted->kept_failures));
-    if (acted->lone_children)
-        json_put(o, "lone_children",
-                 json_of_number((int64_t)acted->lone_children));
-    if (acted->left_by_number) {
-        json_put(o, "left_by_number",
-                 json_of_number((int64_t)acted->left_by_number));
-        call_header(c, API_WARNING,
-                    "the filter id ends within a number of some ids, so these "
-                    "tasks are left out");
-    }
+    count_put(o, "needed", acted->needed);
+    count_put(o, "skipped", acted->skipped);
+    count_put(o, "kept_failures", acted->kept_failures);
+    count_put(o, "lone_children", acted->lone_children);
+    count_put(o, "others_ended", acted->others_ended);
     json_put(o, "cursor", json_of_text(cursor));
     if (st->kinds)
         json_put(o, "kinds", json_incref(st->kinds));
@@ -241,20 +237,16 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     const json_t *filter = json_object_get(call_body(c), "filter");
     bool has_ids = json_object_get(call_body(c), "ids") != NULL;
     struct step st;
-    int dependents, skips_lone;
+    int dependents;
     step_init(&st);
     if ((has_ids && !object_allows(c, call_body(c),
                                    "action ids priority reset dependents")) ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||
-        !member_flag(c, call_body(c), "skip_lone_children", &skips_lone) ||
         !action_read(c, &st) || !priority_read(c, &st) ||
         !member_flag(c, call_body(c), "reset", &st.o.reset) ||
-        !api_filter_body(c, filter, change_destroys(change_find(st.o.action)),
-                         &st.filter) ||
-        !step_read(c, &st))
+        !api_filter_body(c, filter, &st.filter) || !step_read(c, &st))
         return 0;
     st.o.dependents = dependents;
-    st.o.skip_lone_children = skips_lone;
     if (has_ids)
         return named_run(s, c, &st.o, err);
     if (!json_is_object(filter)) {
@@ -297,6 +289,7 @@ int api_group_purge(stint *s, struct http_call *c, struct stint_err *err)
         return 0;
     }
     st.o.action = "delete";
+    st.o.purge = 1;
     st.filter.group = call_segment(c, "group");
     st.kinds = kinds_json();
     st.o.on_kind = kind_count;

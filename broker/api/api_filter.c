@@ -18,6 +18,7 @@ static const struct {
     {"group_name", offsetof(struct stint_search_options, group)},
     {"function", offsetof(struct stint_search_options, function)},
     {"id", offsetof(struct stint_search_options, id)},
+    {"id_prefix", offsetof(struct stint_search_options, id_prefix)},
     {"task_name", offsetof(struct stint_search_options, task_name)},
     {"tag", offsetof(struct stint_search_options, tag)},
     {"batch", offsetof(struct stint_search_options, batch)},
@@ -32,43 +33,38 @@ static const struct {
 };
 #define TEXTS (sizeof texts / sizeof *texts)
 
-/* In a query "" means no filter, because forms send empty fields. */
 static void text_set(struct stint_search_options *o, size_t i, const char *text)
 {
-    *(const char **)(void *)((char *)o + texts[i].at) =
-        text && *text ? text : NULL;
+    *(const char **)(void *)((char *)o + texts[i].at) = text;
+}
+
+static bool empty_refuse(struct http_call *c, const char *name)
+{
+    return input_refuse(c, name, "has no value, and would match every task");
 }
 
 bool api_filter_query(struct http_call *c, struct stint_search_options *o)
 {
-    for (size_t i = 0; i < TEXTS; i++)
-        text_set(o, i, call_query(c, texts[i].name));
+    for (size_t i = 0; i < TEXTS; i++) {
+        const char *text = call_query(c, texts[i].name);
+        if (text && !*text)
+            return empty_refuse(c, texts[i].name);
+        text_set(o, i, text);
+    }
     return query_time(c, "from") && query_time(c, "until") &&
            query_flag(c, "scheduled", &o->scheduled);
 }
 
-static bool filter_check(struct http_call *c, const json_t *filter,
-                         bool destroys)
+static bool filter_check(struct http_call *c, const json_t *filter)
 {
     const char *name;
     json_t *v;
     if (!object_allows(c, filter, API_FILTER))
         return false;
-    if (destroys && !json_object_size(filter))
-        call_header(c, API_WARNING,
-                    "the filter is empty, so it matches every task");
-    size_t n_empty = 0;
-    json_object_foreach ((json_t *)(uintptr_t)filter, name, v) {
-        bool is_empty = json_is_null(v) || json_is_false(v) ||
-                        (json_is_string(v) && !json_string_length(v));
-        n_empty += is_empty;
-        if (is_empty && destroys)
-            return input_refuse(c, name,
-                                "has no value, and would match every task");
-    }
-    if (n_empty && n_empty == json_object_size(filter))
-        call_header(c, API_WARNING,
-                    "the filter has no value, so it matches every task");
+    json_object_foreach ((json_t *)(uintptr_t)filter, name, v)
+        if (json_is_null(v) || json_is_false(v) ||
+            (json_is_string(v) && !json_string_length(v)))
+            return empty_refuse(c, name);
     return true;
 }
 
@@ -96,31 +92,27 @@ static void filter_spell(json_t *filter)
     json_object_foreach (filter, name, v) {
         bool is_time = !strcmp(name, "from") || !strcmp(name, "until");
         json_t *text = NULL;
-        if (json_is_integer(v) && is_time)
+        if (json_is_integer(v) && (is_time || !strcmp(name, "id")))
             text = json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(v));
         else if (json_is_real(v) && is_time)
             text = json_sprintf("%.3f", json_real_value(v));
         else if (!strcmp(name, "status") || !strcmp(name, "kind"))
             text = words_join(v);
-        if (text && *json_string_value(text) != '-')
+        if (text && !(is_time && *json_string_value(text) == '-'))
             json_object_set(filter, name, text);
         json_decref(text);
     }
 }
 
-bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
+bool api_filter_body(struct http_call *c, const json_t *filter,
                      struct stint_search_options *o)
 {
     if (!filter || json_is_null(filter))
         return true;
     if (!json_is_object(filter))
         return input_refuse(c, "filter", "must be an object");
-    if (!filter_check(c, filter, destroys))
+    if (!filter_check(c, filter))
         return false;
-    if (json_is_integer(json_object_get(filter, "id")))
-        return input_refuse(
-            c, "id",
-            "also matches the beginning of ids: pass ids instead, or a text");
     filter_spell((json_t *)(uintptr_t)filter);
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text;

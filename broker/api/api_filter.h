@@ -8,16 +8,15 @@
 /* The names, with blanks between them. */
 /* begin generated: filter */
 /* clang-format off */
-#define API_FILTER "status kind group_name function id task_name tag batch error text from until scheduled limit_key waits_for error_digest"
+#define API_FILTER "status kind group_name function id id_prefix task_name tag batch error text from until scheduled limit_key waits_for error_digest"
 /* clang-format on */
 /* end generated: filter */
 
 /* These read a filter into *o, whose strings are borrowed from the request.
  * They return true, or answer with a problem and return false. The library
- * checks the rest later. An empty value matches every task, so with
- * `destroys` it is refused, and the filter {} gets a warning. */
+ * checks the rest later. An empty value would match every task, and is refused. */
 bool api_filter_query(struct http_call *c, struct stint_search_options *o);
-bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
+bool api_filter_body(struct http_call *c, const json_t *filter,
                      struct stint_search_options *o);
 
 #endif

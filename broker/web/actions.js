@@ -94,8 +94,8 @@ export function act(action, task, {dependents, dry_run, ...extra} = {}) {
 }
 
 /* What the action needs to know: null if the reader left. `offer`: the words for
- * the dependents that a requeue can include. `lone` counts the lone children among the tasks. */
-async function ask(action, what, sure, many = 1, offer = null, lone = 0) {
+ * the dependents that a requeue can include. `note` says what else a count has found. */
+async function ask(action, what, sure, many = 1, offer = null, note = '') {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -106,25 +106,19 @@ async function ask(action, what, sure, many = 1, offer = null, lone = 0) {
     if (action === 'requeue') {
         const reset = h('input', {type: 'checkbox', name: 'reset'});
         const also = h('input', {type: 'checkbox', name: 'dependents'});
-        const skip = h('input', {type: 'checkbox', name: 'skip_lone_children'});
-        skip.checked = lone > 0;
         const more = [offer && h('p', null, h('label', {class: 'check'}, also,
             `Also requeue ${offer}`)),
-        lone > 0 && h('p', null, h('label', {class: 'check'}, skip,
-            `Leave out ${tasks(lone)} whose workflows have gone on without them, and may have undone `
-            + 'or replaced their work')),
         h('label', {class: 'check'}, reset,
             'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
         const yes = await confirm(`Requeue ${what}?`,
             'Goes back to QUEUED and runs again. A workflow goes on where it has stopped, but a '
-            + 'COMPLETED one repeats all its steps.', verb, {more});
-        return yes ? {reset: reset.checked, dependents: also.checked || undefined,
-            skip_lone_children: skip.checked || undefined} : null;
+            + `COMPLETED one repeats all its steps.${note}`, verb, {more});
+        return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
     }
     if (!warning && !sure) return {};
     const danger = Boolean(warning);
     const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
-    const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}`, verb,
+    const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}${note}`, verb,
         {danger, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }
@@ -179,13 +173,20 @@ export async function actOnSome(action, chosen) {
     return true;
 }
 
-const leftText = (n) => (n ? ` Left out, because the id ends within a number: ${tasks(n)}.` : '');
+/* Says which tasks an action leaves out, and which others it would end. */
+export function othersText({lone_children: lone, skipped, others_ended: others}, isPurge = false) {
+    const why = isPurge ? 'they are schedules or workflows that have begun' : 'they wait for a signal';
+    return (lone ? ` Left out, because their workflows have gone on without them: ${tasks(lone)}.` : '')
+        + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '')
+        + (others ? ` This also ends or deletes ${tasks(others)} that depend on them or were called by them.` : '');
+}
 
-function tell(action, {done, failed, why, needed, kept_failures: kept, left_by_number: left}) {
+function tell(action, sum) {
+    const {done, failed, why, needed, kept_failures: kept} = sum;
     const text = `${tasks(done)} ${ACTIONS[action].past}`
         + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
         + neededText(needed)
-        + leftText(left)
+        + othersText(sum)
         + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
             + 'may have undone the work.' : '');
     toast(text, failed > 0);
@@ -198,7 +199,7 @@ async function steps(title, path, body, sum, told) {
     return progress(title, async () => {
         const got = await post(path, cursor ? {...body, cursor} : body);
         for (const name of ['matched', 'done', 'failed', 'scanned', 'needed', 'kept_failures',
-            'lone_children', 'left_by_number'])
+            'lone_children', 'skipped', 'others_ended'])
             sum[name] += got[name] ?? 0;
         for (const [kind, n] of Object.entries(got.kinds ?? {}))
             sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
@@ -209,7 +210,7 @@ async function steps(title, path, body, sum, told) {
 }
 
 const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept_failures: 0,
-    lone_children: 0, left_by_number: 0, why: null, kinds: {}});
+    lone_children: 0, skipped: 0, others_ended: 0, why: null, kinds: {}});
 
 /* What a deletion by status has left, or nothing. */
 export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
@@ -250,11 +251,11 @@ export async function actOnAll(action, filter) {
     if (found === null) return false;
     const counted = found.matched;
     if (counted === 0) {
-        toast(`No task matches that this could be done with.${leftText(found.left_by_number)}`);
+        toast(`No task matches that this could be done with.${othersText(found)}`);
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS, found.lone_children);
+    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS, othersText(found));
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change')) return false;
     if (!extra) return false;

@@ -13,7 +13,7 @@ const SPANS = {hours: '24 hours', days: '14 days'};
 
 const keyOf = (e) => `${e.function} ${e.error_digest}`;
 export const filterOf = (e) =>
-    ({status: 'FAILED,TIMEOUT', function: e.function, error_digest: e.error_digest});
+    ({status: 'FAILED,TIMEOUT,EXPIRED', function: e.function, error_digest: e.error_digest});
 export const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
 export const endedOf = (e) => e.count - e.runs - e.retrying;
 

@@ -20,7 +20,7 @@ const HAPPENED = {
     resume_task: 'resumed', delete_task: 'deleted', prune: 'deleted as old',
     enable_task: 'enabled', disable_task: 'disabled', edit_task: 'edited',
     set_priority: 'priority changed', run_now: 'made due', signal_task: 'got a signal',
-    postpone_task: 'postponed', rewind: 'clock went back', repair: 'repaired',
+    rewind: 'clock went back', repair: 'repaired',
 };
 
 export const happened = (e) => HAPPENED[e.verb] ?? e.verb.replaceAll('_', ' ');

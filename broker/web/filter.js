@@ -8,8 +8,8 @@ import {STATES, field, select} from './parts.js';
 import {suggestions} from './suggestions.js';
 import {day, fromWall, toWall, zone} from './zone.js';
 
-const WORDS = ['status', 'kind', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
-    'batch', 'error', 'error_digest', 'limit_key', 'waits_for', 'from', 'until', 'scheduled'];
+const WORDS = ['status', 'kind', 'text', 'group_name', 'function', 'id', 'id_prefix', 'task_name',
+    'tag', 'batch', 'error', 'error_digest', 'limit_key', 'waits_for', 'from', 'until', 'scheduled'];
 /* The kinds of a QUEUED task, and what each says of it. */
 export const KINDS = {
     /* begin generated: kinds */
@@ -66,7 +66,8 @@ export function filterForm(change) {
             field('Kind', select('kind', [['', 'any'], ...Object.keys(KINDS).map((w) => [w, w])], '')),
             nameField('Group', 'group_name'),
             nameField('Function', 'function'),
-            field('Id begins with', input('id')),
+            field('Id', input('id')),
+            field('Id begins with', input('id_prefix')),
             field('Label', input('task_name')),
             nameField('Tag', 'tag'),
             field('Batch', input('batch')),

@@ -2,7 +2,7 @@
 /* One group: its numbers, its past, its functions, and what changes it. */
 import {fill, h, redraw, say, toast} from './dom.js';
 import {get, post, seg} from './api.js';
-import {carryOut, countFirst, neededText} from './actions.js';
+import {carryOut, countFirst, neededText, othersText} from './actions.js';
 import {breakerButton, breakerCard} from './breaker.js';
 import {confirm, number} from './dialog.js';
 import {brief, count, duration, tasks, visible} from './format.js';
@@ -80,15 +80,16 @@ async function purge(name, look) {
     const path = `/groups/${seg(name)}/purge`;
     const body = {[status.value in KINDS ? 'kind' : 'status']: status.value};
     const kinds = {};
-    const n = (await countFirst(path, body, kinds))?.matched ?? null;
-    if (n === null) return;
+    const found = await countFirst(path, body, kinds);
+    if (found === null) return;
+    const n = found.matched;
     if (n === 0) {
         const spares = body.status !== 'QUEUED';
-        toast(`No task of it is ${status.value}${spares ? ', or all are still needed' : ''}.`);
+        toast(`No task of it is ${status.value}${spares ? ', or all are still needed' : ''}.${othersText(found, true)}`);
         return;
     }
     const sure = await confirm(`Delete ${tasks(n)}?`,
-        `All that are ${status.value} in the group.${kindsText(kinds)} This cannot be undone.`,
+        `All that are ${status.value} in the group.${kindsText(kinds)}${othersText(found, true)} This cannot be undone.`,
         `Delete ${tasks(n)}`, {danger: true, typed: name});
     if (!sure) return;
     const sum = await carryOut('Purging', path, body, n);

@@ -1071,9 +1071,11 @@ export interface Filter extends OfGroup {
     kind?: Kind | Kind[] | `${Kind},${string}`;
     /** The name of its function. */
     function?: string;
-    /** The id of a task, or else the beginning of ids. It names no group, and an action
-     * takes it only as a string. */
+    /** Its id, without a group. If no task has this id, a search takes it as `id_prefix`,
+     * but an action does not. */
     id?: Id;
+    /** The beginning of its id. */
+    id_prefix?: string;
     /** A substring of its label. */
     task_name?: string;
     /** One of its tags. */
@@ -1171,7 +1173,7 @@ export class Client {
     wait(ids: Id | Iterable<Id>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;
-    /** Returns up to `limit` tasks that fit the filter, as taskStatus() does. */
+    /** Returns the tasks that fit the filter: all, or up to `limit`. */
     list(options?: Spelled<Filter> & {limit?: number}): Promise<TaskStatus[]>;
     /** Returns the counts of one group, or of each group. */
     stats(options?: OfGroup): Promise<GroupStats[]>;
@@ -1229,20 +1231,16 @@ export class Client {
     // end generated: actions
     /** Sets the priority of a task that has not ended, from -100 to 100. */
     setPriority(id: Id, priority: number, options?: OfGroup): Promise<void>;
-    /** Applies an action to all tasks that fit the filter, and returns the counts. The
-     * filter {} means every task, and stop, stop-run and delete warn of it. The filter `id` cuts no
-     * number in two: order-1 leaves order-10 out, and counts it as `left_by_number`.
-     * With `ids`, it changes these tasks, so that none of them
-     * runs or fails because another was changed first. An id without a task then counts as
-     * failed, and neither dry_run nor the action requeue is possible. A deletion by `status`
-     * leaves the finished tasks that something needs, and counts them as `needed`. A requeue warns
-     * of children whose workflows have gone on without them. With `skip_lone_children`, it leaves
-     * them out, and counts them as `lone_children`. */
+    /** Applies an action to all tasks that fit the filter, and returns the counts. An empty filter,
+     * and one without a value, are refused. `{from: 0}` fits every task. Without a status, a requeue
+     * takes only failed tasks. With `ids`, it changes these tasks, so that none of them runs or
+     * fails because another was changed first. An id without a task then counts as failed. */
     act(action: Action, filter: Spelled<Filter> | OfGroup & {ids: Id[]},
         options?: Spelled<{priority?: number; reset?: boolean; dependents?: boolean;
-                           skip_lone_children?: boolean; dry_run?: boolean}>):
+                           dry_run?: boolean}>):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> &
-                {needed?: number; lone_children?: number; left_by_number?: number}>;
+                Partial<Record<'needed' | 'skipped' | 'lone_children' | 'kept_failures' |
+                               'others_ended', number>>>;
     /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no
      * live worker fits. */
     command(verb: 'disable' | 'resume' | 'terminate' | 'kill',

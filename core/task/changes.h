@@ -33,17 +33,10 @@ struct change {
     enum change_id id;
     const char *name; /* in stint_act_options, and in HTTP */
     enum script_id script;
-    const char *states; /* the statuses in which the change is possible */
-    /* The statuses in which the change must wait, because a worker has the
-     * task. It may be "". */
-    const char *busy;
     /* A repeated call may fail because the first one has worked. Then the task
      * has one of these statuses. Each has a blank before it, and GONE stands
      * for a deleted task. */
     const char *done;
-    int frees; /* It may release or fail the tasks that depend on the task. */
-    /* The word for postpone_task, or NULL if it needs none. */
-    const char *postpones;
     const char *word;   /* printed behind the id, such as "STOPPED" */
     const char *became; /* as in "3 tasks stopped" */
 };
@@ -54,17 +47,14 @@ extern const struct change changes[CHANGES];
 typedef int (*change_fn)(stint *s, const char *group, const char *id,
                          struct stint_err *err);
 
-/* Returns 1 if the change ends tasks or runs for good. Then an empty value must
- * not widen its filter. A new action counts as such until it is named here. */
+/* Returns 1 if the change ends tasks or runs for good. Then --all cannot
+ * stand for its filter. A new action counts as such until it is named here. */
 static inline int change_destroys(const struct change *change)
 {
     return change->id != CHANGE_REQUEUE && change->id != CHANGE_RESUME &&
            change->id != CHANGE_ENABLE && change->id != CHANGE_DISABLE &&
            change->id != CHANGE_PRIORITY && change->id != CHANGE_RUN_NOW;
 }
-
-/* Returns 1 if a change of many tasks leaves this one out. */
-int change_skips(const struct change *change, const struct stint_status *task);
 
 /* Returns since when runs have been due that a resume or requeue of the task would
  * skip although it has missed=all, or 0. `task` may be NULL. */

@@ -66,9 +66,8 @@ struct task_state {
     int64_t planned_ms;
     /* The mark of the last declaration or edit that changed the task. */
     int64_t edited;
-    /* A bulk change is about to stop or delete the task. Until this time, a
-     * parent that does not complete makes the task STOPPED instead of
-     * FAILED. */
+    /* The mark of an action that is about to stop, delete or disable the task.
+     * It counts only while that action renews its lease. */
     int64_t doomed_ms;
     /* The task was requeued with this mark, and waits for its batch again. A
      * batch that had failed fails it only if members were requeued with the

@@ -8,6 +8,7 @@ local records = require 'base.records'
 local turns = require 'base.turns'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local dooms = require 'features.dooms'
 local breaker = require 'features.breaker'
 local broadcasts = require 'features.broadcasts'
 local damage = require 'features.damage'
@@ -130,8 +131,8 @@ local function decide(a, due, i)
     elseif (records.deadline(r) or a.now) < a.now then
         expire(a, id, r, task)
         a.has_more = true
-    elseif due.line and tonumber(r.doomed_until or 0) > a.now then
-        due.blocked_until = tonumber(r.doomed_until)
+    elseif due.line and dooms.ends_at(a.base, r, a.now) then
+        due.blocked_until = dooms.ends_at(a.base, r, a.now)
     elseif r.inherits and follow_function(a, id, score, r, task) then
         a.has_more = true
     elseif r.slot and obstacles.stop_holder(a.w, id, r, a.now)

@@ -96,7 +96,7 @@ keys.BATCHED = ':batched'           -- hash: batch -> the counts of its members 
 -- Actions on many tasks. These keys expire, and TOKEN names one action
 keys.ACTION_OF = ':action:'         -- TOKEN, hash: the selected tasks (acting/selection.lua)
 keys.TODO_OF = ':todo:'             -- TOKEN:LIST, zset: those that wait for their turn
-keys.HOLD_OF = ':hold:'             -- MARK, string: the end of a lease (features/holds.lua)
+keys.HOLD_OF = ':hold:'             -- MARK, string: the end of a lease (features/dooms.lua)
 
 -- Limits and circuit breakers
 keys.LIMITS = ':limits'             -- hash: limit -> its values

@@ -16,6 +16,7 @@ local texts = require 'base.texts'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
+local dooms = require 'features.dooms'
 local limits = require 'features.limits'
 local lines = require 'features.lines'
 local obstacles = require 'features.obstacles'
@@ -173,7 +174,7 @@ local function doing(t, id)
         return r.parked == breaker.HELD and 'breaker' or 'parked'
     elseif r.slot then
         return 'ready'
-    elseif tonumber(r.doomed_until or 0) > t.now then
+    elseif dooms.ends_at(t.base, r, t.now) then
         return 'doomed'
     end
     if r.next > t.now then

@@ -38,6 +38,7 @@ local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
+local dooms = require 'features.dooms'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
@@ -137,7 +138,7 @@ end
 local function is_link_held(w, id, r, ref, now)
     local due = r.batch_requeue_mark
         and redis.call('ZSCORE', w.base .. keys.MESSAGES, dependencies.held_message(w, id, r, ref))
-    return due and tonumber(due) > now
+    return due and (tonumber(due) > now or dooms.lease_of(w.base, r.batch_requeue_mark, now))
 end
 
 -- Sends a message "link" with `word` to each of the parents in `refs`. This does what post()
@@ -232,13 +233,10 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         -- requeued. The user has requeued the task knowing that, so let it run.
         status = 'COMPLETED'
     end
-    if status ~= 'COMPLETED' and not r.run_if_parent_failed and not r.joins then
+    local is_doomed = r.status == 'QUEUED' and dooms.ends_at(w.base, r, now)
+    if is_doomed or status ~= 'COMPLETED' and not r.run_if_parent_failed and not r.joins then
         moves.leave(w, id, r)
-        -- A client that is about to stop this task has set r.doomed_until
-        -- (verbs/change/postpone_task.lua). Until that time, a parent that does not complete
-        -- makes the task STOPPED instead of FAILED.
-        r.is_swept = now < tonumber(r.doomed_until or 0)
-        if r.is_swept then
+        if is_doomed then
             moves.finish(w, id, r, 'STOPPED', now)
         else
             moves.finish(w, id, r, 'FAILED', now, '{"error":"it depends on '

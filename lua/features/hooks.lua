@@ -181,11 +181,7 @@ function hooks.before_end(w, id, r, status)
     if r.open_parents or r.waiting_since or r.batch_requeue_mark then
         r.open_parents, r.waiting_since, r.batch_requeue_mark, r.joins = nil, nil, nil, nil
     end
-    -- r.doomed_until says that a client is about to stop this task
-    -- (verbs/change/postpone_task.lua). If the end of a parent has stopped the task first,
-    -- r.is_swept is set. The field then stays, so that the client can still find the task. After
-    -- any other end, it is cleared.
-    if r.doomed_until and not r.is_swept then
+    if r.doomed_until then
         r.doomed_until = nil
     end
     if r.limits then

@@ -159,8 +159,8 @@ end
 
 -- Returns true if a batch, a workflow or a dependent task needs the QUEUED task. It asks no other
 -- part, and checks one step of readers. Whatever it cannot check counts as a need.
-local function is_awaited(base, id, r)
-    if r.batch or r.caller and callers.may_need(base, r) then
+local function is_awaited(base, id, r, is_gone)
+    if r.batch or r.caller and callers.may_need(base, r) and not is_gone(callers.is_near(base, r) or '') then
         return true
     elseif not r.has_children then
         return false
@@ -173,8 +173,8 @@ local function is_awaited(base, id, r)
         end
         near[i] = sub(ref, #own + 1)
     end
-    for _, text in ipairs(reads.fetch(base .. keys.STATE, near)) do
-        if is_alive(text) then
+    for i, text in ipairs(reads.fetch(base .. keys.STATE, near)) do
+        if is_alive(text) and not is_gone(near[i]) then
             return true
         end
     end
@@ -183,9 +183,10 @@ end
 
 -- Returns true if a deletion by kind has to leave the QUEUED task. That also holds for a due task
 -- that has waited for its time or its parents, because it has not come with a flood.
-function needs.must_stay(base, id, r, now)
+-- A dry run passes `is_gone`, which says whether it would have deleted the task with an id.
+function needs.must_stay(base, id, r, now, is_gone)
     return (r.parents or queued.is_for_later(id, r)) and kind_of(records.encode(r), 0, now) == 'due'
-        or is_awaited(base, id, r)
+        or is_awaited(base, id, r, is_gone or function() end)
 end
 
 -- Applies the message "wanted", by which `from` asks the task `id`, or the batch @NAME.

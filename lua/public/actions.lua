@@ -41,11 +41,11 @@ actions.BY_NAME = {
         tried = {['QUEUED'] = true, ['COMPLETED'] = true, ['FAILED'] = true, ['TIMEOUT'] = true,
             ['STOPPED'] = true, ['EXPIRED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true}},
     ['enable'] = {
-        verb = enable_task,
+        verb = enable_task, skips_disabled = false,
         states = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true},
         tried = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true}},
     ['disable'] = {
-        verb = disable_task, postpones = 'line',
+        verb = disable_task, postpones = 'line', skips_disabled = true,
         states = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true},
         tried = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true}},
     ['priority'] = {
@@ -53,7 +53,7 @@ actions.BY_NAME = {
         states = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true},
         tried = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true}},
     ['run-now'] = {
-        verb = run_now, takes_mark = true,
+        verb = run_now, skips_disabled = true, takes_mark = true,
         states = {['QUEUED'] = true},
         tried = {['QUEUED'] = true, ['RUNNING'] = true}},
 }

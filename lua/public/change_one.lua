@@ -4,22 +4,17 @@
 local num = require('base.numbers').num
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
-local inquiry = require 'explaining.inquiry'
+local audit = require 'public.audit'
+local carry = require 'public.carry'
 local place = require 'public.place'
 local request = require 'public.request'
-local requeue = require 'public.requeue'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
 local signal_task = require 'verbs.change.signal_task'
 
 local quote = syntax.quote
 
-local NOT_FOUND = 'NOTFOUND the group has no task with this id'
 local MISSES_NO_RUN = '1' -- the field `missed` for the word all
-local COMPLETED_CHILD = 'it is a COMPLETED child, and does its work again. Its workflow may have '
-    .. 'requeued it already'
-local LONE_CHILD = 'it is a lone child: its workflow has gone on without it, and may have undone '
-    .. 'or replaced its work'
 
 local change_one = {}
 
@@ -40,60 +35,48 @@ local function signal(here, id, order)
         'id', quote(id), 'signal', quote(reply[2]), 'waits_for', text_or_false(reply[3])})
 end
 
--- Calls requeue_task. `stop` is that of the record with which the parents were read.
-function change_one.requeue(here, id, order, mark, status, stop, parents)
-    return place.call(here, order.action.verb, id,
-                      order.from_step and '=' .. order.from_step or order.reset and '1' or '0', mark,
-                      'requeued' .. (status == 'COMPLETED' and '' or ' +incomplete') .. ' @' .. stop,
-                      unpack(parents))
-end
-
--- Returns the answer, or nil if q.next says which key a further call needs.
-local function requeue_task(KEYS, q, order)
-    local read = inquiry.ask(q, q.home, function(base)
-        local r, task = reads.look_up(base, q.id)
-        local names = r and requeue.parent_names(r, task)
-        return not r and {NOT_FOUND}
-            or not ENDED[r.status] and {'STATE it is ' .. r.status}
-            or not names and {'TOOBIG the task has too many parents or values for a script: use stint requeue'}
-            or {r.status, num(r.stop), requeue.caller_to_ask(r), r.caller and r.status == 'COMPLETED' and COMPLETED_CHILD or '',
-                skips_runs_since(r, q.now) or '', unpack(names)}, #(task or '')
-    end)
-    if not read or not read[2] then
-        return read and redis.error_reply(read[1])
+-- A requeue may need further calls, because it asks the task's workflow and parents.
+local function requeue(here, id, order)
+    order.ref = id and string.format('%s/%s', here.name, id)
+    order.since = id and skips_runs_since(reads.read_record(here.base, id), here.now)
+    local run, refusal = carry.run(here, order, {'ids', '1', 'tell', '1'})
+    local task, shown = run and run.task, quote(string.match(order.id, '[^/]*$'))
+    if refusal then
+        return refusal
+    elseif run.cursor then
+        return request.object({'id', shown, 'missing', '"a further call"', 'key', run.key or false,
+                               'cursor', run.cursor})
+    elseif task[6] ~= '' then
+        return redis.error_reply(string.format('%s %s', task[6], task[7]))
     end
-    local parents = requeue.parent_refs(q, string.match(q.home, '^[^~]*'), {unpack(read, 6)})
-    local warning = requeue.is_lone(q, read[3]) and LONE_CHILD or read[4]
-    -- A look that reads nothing makes sure that the call has the task's key, and time.
-    q.reaches = nil
-    if not inquiry.ask(q, q.home, function() return {} end) then
-        return nil
-    end
-    local here = place.enter(KEYS)
-    local reply = change_one.requeue(here, q.id, order, place.mark(here.now_us), read[1], read[2], parents)
-    return reply.err and reply or request.object({
-        'id', quote(q.id), 'running', 'false', 'skips_runs_since', read[5] ~= '' and read[5],
-        'runs_once', reply[2] == 'ONCE' and 'true' or 'false', 'warning', text_or_false(warning),
-        'kept_failure', text_or_false(reply[4]), 'forgotten_failure', text_or_false(reply[5])})
+    return request.object({
+        'id', shown, 'running', 'false', 'skips_runs_since', run.since or false,
+        'runs_once', task[7] == 'ONCE' and 'true' or 'false', 'warning', text_or_false(task[11]),
+        'kept_failure', text_or_false(task[9]), 'forgotten_failure', text_or_false(task[10])})
 end
 
 function change_one.run(KEYS, order)
-    local q, refusal = request.enter(KEYS, 'act', order.id, order.cursor)
+    local here, id, refusal = place.enter(KEYS)
+    if not order.cursor then
+        id, refusal = request.task_id(here, order.id)
+    end
     if refusal then
         return refusal
     elseif order.name_of_action == 'requeue' then
-        return requeue_task(KEYS, q, order) or request.go_on(q)
+        return requeue(here, id, order)
     elseif order.cursor then
         return request.invalid('cursor: is not one that this request has returned')
+    elseif not order.action then
+        return signal(here, id, order)
     end
-    local here = place.enter(KEYS)
-    if not order.action then
-        return signal(here, q.id, order)
+    local since = order.name_of_action == 'resume' and skips_runs_since(reads.look_up(here.base, id) or false, here.now)
+    local reply = place.call(here, order.action.verb, id, order.priority)
+    if reply.err then
+        return reply
     end
-    local since = order.name_of_action == 'resume' and skips_runs_since(reads.look_up(here.base, q.id) or false, here.now)
-    local reply = place.call(here, order.action.verb, q.id, order.priority)
-    return reply.err and reply or request.object({
-        'id', quote(q.id), 'running', reply[2] == 'STOPPING' and 'true' or 'false', 'skips_runs_since', since})
+    audit.record(here, order, 1)
+    return request.object({
+        'id', quote(id), 'running', reply[2] == 'STOPPING' and 'true' or 'false', 'skips_runs_since', since})
 end
 
 return change_one

@@ -24,6 +24,7 @@ function place.enter(KEYS)
     local prefix, group, part = match(base, '^{([^:]*):([^~]*)~?(%d*)}$')
     local parts = protocol.has_key(base, keys.PARTS) and redis.call('GET', base .. keys.PARTS)
     return {base = base, prefix = prefix, group = group, part = tonumber(part) or 0,
+            name = match(base, ':(.*)}$'),
             parts = tonumber(match(parts or '1', '^%d+')), now = now, now_us = now_us}
 end
 
@@ -45,6 +46,16 @@ function place.part_of(here, name)
         error({err = 'TRYAGAIN the number of the parts of this group is being changed'})
     end
     return here.parts > 1 and partition.finder(here.parts)(name) or 0
+end
+
+-- Returns the names of the group's parts, with blanks between them.
+function place.parts(here)
+    local names = {here.group}
+    place.part_of(here, '') -- It fails while the parts are being changed.
+    for k = 1, here.parts - 1 do
+        names[k + 1] = format('%s~%d', here.group, k)
+    end
+    return table.concat(names, ' ')
 end
 
 function place.key(here, group, part)

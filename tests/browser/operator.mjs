@@ -285,18 +285,12 @@ export async function family() {
 
     await later({id: 'lone-child', caller: 'main/gone@1'});
     await reaches('lone-child', 'STOPPED');
-    await go(page, '#/tasks?group_name=main&id=lone-child', 'Tasks');
-    for (const isWanted of [false, true]) {
-        await choose(page.locator('select[name="scope"]'), 'all');
-        await press(page, 'Requeue');
-        if (isWanted) await use(page.getByLabel('Leave out 1 task'));
-        await press(page.locator('dialog'), 'Requeue');
-        await toast(page, isWanted ? '1 task requeued.' : '0 tasks requeued.');
-        await page.locator('button[aria-busy]').waitFor({state: 'detached'});
-    }
-    await reaches('lone-child', 'COMPLETED');
+    await go(page, '#/tasks?group_name=main&id=lone-child&status=STOPPED', 'Tasks');
+    await choose(page.locator('select[name="scope"]'), 'all');
+    await press(page, 'Requeue');
+    await toast(page, 'Left out, because their workflows have gone on without them: 1 task.');
     await api('DELETE', '/tasks/lone-child');
-    ok('a lone child runs only if the reader wants that');
+    ok('a filter takes no lone child');
 }
 
 export async function redisAway() {

@@ -79,6 +79,15 @@ extern const char *const rules_states[RULES_STATES];
  * had last, or one that is nobody's. Held ones are w1's. */
 const char *rules_bring(const char *id, const char *status, const char *rules);
 
+/* Begins to stop the task, and gives up before the action comes to a further
+ * group. Its lease, the key :hold:7, lasts for five seconds. */
+#define DOOM(id)                                                               \
+    do {                                                                       \
+        ASK("change_tasks", "", "8", "action", "stop", "token", "7", "parts",  \
+            "main other", "id", id);                                           \
+        REDIS("2", "DEL {stint:main}:action:7 {stint:main}:todo:7:apply");     \
+    } while (0)
+
 #define RULES_MAIN()                                                           \
     TEST_MAIN(.up = rules_up, .down = rules_down, .before = rules_clean)
 

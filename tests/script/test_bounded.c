@@ -466,7 +466,7 @@ struct one {
     int is_known;
     struct some has;
     void (*prepare)(void);
-    const char *args[8];
+    const char *args[10];
     const char *id;
     int n;
     const char *each[5];
@@ -693,8 +693,17 @@ static const struct one ones[] = {
     {"prune", "250, whose ids are kept", .prepare = just_ended,
      .args = {"250", "1000000"}},
     {"awaited", "2,000 by two tasks", .prepare = far_parents, .args = {"0"}},
-    {"postpone_task", "the child of 1,000", .prepare = make_parents,
-     .args = {"k1", "5"}},
+    {"postpone_task", "nothing", .args = {NULL}},
+    {"find_tasks", "among 1,000", .has = {"q", 1000, "-", ":queued", 100, 0},
+     .args = {"", "4", "parts", "main", "function", "f"}},
+    {"change_tasks", "deletes of 1,000",
+     .has = {"q", 1000, "-", ":queued", 100, 0},
+     .args = {"", "8", "action", "delete", "token", "7", "parts", "main",
+              "from", "0"}},
+    {"requeue_tasks", "of 200",
+     .has = {"c", 200, COMPLETED, ":finished", 100, 0},
+     .args = {"", "8", "action", "requeue", "token", "7", "parts", "main",
+              "status", "COMPLETED"}},
     {"stop_task", "the parent of 1,000", .prepare = many_children,
      .args = {"a1"}},
     {"stop_task", "the child of 1,000", .prepare = make_parents,
@@ -711,8 +720,6 @@ static const struct one ones[] = {
      .args = {"a1"}},
     {"delete_task", "the child of 1,000", .prepare = make_parents,
      .args = {"k1"}},
-    {"postpone_task", "the child of 1,000", .prepare = make_parents,
-     .args = {"k1", "9000000000000"}},
     {"set_priority", "1 MiB", .has = {"q", 1, "-", ":queued", LARGEST, 0},
      .args = {"q1", "5"}},
     {"edit_task", "1 MiB", .has = {"q", 1, "-", ":queued", LARGEST, 0},
@@ -886,7 +893,7 @@ static double one_call(const struct one *o)
         make(o->has);
     if (o->prepare != NULL)
         o->prepare();
-    while (n < 8 && o->args[n] != NULL) {
+    while (n < 10 && o->args[n] != NULL) {
         args[n] = o->args[n];
         n++;
     }

@@ -242,7 +242,8 @@ TEST(test_one_step)
 {
     static const char *const ids[] = {"a", NULL};
     for (int i = 0; i < 2; i++) {
-        struct stint_search_options filter = FILTER(.id = ids[i]);
+        struct stint_search_options filter =
+            FILTER(.id = ids[i], .function = "f");
         struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
         struct stint_acted acted = STINT_ACTED_INIT;
         char *cursor;
@@ -275,6 +276,7 @@ TEST(test_purged_and_queued_again)
             struct stint_acted acted = STINT_ACTED_INIT;
             char *cursor = NULL;
             o.action = "delete";
+            o.filter = &FILTER(.group = "main");
             do {
                 char *at = cursor;
                 o.cursor = at;
@@ -330,63 +332,61 @@ static void run_one(const char *group, const char *id)
     assert_string_equal(status(group, id), "COMPLETED");
 }
 
-/* Another client requeues the task that a search has found, and it completes. */
+/* After each task, another client requeues the next one, which then completes. */
 static void overtake(const struct stint_status *t, void *arg)
 {
-    (void)arg;
-    freeReplyObject(redisCommand(
-        redis, "FCALL stint_requeue_task 1 {stint:main} 1 0 %s 0", t->id));
-    run_one("main", t->id);
+    (void)t;
+    freeReplyObject(
+        redisCommand(redis, "FCALL stint_stop_task 1 {stint:main} 1 0 first"));
+    freeReplyObject(
+        redisCommand(redis, "FCALL stint_requeue_task 1 {stint:main} 1 0 %s 0",
+                     (char *)arg));
+    run_one("main", arg);
 }
 
 TEST(test_a_requeue_of_many_that_is_overtaken)
 {
-    add("{'function':'f','id':'p'}");
+    struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+    struct stint_acted acted = STINT_ACTED_INIT;
+    char *cursor, *next, id[] = "second";
+    add("{'function':'f','id':'first'}");
+    add("{'function':'f','id':'second'}");
     queue_batch();
-    run_one("main", "p");
-    for (int i = 0; i < 4; i++) {
-        struct stint_search_options filter = FILTER(.status = "STOPPED");
-        struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
-        struct stint_acted acted = STINT_ACTED_INIT;
-        char *cursor, id[] = {(char)('a' + i), '\0'};
-        add("{'function':'f','id':'%s'%s}", id,
-            i % 2 ? ",'depends_on':['p']" : "");
-        queue_batch();
-        freeReplyObject(redisCommand(
-            redis, "FCALL stint_stop_task 1 {stint:main} 1 0 %s", id));
-        o.action = "requeue";
-        o.filter = &filter;
-        o.dependents = i / 2;
-        o.on_found = overtake;
-        assert_int_equal(stint_act(s, &o, &acted, &cursor, &err), 0);
-        assert_null(cursor);
-        assert_int_equal(acted.failed, 1);
-        assert_string_equal(status("main", id), "COMPLETED");
-    }
+    assert_int_equal(act("stop", FILTER(.group = "main"), 0).done, 2);
+    o.action = "requeue";
+    o.filter = &FILTER(.status = "STOPPED");
+    o.limit = 1;
+    o.on_found = overtake;
+    o.arg = id;
+    assert_int_equal(stint_act(s, &o, &acted, &cursor, &err), 0);
+    o.cursor = cursor;
+    assert_int_equal(stint_act(s, &o, &acted, &next, &err), 0);
+    free(cursor);
+    assert_null(next);
+    assert_int_equal(acted.done, 0);
+    assert_string_equal(status("main", id), "COMPLETED");
 }
 
-static void complete_late(const struct stint_status *t, void *arg)
-{
-    (void)arg;
-    assert_string_equal(t->id, "a");
-    freeReplyObject(redisCommand(redis, "BLPOP nothing 0.01"));
-    run_one("main", "late");
-}
-
-TEST(test_a_requeue_of_all_leaves_what_completes_meanwhile)
+TEST(test_a_requeue_leaves_what_completes_meanwhile)
 {
     struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
-    char *cursor;
+    char *cursor, *next;
     add("{'function':'f','id':'a'}");
     queue_batch();
     run_one("main", "a");
+    o.action = "requeue";
+    o.filter = &FILTER(.status = "COMPLETED");
+    o.limit = 1;
+    assert_int_equal(stint_act(s, &o, NULL, &cursor, &err), 0);
+    run_one("main", "a");
     add("{'function':'f','id':'late'}");
     queue_batch();
-    o.action = "requeue";
-    o.on_found = complete_late;
-    assert_int_equal(stint_act(s, &o, NULL, &cursor, &err), 0);
-    assert_null(cursor);
-    assert_string_equal(status("main", "a"), "QUEUED");
+    run_one("main", "late");
+    o.cursor = cursor;
+    assert_int_equal(stint_act(s, &o, NULL, &next, &err), 0);
+    free(cursor);
+    assert_null(next);
+    assert_string_equal(status("main", "a"), "COMPLETED");
     assert_string_equal(status("main", "late"), "COMPLETED");
 }
 
@@ -655,6 +655,7 @@ TEST(test_tasks_that_move_are_not_missed)
         add("{'function':'f','id':'t%d','limits':['api']}", i);
     queue_batch();
     o.action = "disable";
+    o.filter = &FILTER(.group = "main");
     o.limit = 20;
     do {
         o.cursor = cursor;
@@ -687,6 +688,7 @@ TEST(test_a_key_is_requeued_in_its_order)
     queue_batch();
     assert_int_equal(act("stop", FILTER(.group = "main"), 0).done, 60);
     o.action = "requeue";
+    o.filter = &FILTER(.status = "STOPPED");
     o.limit = 10;
     do {
         o.cursor = cursor;
@@ -711,7 +713,7 @@ TEST(test_dependents_are_requeued_in_their_order)
     struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
     char *cursor = NULL;
     o.action = "requeue";
-    o.filter = &FILTER(.id = "p");
+    o.filter = &FILTER(.id = "p", .status = "STOPPED");
     o.dependents = 1;
     assert_int_equal(stint_act(s, &o, NULL, &cursor, &err), 0);
     redisReply *r = redisCommand(redis, "ZRANGE {stint:main}:waiting 0 -1");
@@ -802,25 +804,6 @@ TEST(test_a_key_is_enabled_in_its_order)
     assert_int_equal(taken.n, 300);
 }
 
-/* The client that was disabling them has died after the first ten. */
-TEST(test_enabling_takes_back_half_a_change)
-{
-    queue_key();
-    taken.n = 0;
-    for (int i = 0; i < 300; i++)
-        freeReplyObject(redisCommand(redis,
-                                     "FCALL stint_postpone_task 1 {stint:main} "
-                                     "1 0 t%d 9000000000000 line",
-                                     i));
-    for (int i = 0; i < 10; i++)
-        freeReplyObject(redisCommand(
-            redis, "FCALL stint_disable_task 1 {stint:main} 1 0 t%d", i * 7));
-    act_beside_a_worker("enable", NULL);
-    while (run_next())
-        continue;
-    assert_int_equal(taken.n, 300);
-}
-
 /* Requeues all stopped and failed tasks, in steps of `limit`. */
 static struct stint_acted requeue_ended(size_t limit)
 {
@@ -894,7 +877,8 @@ TEST(test_a_requeued_ancestor_counts_once)
     add("{'function':'f','id':'c','depends_on':['p']}");
     queue_batch();
     assert_int_equal(stint_stop_task(s, "main", "p", &err), 0);
-    assert_int_equal(act("requeue", FILTER(.group = "main"), 0).done, 2);
+    assert_int_equal(act("requeue", FILTER(.status = "FAILED,STOPPED"), 0).done,
+                     2);
 }
 
 static void on_requeued(const struct stint_requeued *t, void *arg)
@@ -919,8 +903,8 @@ TEST(test_a_callback_waits_for_members_that_are_requeued_behind_it)
         assert_string_equal(status("main", "then"), "FAILED");
         taken.n = 0;
         if (i == 0)
-            assert_int_equal(act("requeue", FILTER(.group = "main"), 1).done,
-                             2);
+            assert_int_equal(
+                act("requeue", FILTER(.status = "FAILED,STOPPED"), 1).done, 2);
         else
             assert_int_equal(stint_requeue_tasks(s, "main", ids, 2, 0,
                                                  on_requeued, NULL, &err),

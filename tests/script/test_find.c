@@ -127,9 +127,7 @@ TEST(test_wrong_options)
     const struct stint_search_options wrong[] = {
         OPTIONS(.status = "QUEUED,FOO"),
         OPTIONS(.group = "a b"),
-        OPTIONS(.function = "a b"),
-        OPTIONS(.id = "a b"),
-        OPTIONS(.tag = "ü"),
+        OPTIONS(.tag = ""),
         OPTIONS(.text = big),
         OPTIONS(.from = "soon"),
         OPTIONS(.until = "1x"),
@@ -405,7 +403,7 @@ TEST(test_none_is_missed)
     assert_int_equal(a.done, 1200);
     assert_int_equal(a.failed, 0);
     assert_int_equal(n_of(OPTIONS(.status = "STOPPED")), 1200);
-    a = ACT("requeue", odd, .limit = 70);
+    a = ACT("requeue", OPTIONS(.tag = "odd", .status = "STOPPED"), .limit = 70);
     assert_int_equal(a.done, 1200);
     assert_int_equal(n_of(OPTIONS(.status = "QUEUED", .until = "+1m")), 1200);
     a = ACT("priority", odd, .priority = 2, .limit = 100);
@@ -484,7 +482,7 @@ TEST(test_some_fail)
     assert_int_equal(a.matched, 2);
     assert_int_equal(a.done, 1);
     assert_int_equal(a.failed, 1);
-    snprintf(wanted, sizeof(wanted), "p 0;c %d;", STINT_STATE);
+    snprintf(wanted, sizeof(wanted), "c %d;p 0;", STINT_STATE);
     assert_string_equal(told, wanted);
 }
 

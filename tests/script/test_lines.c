@@ -225,8 +225,8 @@ TEST(test_no_task_passes_a_doomed_one)
     limit("one", "1");
     queue_backlog("limit=one");
     rules_queue("g", "limit=one limit=x");
-    EXPECT("OK", "postpone_task", "e", "1000000000900", "doom");
-    EXPECT("OK", "postpone_task", "d", "1000000000900", "line");
+    DOOM("e");
+    DOOM("d");
     run_in_order("f");
     assert_non_null(
         strstr(why_of("g"), "is about to be stopped, deleted or disabled"));
@@ -234,7 +234,8 @@ TEST(test_no_task_passes_a_doomed_one)
         strstr(why_of("e"), "is about to be stopped, deleted or disabled"));
     ASK("stop_task", "e");
     TAKES("");
-    rules_now += 900; /* the caller has died */
+    rules_now += 5000; /* the caller has died */
+    REDIS("1", "DEL {stint:main}:hold:7");
     run_in_order("d c b a g");
     nothing_is_left();
 }
@@ -246,17 +247,6 @@ TEST(test_a_disabled_task_keeps_its_turn)
     for (char id[] = "f"; *id >= 'a'; --*id)
         ASK("disable_task", id);
     REDIS("f e d c b a", "ZRANGE {stint:main}:held 0 -1");
-    nothing_is_left();
-}
-
-TEST(test_enabling_frees_a_doomed_task)
-{
-    limit("one", "1");
-    queue_backlog("limit=one");
-    EXPECT("OK", "postpone_task", "e", "1000000600000", "line");
-    run_in_order("f");
-    ASK("enable_task", "e");
-    run_in_order("e d c b a");
     nothing_is_left();
 }
 
@@ -346,7 +336,7 @@ TEST(test_a_task_that_moves_back_lets_the_next_one_pass)
     rules_now += 20;
     ASK("set_limit", "y", "paused", "1");
     TAKES("");
-    EXPECT("OK", "postpone_task", "a", "1000009000000");
+    EXPECT("OK", "disable_task", "a");
     TAKES("b");
 }
 

@@ -32,6 +32,8 @@ static struct stint_task_options queued = STINT_TASK_OPTIONS_INIT;
 static stint_task *named; /* with an id of its own */
 static struct stint_list_options listed = STINT_LIST_OPTIONS_INIT;
 static struct stint_search_options searched = STINT_SEARCH_OPTIONS_INIT;
+static const struct stint_search_options everything = {
+    .size = sizeof(everything), .from = "0"};
 static struct stint_act_options changed = STINT_ACT_OPTIONS_INIT;
 static struct stint_acted acted = STINT_ACTED_INIT;
 static struct stint_command_options told = STINT_COMMAND_OPTIONS_INIT;
@@ -610,7 +612,7 @@ TEST(a_struct_without_its_size_is_refused)
             fail_msg("%s without %s: %s", sized[i].name, sized[i].init,
                      fails ? err.text : "went well");
     }
-    changed.filter = NULL;
+    changed.filter = &everything;
 }
 
 static void headers_read(const char *name)
@@ -802,6 +804,7 @@ static int setup(void **state)
     queued.group_name = "g";
     queued.start_time = "+1h";
     changed.action = "stop";
+    changed.filter = &everything;
     changed.dry_run = 1;
     repair.is_dry = 1;
     cron.expression = "@daily";

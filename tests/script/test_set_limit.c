@@ -459,7 +459,7 @@ TEST(test_meets_the_other_rules)
     EXPECT("OK", "requeue_task", "l", "0");
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "l");
     rules_queue("x", "limit=api");
-    EXPECT("OK", "postpone_task", "x", "1000009000000");
+    EXPECT("OK", "disable_task", "x");
     assert_string_equal(next_of("l", 9), "");
     /* A pause of the group is none of the limit's business. */
     rules_queue("y", "limit=api");

@@ -596,7 +596,7 @@ TEST(test_a_requeue_forgets_that_a_bulk_stop_has_postponed_it)
     flow_queue("main", "k", flow_call("k"));
     join("main", "k");
     PAUSES();
-    EXPECT("OK", "postpone_task", "a", "9000000000000", "doom");
+    DOOM("a");
     EXPECT("STOPPED", "stop_task", "a");
     REQUEUES("0");
     TAKES("a");
@@ -694,14 +694,13 @@ TEST(test_a_bulk_change_leaves_a_running_workflow_alone)
     flow_start("");
     flow_queue("main", "k", flow_call("c"));
     STEP_OK("await_children", "c", "", "", "main/k");
-    const char *later = rules_text("%lld", (long long)(rules_now + HOUR));
-    ASSERT_NO_WRITE(
-        EXPECT_START("-STATE", "postpone_task", "a", later, "doom"));
+    DOOM("a");
+    assert_string_equal(rules_field("a", "doomed"), "");
     PAUSES();
-    EXPECT("OK", "postpone_task", "a", later, "doom");
+    DOOM("a");
     EXPECT("STOPPED", "stop_task", "k");
     TAKES(""); /* It does not get to react to the stop of its child. */
-    EXPECT("STOPPED", "stop_task", "a");
+    assert_string_equal(rules_status("a"), "STOPPED");
 }
 
 TEST(test_an_open_breaker_spares_the_step)

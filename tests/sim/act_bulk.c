@@ -8,6 +8,15 @@
 #include "sim_client.h"
 #include "task/task_kind.h"
 
+static void task_ignore(const char *group, const char *id,
+                        const struct stint_err *why, void *arg)
+{
+    (void)group;
+    (void)id;
+    (void)why;
+    (void)arg;
+}
+
 /* Step by step to the end. 1: each was done. */
 static int bulk_run(struct sim_client *c, struct stint_act_options *o)
 {
@@ -44,6 +53,8 @@ void act_bulk(struct sim_client *c)
     o.priority = (int)dice_between(&c->dice, -3, 3);
     o.limit = (size_t)dice_between(&c->dice, 1, 6);
     o.filter = &f;
+    o.on_task = task_ignore; /* The checker needs to be told of each task. */
+    f.from = "0";
     f.function = functions[dice_random(&c->dice, 4)];
     f.group = named >= 0 ? sim_groups[named] : NULL;
     f.scan = (size_t)dice_between(&c->dice, 1, 12);
@@ -51,6 +62,8 @@ void act_bulk(struct sim_client *c)
         f.status = "QUEUED"; /* as a purge does it */
     else if (strcmp(o.action, "requeue") != 0 && dice_chance(&c->dice, 300))
         f.kind = task_kinds[dice_random(&c->dice, TASK_KINDS)];
+    else if (strcmp(o.action, "requeue") == 0 && o.limit % 2 == 0)
+        f.status = "COMPLETED,FAILED,TIMEOUT,STOPPED,EXPIRED";
     c->removal = sim_removal_begin(s, named, &o);
     sim_removal_end(s, c->removal, bulk_run(c, &o));
     c->removal = NULL;

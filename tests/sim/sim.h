@@ -548,8 +548,9 @@ struct sim {
     int64_t end_ms;       /* when the faults are over */
     int64_t late_ms;      /* when a call of a dead connection last came */
     int64_t postponed_ms; /* a bulk change held up a task until then */
-    int64_t tidy_ms;      /* since then all tasks are stopped; 0: not yet */
-    int64_t excuse_ms;    /* faults of Redis explain all until then */
+    int64_t acted_ms;  /* of the last call of such a change, by Redis's clock */
+    int64_t tidy_ms;   /* since then all tasks are stopped; 0: not yet */
+    int64_t excuse_ms; /* faults of Redis explain all until then */
 
     struct sim_store *client_store;
     struct learnt *learnt;      /* by clients; owned */
@@ -689,7 +690,26 @@ struct sim_call_view {
     int argc;
     const char *const *argv; /* argv[0] is ARGV[3] */
     const redisReply *reply;
+    int may_doom; /* It is a call of an action on many tasks. */
 };
+
+/* ---- sim_bulk.c ---- */
+#define SIM_DOOM_MS 5000 /* as in features/dooms.lua */
+/* The memory of a view that sim_bulk_show has rewritten. */
+struct sim_bulk {
+    const char *argv[5];
+    char reset[160];
+    redisReply reply, *words[2];
+};
+/* Lets the call change at most one task. argv and len begin where c->argv does. */
+void sim_bulk_limit(const struct sim_call_view *c, const char **argv,
+                    size_t *len);
+void sim_bulk_show(struct sim *s, struct sim_call_view *c, struct sim_bulk *b);
+/* Has the action with that mark a lease on the task's part? */
+int sim_is_doomed(struct sim *s, const struct sim_task *t, int64_t mark);
+/* May the task's line still wait because the task was doomed? */
+int sim_may_be_doomed(const struct sim *s, const struct sim_task *t);
+
 /* Returns 1 if anything changed. */
 int sim_check_call(struct sim *s, const struct sim_call_view *c,
                    const struct sim_look *look);
@@ -812,8 +832,10 @@ void sim_starve_begin(struct sim *s);
 struct sim_removal *sim_removal_begin(struct sim *s, int named,
                                       const struct stint_act_options *o);
 /* Its client sends that command. */
-void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
-                       const char *const *argv, const size_t *len);
+void sim_removal_sends(struct sim_removal *r, int argc,
+                       const char *const *argv);
+/* Redis has run a call of the change with that token. It has changed t, if any. */
+void sim_removal_hears(struct sim *s, int64_t token, const struct sim_task *t);
 void sim_removal_look(struct sim *s); /* after the records were read */
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done);
 void sim_removal_taken(struct sim *s, const struct sim_task *t);

@@ -76,7 +76,7 @@ static void client_call_store(struct store *base, int argc,
     *ask = (struct client_ask){c, fn, arg};
     c->n_asked++;
     if (c->removal != NULL)
-        sim_removal_sends(c->sim, c->removal, argc, argv, argv_len);
+        sim_removal_sends(c->removal, argc, argv);
     store_call(sim_store_base(c->sim->client_store), argc, argv, argv_len,
                client_on_reply, ask);
 }

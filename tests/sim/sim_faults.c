@@ -10,7 +10,7 @@
 #include "err.h"
 #include "sim.h"
 
-#define HOLD_MS       600000 /* as in requeue_task.lua */
+#define HOLD_MS       SIM_DOOM_MS
 #define SETTLE_MS_MAX 400000 /* simulated, after the last fault */
 #define LEAVE_MS_MAX  60000
 
@@ -320,7 +320,7 @@ static int64_t end_settles_from_ms(struct sim *s)
     for (int i = 0; i < s->n_tasks && s->back_at_ms != 0; i++) {
         const struct sim_task *t = &s->tasks[i];
         if (t->exists && t->ended == NULL && !t->is_to_stop &&
-            t->rec.doomed_ms > sim_redis_ms(s) && !sim_check_is_settled(s, t))
+            sim_may_be_doomed(s, t) && !sim_check_is_settled(s, t))
             s->postponed_ms = s->now_ms;
     }
     return s->postponed_ms > s->end_ms ? s->postponed_ms : s->end_ms;

@@ -299,7 +299,7 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
             waiting |= UINT64_C(1) << line;
             best[line] = MAX(best[line], priority);
         }
-        doomed |= (uint64_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
+        doomed |= (uint64_t)sim_may_be_doomed(s, t) << line;
         t->slot_ms = slot_ms;
         t->kept = line >> SIM_LIMITS;
     }

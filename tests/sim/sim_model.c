@@ -114,7 +114,8 @@ static void check_passed(const struct model *m, const struct sim_task *t)
     const struct sim_place *p = &t->place;
     if (p->due_ms > m->now_ms)
         sim_fail(m->s, "model: %s got its slots before it is due", t->id);
-    if (t->rec.doomed_ms > m->now_ms)
+    if (sim_is_doomed(m->s, t, t->before.doomed_ms) &&
+        t->rec.doomed_ms == t->before.doomed_ms)
         sim_fail(m->s, "model: %s got its slots, but is doomed", t->id);
     for (int k = 0; k < SIM_LIMITS; k++)
         if (has(p->names, k) && m->rules[k].running &&
@@ -137,7 +138,7 @@ static int has_own_reason(const struct model *m, const struct sim_task *t)
 {
     const struct sim_place *p = &t->place;
     if (p->stage == STAGE_PARKED || p->due_ms > m->now_ms ||
-        t->rec.doomed_ms > m->now_ms)
+        sim_may_be_doomed(m->s, t))
         return 1;
     for (int k = 0; k < SIM_LIMITS; k++)
         if (has(p->names, k) && !has_room(m, t, k, 0))

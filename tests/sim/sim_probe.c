@@ -75,7 +75,8 @@ static void probe_expect_tasks(struct sim *s, const struct sim_call_view *c,
         int is_there =
             look.task != NULL &&
             dict_find(&look.task->as.hash, t->id, strlen(t->id)) != NULL;
-        if (!is_there && strcmp(c->verb, "delete_task") != 0)
+        if (!is_there && strcmp(c->verb, "delete_task") != 0 &&
+            strcmp(c->verb, "change_tasks") != 0)
             sim_fail(s, "an error at command %d of %s loses %s", k, c->verb,
                      t->id);
     }

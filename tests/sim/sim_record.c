@@ -101,8 +101,8 @@ static void check_move(struct sim *s, const struct sim_call_view *c,
 {
     const char *from = t->before.status, *to = t->rec.status;
     int is_known = 0;
-    if (sim_limits_is_gate(t) || (strcmp(c->verb, "stop_task") == 0 &&
-                                  t->before.doomed_ms != 0 && *to == 'S'))
+    if (sim_limits_is_gate(t) ||
+        (t->before.doomed_ms != t->rec.doomed_ms && strcmp(from, to) == 0))
         return;
     /* A declaration gives a new key or an owner also to a task that has ended. It
      * changes a stopped schedule, which stays so. */
@@ -126,12 +126,13 @@ static void check_move(struct sim *s, const struct sim_call_view *c,
 
 /* Whoever ends a task may also change what waits for it: sim_family.c knows
  * whether rightly. */
-static int is_family(const struct sim_task *t)
+static int is_family(const struct sim_call_view *c, const struct sim_task *t)
 {
     return t->before.waits > 0 && strcmp(t->before.status, "QUEUED") == 0 &&
            (strcmp(t->rec.status, "QUEUED") == 0 ||
             strcmp(t->rec.status, "FAILED") == 0 ||
-            (strcmp(t->rec.status, "STOPPED") == 0 && t->rec.doomed_ms != 0));
+            (strcmp(t->rec.status, "STOPPED") == 0 &&
+             (t->before.doomed_ms != 0 || c->may_doom)));
 }
 
 /* A requeued task fails at once if a parent that was requeued with it has ended
@@ -482,8 +483,9 @@ static void check_early(struct sim *s, const struct sim_call_view *c,
 static void check_judged(struct sim *s, const struct sim_call_view *c,
                          struct sim_task *t)
 {
-    if (strcmp(c->verb, "report") == 0 && t->judged == NULL && !is_family(t) &&
-        !flow_child_is_moved(s, c, t) && !is_cast(t) && !sim_limits_is_gate(t))
+    if (strcmp(c->verb, "report") == 0 && t->judged == NULL &&
+        !is_family(c, t) && !flow_child_is_moved(s, c, t) && !is_cast(t) &&
+        !sim_limits_is_gate(t))
         sim_fail(s, "a report that was refused changed %s", t->id);
     if (t->judged != NULL)
         sim_judge_report(s, t, &t->before, t->judged, 0);
@@ -547,7 +549,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     sim_breaker_record(s, t, text);
     int stays = is_late_parent(c, t, text) || flow_child_is_moved(s, c, t);
     memcpy(t->text, text, len + 1);
-    if (!stays && !is_family(t) && !is_cast(t) && !fails_with_parent(c, t))
+    if (!stays && !is_family(c, t) && !is_cast(t) && !fails_with_parent(c, t))
         check_move(s, c, t);
     check_early(s, c, t);
     if (is_cast(t))

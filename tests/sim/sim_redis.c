@@ -272,6 +272,7 @@ static redisReply *redis_rules(struct sim *s, const char *who, int argc,
     snprintf(time_text, sizeof(time_text), "%" PRId64,
              s->server->m != NULL ? 0 : sim_redis_ms(s));
     memcpy(lens, len, (size_t)argc * sizeof(*lens));
+    sim_bulk_limit(&c, argv + 6, lens + 6);
     argv[5] = time_text;
     lens[5] = strlen(time_text);
     sim_server_set_now(s->server, sim_redis_ms(s));
@@ -299,6 +300,8 @@ static redisReply *redis_rules(struct sim *s, const char *who, int argc,
         redis_leader(s, &c);
     }
     s->n_calls++;
+    struct sim_bulk bulk;
+    sim_bulk_show(s, &c, &bulk);
     struct sim_look look = {0};
     if (c.group >= 0)
         sim_look_open(&look, s->server, c.key);

@@ -9,12 +9,13 @@
 #include "sim.h"
 
 struct removal_task {
-    int is_due;  /* it has matched so far, and is not changed yet */
-    int is_in;   /* it matched, was QUEUED, and is to be removed */
-    int waited;  /* for its parents */
-    int is_sent; /* the change has asked to stop or delete it */
-    int is_gone; /* it is STOPPED or deleted */
-    int is_ours; /* by the change, and not by somebody else before */
+    int is_due;   /* it has matched so far, and is not changed yet */
+    int is_in;    /* it matched, was QUEUED, and is to be removed */
+    int waited;   /* for its parents */
+    int is_sent;  /* the change has asked to stop or delete it */
+    int is_gone;  /* it is STOPPED or deleted */
+    int is_ours;  /* by the change, and not by somebody else before */
+    int is_swept; /* It was doomed, and STOPPED by the end of a parent. */
     int n_lives;
     int64_t edited;
     char text[SIM_RECORD_MAX]; /* its record */
@@ -23,7 +24,9 @@ struct removal_task {
 struct sim_removal {
     struct sim_removal *next; /* of those under way */
     const struct stint_act_options *o;
-    int64_t mark; /* of its last call of requeue_task, or 0 */
+    int64_t mark;     /* its token, or 0 */
+    int64_t heard_ms; /* when Redis has run its last call, or 0 */
+    int has_paused;   /* for so long that its lease may have ended */
     struct removal_task tasks[SIM_TASKS_MAX];
 };
 
@@ -55,7 +58,11 @@ static int is_due(const struct sim *s, const struct sim_removal *r,
                (is_live || r->o->filter->status == NULL);
     /* A task that was requeued may fail with its parent in the same call. */
     if (is_action(r, "requeue"))
-        return !is_live && (r->mark == 0 || t->rec.again != r->mark);
+        return !is_live && t->flow.caller == NULL &&
+               (r->o->filter->status != NULL ||
+                strcmp(t->ended, "FAILED") == 0 ||
+                strcmp(t->ended, "TIMEOUT") == 0) &&
+               (r->mark == 0 || t->rec.again != r->mark);
     return is_live &&
            ((is_action(r, "stop") && !t->rec.stopping) ||
             (is_action(r, "disable") && !t->rec.disabled) ||
@@ -102,15 +109,15 @@ static int removal_freed(const struct sim *s, const struct sim_removal *r,
                          const struct sim_task *t)
 {
     const struct removal_task *m = &r->tasks[t - s->tasks];
-    if (!m->is_in || !m->waited || is_another_life(m, t) || t->rec.waits > 0)
+    if (r->has_paused || !m->is_in || !m->waited || is_another_life(m, t) ||
+        t->rec.waits > 0)
         return 0;
     for (int i = 0; i < t->n_parents; i++) {
         const struct sim_task *p = t->parents[i];
         /* A doomed task is also STOPPED if its parent fails by itself. */
         const struct removal_task *of = &r->tasks[p - s->tasks];
         if (of->is_in && of->is_gone &&
-            (p->deleted || p->rec.doomed_ms == 0 ? of->is_ours
-                                                 : removal_freed(s, r, p)))
+            (of->is_swept ? removal_freed(s, r, p) : of->is_ours))
             return 1;
     }
     return 0;
@@ -130,24 +137,31 @@ void sim_removal_taken(struct sim *s, const struct sim_task *t)
     }
 }
 
-void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
-                       const char *const *argv, const size_t *len)
+void sim_removal_sends(struct sim_removal *r, int argc, const char *const *argv)
 {
-    enum { VERB = 1, ID = 6, MARK = 8 };
-    if (argc > MARK && strcmp(argv[VERB], "stint_requeue_task") == 0)
-        r->mark = strtoll(argv[MARK], NULL, 10);
-    if (argc <= ID || (strcmp(argv[VERB], "stint_stop_task") != 0 &&
-                       strcmp(argv[VERB], "stint_delete_task") != 0))
-        return;
-    for (int i = 0; i < s->n_tasks; i++)
-        r->tasks[i].is_sent |= strlen(s->tasks[i].id) == len[ID] &&
-                               memcmp(s->tasks[i].id, argv[ID], len[ID]) == 0;
+    for (int i = 0; i + 1 < argc; i++)
+        if (strcmp(argv[i], "token") == 0)
+            r->mark = strtoll(argv[i + 1], NULL, 10);
+}
+
+void sim_removal_hears(struct sim *s, int64_t token, const struct sim_task *t)
+{
+    for (struct sim_removal *r = s->removals; r != NULL; r = r->next) {
+        if (r->mark != token)
+            continue;
+        r->heard_ms = sim_redis_ms(s);
+        if (t != NULL)
+            r->tasks[t - s->tasks].is_sent = 1;
+    }
 }
 
 static void removal_follow(const struct sim *s, struct sim_removal *r,
                            struct removal_task *m, const struct sim_task *t)
 {
     m->is_due = m->is_due && is_due(s, r, t);
+    m->is_swept = m->is_gone ? m->is_swept
+                             : !m->is_sent && t->before.waits > 0 &&
+                                   t->before.doomed_ms == r->mark;
     m->is_ours = m->is_gone ? m->is_ours : m->is_sent;
     m->is_gone =
         t->deleted || (t->ended != NULL && strcmp(t->ended, "STOPPED") == 0);
@@ -155,14 +169,17 @@ static void removal_follow(const struct sim *s, struct sim_removal *r,
 
 void sim_removal_look(struct sim *s)
 {
-    for (struct sim_removal *r = s->removals; r != NULL; r = r->next)
+    for (struct sim_removal *r = s->removals; r != NULL; r = r->next) {
+        r->has_paused |= r->heard_ms != 0 &&
+                         llabs(sim_redis_ms(s) - r->heard_ms) > SIM_DOOM_MS / 4;
         for (int i = 0; i < s->n_tasks; i++)
             removal_follow(s, r, &r->tasks[i], &s->tasks[i]);
+    }
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
         if (t->changed == s->n_calls && t->before.waits > 0 &&
-            t->before.doomed_ms > sim_redis_ms(s) &&
-            strcmp(t->rec.status, "FAILED") == 0)
+            strcmp(t->rec.status, "FAILED") == 0 &&
+            sim_is_doomed(s, t, t->before.doomed_ms))
             sim_fail(s, "%s was to be stopped, and is FAILED", t->id);
     }
 }

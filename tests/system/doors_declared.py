@@ -58,7 +58,7 @@ def options_declared():
         word = call.command.split()[0]
         for command in words.get(word, [word]):
             own = names if command == "requeue-task" or call.name != "act" \
-                else names - {"reset", "dependents", "skip_lone_children"}
+                else names - {"reset", "dependents"}
             declared.setdefault(command, set()).update(own - {"filter"})
     return declared
 

@@ -291,7 +291,7 @@ def act(group, action, **request):
     every = list(pages("act", group, action=action, **request))
     if "id" in request:
         return every[-1]
-    names = ("done", "failed", "needed", "left_by_number")
+    names = ("done", "failed", "needed", "lone_children")
     sums = {name: sum(page.get(name, 0) for page in every) for name in
             (("matched", *names) if request.get("dry_run") else names)}
     return {name: n for name, n in sums.items() if n}
@@ -494,8 +494,6 @@ class Act(unittest.TestCase):
             add("r", id=id, depends_on=ids[i - 1:i])
         fail("r", "no")
         self.assertEqual(set(statuses("r").values()), {"FAILED"})
-        self.assertEqual(act("r", "requeue", filter={"id": "t4"}),
-                         {"failed": 1})
         failed = {"status": "FAILED"}
         self.assertEqual(act("r", "requeue", filter=failed, dry_run=True),
                          {"matched": 6})
@@ -528,7 +526,7 @@ class Act(unittest.TestCase):
                              {"done": 30}, action)
         act("o", "delete", id="order-1")
         self.assertEqual(act("o", "delete", filter={"id": "order-1"}),
-                         {"left_by_number": 10})
+                         {})
         self.assertEqual(act("o", "delete", filter={"id": "order-2"}),
                          {"done": 1})
 

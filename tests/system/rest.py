@@ -449,7 +449,8 @@ def copied_and_requeued():
     for route, body in (
             ("requeue", {"ids": ["main/heir", "orig"]}),
             ("requeue", {"ids": ["orig"], "dependents": True}),
-            ("actions", {"action": "requeue", "filter": {"id": "orig"},
+            ("actions", {"action": "requeue",
+                         "filter": {"id": "orig", "status": "STOPPED"},
                          "dependents": True})):
         c.post(f"{path}/stop")
         same("both", 2, c.post(f"{API}/tasks/{route}", body)["done"])
@@ -617,9 +618,7 @@ def actions(good):
                 return total, calls
     bulk = {"group_name": "bulk"}
     odd = {"group_name": "bulk", "tag": "odd"}
-    a = c.post(url, {"action": "delete", "filter": dict(bulk, until=3600)})
-    same("a number that is meant as a distance", "until: 3600 means",
-         a["warning"][:17])
+    c.post(url, {"action": "delete", "filter": dict(bulk, until=3600)}, 400)
     for body, field in [
             ({}, "action"), ({"action": "x", "filter": {}}, "action"),
             ({"action": "stop"}, "filter"),
@@ -653,16 +652,16 @@ def actions(good):
     check(calls > 5, "in steps")
     same("left", good - n, c.get(f"{API}/groups/bulk")["queued"])
     c.post(url, {"action": "stop", "filter": dict(odd, status="STOPPED")}, 400)
-    few = dict(bulk, id="b11", status="STOPPED")
+    few = dict(bulk, id_prefix="b11", status="STOPPED")
     total, _ = steps(action="requeue", filter=few)
     check(total["done"] > 0 and total["failed"] == 0, total)
-    total, _ = steps(action="disable", filter=dict(bulk, id="b22"))
+    total, _ = steps(action="disable", filter=dict(bulk, id_prefix="b22"))
     check(total["done"] > 0, total)
     check(c.get(f"{API}/groups/bulk")["disabled"] == total["done"])
     for action in ("enable", "run-now"):
-        total, _ = steps(action=action, filter=dict(bulk, id="b22"))
+        total, _ = steps(action=action, filter=dict(bulk, id_prefix="b22"))
         check(total["done"] > 0 and total["failed"] == 0, action, total)
-    total, _ = steps(action="priority", filter=dict(bulk, id="b22"),
+    total, _ = steps(action="priority", filter=dict(bulk, id_prefix="b22"),
                      priority=9)
     same("priority", 9, c.get(f"{API}/tasks/b22?group_name=bulk")["priority"])
     left = c.get(f"{API}/groups/bulk")["queued"]

@@ -146,7 +146,7 @@ order = ["t%d" % (i * 7 % 12) for i in range(12)]
 c.queue_tasks([add(id, batch="py", limits=["one"], start_time="+1h") for id in order])
 c.queue_tasks([add("c0", start_time="+1h"),
                *(add("c%d" % (i + 1), depends_on=["c%d" % i]) for i in range(9))])
-print(c.act("stop", group="python")["done"], c.act("requeue", group="python")["done"])
+print(c.act("stop", group="python")["done"], c.act("requeue", group="python", status="STOPPED")["done"])
 END
 cat >changes.mjs <<END
 import {Client} from '$root/client/node/index.js';
@@ -163,7 +163,7 @@ await c.queueTasks(count(12, (i) =>
 await c.queueTasks([add('c0', {start_time: '+1h'}),
                     ...count(9, (i) => add('c' + (i + 1), {depends_on: ['c' + i]}))]);
 console.log((await c.act('stop', {group: 'node'})).done,
-            (await c.act('requeue', {group: 'node'})).done);
+            (await c.act('requeue', {group: 'node', status: 'STOPPED'})).done);
 await c.close();
 END
 cat >worker.json <<'END'

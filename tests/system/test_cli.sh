@@ -34,7 +34,8 @@ contains "brings a warning" "more than ten years before or after now" "$errout"
 exits "away with both" 0 "$STINT" delete-task past far
 exits "an id" 0 "$STINT" queue-task f --id user-anna --group-name ids
 exits "its beginning" 0 "$STINT" delete-task --matching --id user-ann --group-name ids --yes
-contains "is named as one" "no task has the id user-ann, so --id matches" "$errout"
+contains "is not that id" "0 tasks deleted" "$out"
+exits "but a prefix" 0 "$STINT" delete-task --matching --id-prefix user-ann --yes
 exits "an option of BullMQ" 2 "$STINT" limit api --concurrency 3
 contains "gets ours" "the nearest is --running" "$errout"
 exits "unknown option" 2 "$STINT" queue-task hello --colour red

@@ -23,10 +23,10 @@ equal "and mean that" 5138-11-16T09:46:39.000Z "$(field stop_time old)"
 exits "null as the data of a signal" 2 "$STINT" signal old --data null
 contains "is refused" "must not be null" "$errout"
 
-exits "an empty filter that destroys nothing" 0 \
+exits "an empty filter that destroys nothing" 2 \
     "$STINT" disable-task --matching --function braces --tag "" --yes
-contains "brings a warning" "--tag has no value" "$errout"
-exits "but not as the only one" 2 "$STINT" enable-task --matching --tag "" --yes
+contains "is refused" "--tag has no value" "$errout"
+exits "also as the only one" 2 "$STINT" enable-task --matching --tag "" --yes
 
 broker main
 # act ACTION: prints the answer to a request with empty fields in its filter.
@@ -36,12 +36,12 @@ act() {
              "error": null, "scheduled": false}}' "$url/api/v1/tasks/actions"
 }
 contains "HTTP refuses empty fields for delete" "has no value" "$(act delete)"
-contains "and ignores them for enable" '"done":1' "$(act enable)"
+contains "and for enable" "has no value" "$(act enable)"
 for route in "" /autoscale /events/stream; do
     head=$(curl -s -I "$url/api/v1$route?_=1")
     contains "HTTP refuses an unknown parameter of /api/v1$route" "400 Bad" "$head"
 done
-contains "HTTP warns of the filter {}" "Stint-Warning: the filter is empty" "$(
+contains "HTTP refuses the filter {}" "filter: is empty" "$(
     curl -s -i -H 'Content-Type: application/json' "$url/api/v1/tasks/actions" \
         -d '{"action": "stop", "filter": {}, "dry_run": true}')"
 equal "HTTP refuses a small number as a time" 400 \

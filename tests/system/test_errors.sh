@@ -44,8 +44,13 @@ until_true 10 "only these three fail again" failed_again
 exits "they are deleted" 0 "$STINT" delete-task --matching "${these[@]}" --yes
 equal "the others stay" "1 1" "$(counts)"
 exits "a task that completes" 0 "$STINT" queue-task fine --id fine --wait
-exits "a requeue without a status" 0 "$STINT" requeue-task --matching --all --dry-run
-contains "warns" "also matches COMPLETED tasks, such as fine" "$errout"
+exits "a requeue without a status" 0 "$STINT" requeue-task --matching --function fine --dry-run
+contains "leaves it out" "0 tasks would be" "$out"
+exits "a task that expires after a failed run" 1 "$STINT" queue-task "${these[1]}" --id late \
+    --retry-failed -1 --retry-delay 600 --stop-time +3s --wait
+exits "is requeued without a status" 0 "$STINT" requeue-task --matching --id late --dry-run
+contains "as a failed one" "1 task would be" "$out"
+exits "and deleted" 0 "$STINT" delete-task late
 
 # ---- Alerts --------------------------------------------------------------------
 

@@ -37,10 +37,11 @@ finds "by time" "b c" --from +30m
 finds "what is scheduled" "c" --scheduled
 finds "of several states" "a b c" --status queued,failed
 finds "none" "" --text nosuch
+finds "none by a tag that no task can have" "" --tag a,b
 exits "a tag is shown" 0 "$STINT" task-status a --json
 contains "as JSON" '"tags":["x","y/z"]' "$(tr -d ' \n' <"$tmp/out")"
-for wrong in "--status FOO" "--tag a,b" "--from soon" "--cursor x" \
-    "--group a/b" "--page --limit 0" "--id a/b"; do
+for wrong in "--status FOO" "--from soon" "--cursor x" \
+    "--group a/b" "--page --limit 0"; do
     # shellcheck disable=SC2086
     exits "list $wrong" 2 "$STINT" list $wrong
 done
@@ -73,9 +74,8 @@ contains "which is said" "it is disabled" "$errout"
 # ---- Changing all that fit ----------------------------------------------------------
 
 for i in 1 2 3 4 5; do queue many --id "m$i" --tag m --start-time +1h; done
-exits "a filter twice" 0 "$STINT" stop-task --matching --tag m --tag nobody --yes
-contains "warns" "only the last --tag counts" "$errout"
-contains "and takes the last" "0 tasks" "$out"
+exits "a filter twice" 2 "$STINT" stop-task --matching --tag m --tag nobody --yes
+contains "is refused" "--tag is given twice" "$errout"
 exits "without a filter" 2 "$STINT" stop-task --matching --yes
 exits "with ids, too" 2 "$STINT" stop-task a --matching --tag m --yes
 exits "a filter without --matching" 2 "$STINT" stop-task a --tag m
@@ -90,8 +90,8 @@ done
 exits "an empty filter" 2 "$STINT" delete-task --matching --tag "" --yes
 contains "is named" "--tag has no value" "$errout"
 exits "an empty URL" 2 "$STINT" delete-task --matching --tag m --url "" --yes
-exits "a list with one" 0 "$STINT" list --tag ""
-contains "warns" "--tag has no value" "$errout"
+exits "a list with one" 2 "$STINT" list --tag ""
+contains "is refused" "--tag has no value" "$errout"
 exits "nobody to ask" 2 "$STINT" stop-task --matching --tag m
 contains "what to say" "--yes" "$errout"
 exits "only count" 0 "$STINT" stop-task --matching --tag m --dry-run
@@ -108,15 +108,12 @@ exits "priority" 0 "$STINT" set-priority 4 --matching --tag m --yes
 exits "disable" 0 "$STINT" disable-task --matching --tag m --group main --yes
 equal "all" 6 "$("$STINT" stats --json --group main | json_field disabled)"
 exits "enable" 0 "$STINT" enable-task --matching --tag m --yes
-exits "delete" 0 "$STINT" delete-task --matching --id m --yes
+exits "delete" 0 "$STINT" delete-task --matching --id-prefix m --yes
 finds "they are gone" "" --tag m
-exits "a numbered task" 0 "$STINT" queue-task nap --id order-10 --tag n
-exits "and another" 0 "$STINT" queue-task nap --id order-1-copy --tag n
-exits "a part of a number" 0 "$STINT" delete-task --matching --id order-1 --yes --json
-contains "warns" "--id ends within a number of 1 " "$errout"
-contains "and counts" '"left_by_number":1,"matched":1,"done":1' "$out"
-finds "the beginning of its number leaves it" order-10 --tag n
-exits "the beginning of its id" 0 "$STINT" delete-task --matching --id order- --yes
+queue nap --id remind-anna --tag n
+exits "an id that no task has" 0 "$STINT" delete-task --matching --id remind-ann --yes
+finds "takes no longer id" remind-anna --tag n
+exits "the beginning of its id" 0 "$STINT" delete-task --matching --id-prefix remind-ann --yes
 finds "takes it" "" --tag n
 if have script; then
     asked() { # ANSWER
@@ -163,8 +160,11 @@ exits "nobody to ask" 2 "$STINT" group main --purge
 exits "count" 0 "$STINT" group main --purge --status COMPLETED --dry-run
 contains "how many" "3 tasks would be deleted" "$out"
 exits "purge" 0 "$STINT" group main --purge --status COMPLETED,FAILED --yes
+queue bye --id yearly --cronline '0 3 1 1 *'
 exits "what is queued" 0 "$STINT" group main --purge --yes
-finds "of this group only" "c"
+finds "of this group only, and no schedule" "yearly c"
+exits "unless its kind is named" 0 "$STINT" group main --purge --kind schedule --yes
+finds "then it is gone" "c"
 exits "not what runs" 2 "$STINT" group main --purge --status RUNNING --yes
 
 # ---- Long errors, wide terminals -----------------------------------------------

@@ -96,25 +96,22 @@ all="4 due 1 later 1 waiting 1 paused 2 retrying 1 schedule 1 disabled"
 broker b
 equal "HTTP counts" "$all" "$(get /kinds | counts)"
 equal "and lists" "['paused']" "$(get '/tasks?kind=paused' | of '[t["kind"] for t in j["tasks"]]')"
-equal "its purge counts" "$all" "$(purge main '{"dry_run": true}' | counts)"
+plain="4 due 1 later 1 waiting 2 retrying"
+equal "its purge counts" "$plain" "$(purge main '{"dry_run": true}' | counts)"
 equal "also one function" "1 later" \
     "$(purge main '{"dry_run": true, "kind": "later,paused", "function": "send"}' | counts)"
 for filter in kind function; do
     equal "HTTP refuses an empty $filter" 400 "$(purge main "{\"$filter\": \"\"}" | of 'j["status"]')"
     exits "so does the command" 2 "$STINT" group main --purge "--$filter" "" --yes
 done
-equal "a dry run counts" "$all" "$("$STINT" group main --purge --dry-run --json | counts)"
+equal "a dry run counts" "$plain" "$("$STINT" group main --purge --dry-run --json | counts)"
 exits "two functions" 2 "$STINT" group main --purge --function send --function asks --yes
 exits "a kind without a purge" 2 "$STINT" group main --kind due
 
-if have script; then
-    answer() { printf '%s\n' "$@" | script -qec "$STINT group main --purge" /dev/null; }
-    contains "a terminal asks" "1 paused, 1 schedule, 1 disabled. Delete these" "$(answer y n)"
-    contains "no keeps them" "8 tasks deleted: 4 due, 1 later, 1 waiting, 2 retrying" "$(answer n y)"
-    equal "and only them" "disabled paused schedule" "$(ids)"
-fi
-S group main --purge --yes
-equal "without a kind, all go" "" "$(ids)"
+contains "a purge counts what it leaves" '"skipped":3' "$("$STINT" group main --purge --yes --json)"
+equal "schedules and workflows stay, even if they are disabled" "disabled paused schedule" "$(ids)"
+S group main --purge --kind disabled,paused,schedule --yes
+equal "unless their kinds are named" "" "$(ids)"
 
 # ---- The tasks that are kept ---------------------------------------------------------
 
@@ -126,7 +123,7 @@ many 1000 '"id":"kept-&","function":"kept","group_name":"kept"'
 S queue-task kept --group-name kept --id stays --disabled
 S queue-task kept --group-name kept --depends-on kept-1
 equal "all that waits is queued" "1002 queued True complete" "$(kept)"
-S stop-task --matching --group kept --id kept- --yes
+S stop-task --matching --group kept --id-prefix kept- --yes
 equal "ended tasks, over several calls" "1 queued 1 failed 1000 stopped True complete" "$(kept)"
 S delete-task kept/kept-2
 S requeue-task kept/kept-3

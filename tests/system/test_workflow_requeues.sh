@@ -8,38 +8,38 @@
 with_python_workflows
 
 cat >requeue.py <<'END'
-import json, os, sys, stint
-print(json.dumps(stint.Client().act("requeue", status=os.environ["STATUS"], skip_lone_children=bool(sys.argv[1]))))
+import json, os, stint
+print(json.dumps(stint.Client().act("requeue", status=os.environ["STATUS"])))
 END
 cat >requeue.mjs <<END
 import {Client} from '$here/../../client/node/index.js';
-const client = new Client(), skipLoneChildren = Boolean(process.argv[2]);
-console.log(JSON.stringify(await (process.argv[3] ? client.requeueTask(process.argv[3])
-    : client.act('requeue', {status: process.env.STATUS}, {skipLoneChildren}))));
+const client = new Client();
+console.log(JSON.stringify(await (process.argv[2] ? client.requeueTask(process.argv[2])
+    : client.act('requeue', {status: process.env.STATUS}))));
 await client.close();
 END
 cat >answer.py <<'END'
 import os, subprocess, sys
 keys, terminal = os.openpty()
-os.write(keys, b"\ny\n" if sys.argv[1] else b"y\ny\n")
-sys.exit(subprocess.call(sys.argv[2:], stdin=terminal))
+os.write(keys, b"y\n")
+sys.exit(subprocess.call(sys.argv[1:], stdin=terminal))
 END
 export STATUS=FAILED
-# requeue INTERFACE SKIPS: requeues all tasks with the STATUS. SKIPS is true or empty.
+# requeue INTERFACE: requeues all tasks with the STATUS.
 requeue() {
     local command=("$STINT" requeue-task --matching --status "$STATUS" --json)
     case $1 in
-    command) command+=(--yes ${2:+--skip-lone-children}) ;;
-    dependents) command+=(--yes --dependents --skip-lone-children) ;;
+    command) command+=(--yes) ;;
+    dependents) command+=(--yes --dependents) ;;
     ids) mapfile -t command < <("$STINT" list --status FAILED --function sends --limit 1000 --json | cut -d'"' -f4)
         command=("$STINT" requeue-task mails "${command[@]}") ;;
-    terminal) command=(python3 answer.py "$2" "${command[@]}") ;;
-    python) command=(/usr/bin/python3 -B requeue.py "$2") ;;
-    node) command=(node requeue.mjs "$2") ;;
+    terminal) command=(python3 answer.py "${command[@]}") ;;
+    python) command=(/usr/bin/python3 -B requeue.py) ;;
+    node) command=(node requeue.mjs) ;;
     route) command=(curl -s -X POST -H 'Content-Type: application/json' "$url/api/v1/tasks/actions"
-        -d '{"action": "requeue", "filter": {"status": "FAILED"}, "skip_lone_children": true}') ;;
+        -d '{"action": "requeue", "filter": {"status": "FAILED"}}') ;;
     esac
-    exits "$1${2:+, without lone children}" 0 "${command[@]}"
+    exits "$1" 0 "${command[@]}"
 }
 drain() {
     s worker --config worker.json --drain 2>>worker.log
@@ -69,18 +69,9 @@ fail_all() {
 
 s group main --parts 3
 broker b
-for interface in command terminal python node; do
-    fail_all
-    requeue $interface ""
-    equal "it requeues all" 16 "$(json_field "done" <<<"$out")"
-    contains "and warns" "9 of the tasks are lone children" "$errout"
-    equal "only once" 1 "$(grep -c "are lone children" <<<"$errout")"
-    drain
-    equal "so a tolerated failure is made up for" flight "$(did tolerant)"
-done
 for interface in command dependents terminal python node route; do
     fail_all
-    requeue $interface true
+    requeue $interface
     equal "its counts" "7 9" "$(json_field "done" <<<"$out") $(json_field lone_children <<<"$out")"
     drain
     equal "a child that is awaited runs once" "flight COMPLETED" "$(did open) $(listed status open)"
@@ -92,8 +83,7 @@ done
 
 s delete-task undone
 exits "a dry run" 0 "$STINT" requeue-task --matching --status FAILED --function does --dry-run
-contains "also counts the child of a workflow that is gone" "7 of the tasks are lone" "$errout"
-exits "the option does not go with ids" 2 "$STINT" requeue-task deep --skip-lone-children
+contains "also counts the child of a workflow that is gone" "7 lone children" "$errout"
 
 child=$(of half 'steps["book"]["children"][0]')
 contains "why leads to a failed undo" "has a compensation to finish" "$("$STINT" why half)"
@@ -113,7 +103,7 @@ for kind in lone COMPLETED; do
     contains "the command warns" "a $kind child" "$("$STINT" requeue-task "$child" 2>&1 && drain)"
     contains "Python warns" "a $kind child" \
         "$(/usr/bin/python3 -Bc "import stint; stint.Client().requeue_task('$child')" 2>&1 && drain)"
-    contains "Node.js warns" "a $kind child" "$(node requeue.mjs "" "$child" 2>&1 && drain)"
+    contains "Node.js warns" "a $kind child" "$(node requeue.mjs "$child" 2>&1 && drain)"
     rm -f broken-flight
     contains "the route warns" "a $kind child" "$(curl -s -X POST -d '{}' \
         -H 'Content-Type: application/json' "$url/api/v1/tasks/$child/requeue" && drain)"
@@ -132,7 +122,7 @@ for interface in command dependents python node; do
     : >did
     trip again '"raise", "raise"'
     drain
-    STATUS=COMPLETED requeue $interface ""
+    STATUS=COMPLETED requeue $interface
     drain
     equal "a COMPLETED workflow repeats its children once" "flight flight" "$(did again)"
 done
@@ -147,7 +137,7 @@ for interface in ids python node; do
     s queue-task mails --id mails --args '[300]'
     ends FAILED mails
     rm broken-mail
-    requeue $interface ""
+    requeue $interface
     ends COMPLETED mails
     s wait "$("$STINT" queue-task nothing --group post)"
     equal "each child runs once" "300 300" "$(grep -c . did) $(sort -u did | grep -c .)"

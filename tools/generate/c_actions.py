@@ -37,37 +37,17 @@ def row(action: actions.Action) -> str:
     members = {
         'id': enum(action), 'name': string(action.name),
         'script': 'SCRIPT_' + action.verb.upper(),
-        'states': string(' '.join(action.states)),
         'done': string(''.join(' ' + state for state in action.done_in)),
-        'busy': string(' '.join(action.busy)),
-        'frees': str(int(action.postpones == 'doom')),
-        'postpones': string(action.postpones) if action.postpones else 'NULL',
         'word': string(action.prints), 'became': string(action.past)}
     return '    {' + ',\n     '.join(
         f'.{name} = {value}' for name, value in members.items()) + '},\n'
 
 
-def skips(action: actions.Action) -> str:
-    return ' || '.join(
-        f'task->{field} {"!=" if value else "=="} 0' if isinstance(value, bool)
-        else f'task->{field} == {value}'
-        for field, value in action.skips.items())
-
-
 def table(source: Source) -> str:
     rows = actions.load(source)
-    cases = ''.join(f'    case {enum(action)}: return {skips(action)};\n'
-                    for action in rows if action.skips)
     return unformatted(f'''\
 const struct change changes[CHANGES] = {{
 {''.join(map(row, rows))}}};
-
-int change_skips(const struct change *change, const struct stint_status *task)
-{{
-    switch (change->id) {{
-{cases}    default: return 0;
-    }}
-}}
 ''')
 
 

@@ -169,16 +169,13 @@ A call means the same on the command line, over HTTP, in Python and in Node.js.
   methods `act`, `command`, `events`, `pauseLimit`, `resumeLimit`,
   `schedules`, `search`, `setLimit` and `syncSchedules`.
   [Three routes](../http.md#rules-for-all-routes) warn, too.
-- `None` and `null` mean that an argument is not given. Only as the `limit` of
+- `None` and `null` mean that an argument other than a filter is not given.
+  Only as the `limit` of
   a list in Python and Node.js do they mean all.
-- An action on many tasks needs a filter. The empty filter means every task: it
-  is `{}`, or `--all` on the command line. `stop`, `stop-run` and `delete`
-  warn of it in Node.js and over HTTP, and refuse it elsewhere. They always
-  refuse a filter without a value. Name the group (queue) or the statuses
-  instead.
-- If the command line has a filter twice, the last one counts. In `search` and
-  `act` of Python, a `function`, `id`, `tag` or `batch` that no task can have
-  matches none. Both warn.
+- An action on many tasks needs a filter. A filter without a value, and one that
+  is given twice, are refused in searches and actions. `from` with 0 matches
+  every task.
+- A `function`, `id`, `tag` or `batch` that no task can have matches none.
 - The command line writes `from_step` as `--from-step`. Node.js takes both
   `from_step` and `fromStep`, also for the [options of a task](options.md).
 - HTTP calls the group `group_name`. Python and Node.js take both names, and

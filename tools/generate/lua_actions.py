@@ -21,6 +21,9 @@ def row(action: actions.Action, verb: verbs.Verb) -> str:
     members = [f'verb = {action.verb}']
     if action.postpones:
         members.append(f'postpones = {literal(action.postpones)}')
+    if 'disabled' in action.skips:
+        members.append(
+            f'skips_disabled = {str(action.skips["disabled"]).lower()}')
     if names == ['id', 'mark']:
         members.append('takes_mark = true')
     return (f"    ['{action.name}'] = {{\n        {', '.join(members)},\n"

@@ -29,15 +29,12 @@ def entry(name: str, members: dict[str, Any]) -> str:
 
 def table(source: Source) -> str:
     entries = ''.join(entry(action.name, {
-        'verb': action.verb, 'states': action.states, 'doneIn': action.done_in,
-        'skips': action.skips, 'postpones': action.postpones or None,
-        'busy': action.busy or None})
+        'verb': action.verb, 'doneIn': action.done_in})
         for action in actions.load(source))
     return f'''\
 /** The actions by name. schema/actions.toml explains their members.
  * @type {{Record<string, {{verb: import('../connection/verbs.js').Verb,
- *     states: string[], doneIn: string[], skips: object, postpones?: string,
- *     busy?: string[]}}>}} */
+ *     doneIn: string[]}}>}} */
 const ACTIONS = {{
 {entries}}};
 '''

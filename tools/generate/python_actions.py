@@ -8,9 +8,7 @@ WIDTH = 80
 
 
 def entry(action: actions.Action) -> str:
-    members = (f'{action.verb!r}, {tuple(action.states)}, '
-               f'{tuple(action.done_in)}, {action.skips}, '
-               f'{action.postpones!r}, {tuple(action.busy)}')
+    members = f'{action.verb!r}, {tuple(action.done_in)}'
     return (f'    {action.name!r}: Action(\n' +
             prose.wrap(members + '),', WIDTH, ' ' * 8, ' ' * 8) + '\n')
 
@@ -27,11 +25,7 @@ from .._connection.verbs import Verb
 
 class Action(NamedTuple):
     verb: Verb  # also the name of the client's method
-    states: tuple[str, ...]
     done_in: tuple[str, ...]
-    skips: dict[str, object]
-    postpones: str
-    busy: tuple[str, ...]
 
 
 ACTIONS = {{

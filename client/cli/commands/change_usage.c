@@ -34,7 +34,6 @@ const char cmd_requeue_task_usage[] =
     "       stint requeue-task --matching [options]\n"
     "\n"
     "  --dependents      Also requeue the tasks that failed because of it.\n"
-    "  --skip-lone-children\n                    Leave out children that their workflows have given up.\n"
     "  --reset           Also reset times_run, and drop state, steps and signals.\n"
     "  --from-step NAME  Make one workflow repeat this step and all later ones.\n"
     "  --group-name G    The group of the tasks. Default: any.\n"

@@ -14,7 +14,7 @@ struct plan {
     struct matching m; /* Its change, priority and reset also apply to IDs. */
     const char *group; /* With NULL, it is looked up. */
     int all;           /* The user really means the empty filter. */
-    int dependents, skips_lone;
+    int dependents;
     const char *from_step; /* may be NULL */
 };
 
@@ -235,19 +235,20 @@ static int matching_read(const struct command *c, struct plan *p,
     if (ids->n)
         return usage_fail(c, "give either IDs or --matching, not both");
     p->m.act.dependents = p->dependents;
-    p->m.act.skip_lone_children = p->skips_lone;
+    if (p->group && p->m.filter.group)
+        return usage_fail(c, "--group is given twice");
     if (p->group)
         p->m.filter.group = p->group;
-    for (const char *empty; (empty = filter_drop_empty(&p->m.filter));) {
-        if (change_destroys(p->m.change))
-            return usage_fail(
-                c, "--%s has no value, and would match every task", empty);
-        message("--%s has no value, so it matches every task", empty);
-    }
+    const char *empty = filter_find_empty(&p->m.filter);
+    if (empty)
+        return usage_fail(c, "--%s has no value, and would match every task",
+                          empty);
     bool may_be_empty = !change_destroys(p->m.change);
     if (!filter_is_given(&p->m.filter) && !(p->all && may_be_empty))
         return usage_fail(c, "--matching needs at least one filter%s",
                           may_be_empty ? ", or --all" : "");
+    if (!filter_is_given(&p->m.filter))
+        p->m.filter.from = "0"; /* Every task fits. */
     return matching_check(c, &p->m);
 }
 
@@ -269,7 +270,7 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
                            .act = STINT_ACT_OPTIONS_INIT,
                            .filter = STINT_SEARCH_OPTIONS_INIT}};
     int matches = 0;
-    struct option_row rows[9 + FILTER_ROWS] = {
+    struct option_row rows[8 + FILTER_ROWS] = {
         {"group-name", OPTION_FILTER, &p.group},
         {"matching", OPTION_FLAG, &matches},
         {"all", OPTION_FLAG, &p.all},
@@ -282,8 +283,6 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
             (struct option_row){"dependents", OPTION_FLAG, &p.dependents};
         rows[n++] = (struct option_row){"reset", OPTION_FLAG, &p.m.act.reset};
         rows[n++] = (struct option_row){"from-step", OPTION_TEXT, &p.from_step};
-        rows[n++] = (struct option_row){"skip-lone-children", OPTION_FLAG,
-                                        &p.skips_lone};
     }
     n += filter_rows(rows + n, &p.m.filter);
     int status = options_parse(c, rows, n, &common, argc, argv);
@@ -291,8 +290,6 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "--url has no value");
     if (status < 0 && p.from_step && (matches || common.words.n != 1))
         status = usage_fail(c, "--from-step needs one ID");
-    if (status < 0 && p.skips_lone && !matches)
-        status = usage_fail(c, "--skip-lone-children needs --matching");
     if (status < 0)
         status = priority_take(c, &p, &common.words);
     if (status < 0)

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "text/last_line.h"
 
@@ -13,7 +14,8 @@ const char cmd_list_usage[] =
     "Lists the tasks that fit all filters.\n"
     "\n" FILTER_USAGE
     "  --limit N         Print at most N tasks, or all with 0. Default:\n"
-    "                    100.\n"
+    "                    100 on a terminal and with --page, and otherwise "
+    "all.\n"
     "  --page            Print one page, which may be empty, and the cursor\n"
     "                    of the next. The cursor goes to stderr, or with\n"
     "                    --json into a last line {\"cursor\": ...}, where\n"
@@ -27,7 +29,7 @@ const char cmd_list_usage[] =
     "follow, newest first.\n";
 
 /* A long list is printed in tables of this many rows. */
-enum { ROWS_AT_ONCE = 100 };
+enum { ROWS_AT_ONCE = 100, PAGE = 100 };
 
 struct showing {
     bool json;
@@ -81,7 +83,7 @@ static void cursor_print(const struct common *common, const char *cursor)
 /* Reads page by page, so that each call is bounded. If groups of a cluster are
  * away, one message at the end says so. */
 static int list_show(struct common *common, struct stint_search_options *o,
-                     bool one_page)
+                     bool one_page, bool is_cut)
 {
     static const size_t widths[] = {36, 9, 16, 8, 0, 0};
     int status = EXIT_DONE;
@@ -109,6 +111,8 @@ static int list_show(struct common *common, struct stint_search_options *o,
         status = error_print(&missing);
     else if (one_page && !ferror(stdout))
         cursor_print(common, cursor);
+    else if (is_cut && cursor)
+        message("these are the first %d tasks: --limit 0 shows all", PAGE);
     free(cursor);
     stint_close(s);
     return status;
@@ -118,7 +122,7 @@ int cmd_list_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
-    int64_t limit = 100;
+    int64_t limit = INT64_MIN; /* not given */
     int page = 0;
     struct option_row rows[FILTER_ROWS + 3] = {
         {"limit", OPTION_COUNT, &limit},
@@ -129,15 +133,20 @@ int cmd_list_run(const struct command *c, int argc, char **argv)
                                argc, argv);
     if (status < 0 && common.words.n)
         status = usage_fail(c, "unexpected word %s", common.words.at[0]);
+    /* Only a terminal gets one page by default, and a message says so. */
+    bool is_cut = limit == INT64_MIN && (page || isatty(STDOUT_FILENO));
+    if (limit == INT64_MIN)
+        limit = is_cut ? PAGE : 0;
     if (status < 0 && limit < 0)
         status = usage_fail(c, "--limit: must be 0 or more");
     if (status < 0 && page && limit == 0)
         status = usage_fail(c, "--page needs a --limit other than 0");
-    for (const char *empty; status < 0 && (empty = filter_drop_empty(&o));)
-        message("--%s has no value, so it matches every task", empty);
+    if (status < 0 && filter_find_empty(&o))
+        status = usage_fail(c, "--%s has no value, and would match every task",
+                            filter_find_empty(&o));
     o.limit = limit ? (size_t)limit : SIZE_MAX;
     if (status < 0)
-        status = list_show(&common, &o, page);
+        status = list_show(&common, &o, page, is_cut);
     words_free(&common.words);
     return status;
 }

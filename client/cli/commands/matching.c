@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "record.h"
@@ -13,10 +12,6 @@
 #include "unused.h"
 
 enum { FAILURES_SHOWN = 10 };
-
-/* A purge asks before it deletes kinds other than these. "disabled" is not
- * among them, because a disabled task may be a schedule or a workflow. */
-#define PLAIN_KINDS "due,later,waiting,retrying"
 
 struct sum {
     struct stint_acted tasks;
@@ -29,8 +24,7 @@ struct going {
     const struct matching *m;
     json_t *kinds;
     json_t *old_values; /* for the audit log; NULL in a dry run */
-    bool has_warned_of_id, has_warned_of_completed;
-    json_t *warned; /* the schedules that the change ends, or NULL */
+    json_t *warned;     /* the schedules that the change ends, or NULL */
 };
 
 int matching_check(const struct command *c, const struct matching *m)
@@ -80,23 +74,6 @@ static void on_found(const struct stint_status *t, void *arg)
         settings_bulk_note(g->old_values, &g->m->act, t);
     if (g->warned && (t->cronline || t->repeats != 1))
         schedule_warn(g, t);
-    if (g->m->change->id == CHANGE_REQUEUE && !g->m->filter.status &&
-        !strcmp(t->status, "COMPLETED") && !g->has_warned_of_completed) {
-        g->has_warned_of_completed = true;
-        progress_end(&g->bar);
-        message("warning: this also matches COMPLETED tasks, such as %s, which "
-                "then run again. To leave them out, add --status FAILED",
-                t->id);
-    }
-    const char *id = g->m->filter.id;
-    if (id && strcmp(id, t->id) != 0 && !g->has_warned_of_id) {
-        g->has_warned_of_id = true;
-        progress_end(&g->bar);
-        message(
-            "warning: no task has the id %s, so --id matches all that begin "
-            "with it, such as %s",
-            id, t->id);
-    }
 }
 
 static void on_kind(const char *kind, int64_t tasks, void *arg)
@@ -117,7 +94,6 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     struct going g = {.m = m, .kinds = all->kinds, .old_values = old_values};
     char *cursor = NULL, *next = NULL;
     int rc;
-    g.has_warned_of_id = g.has_warned_of_completed = total > 0;
     if (m->change->id == CHANGE_STOP && total == 0) /* only in the first pass */
         g.warned = json_new_object();
     progress_start(&g.bar, (size_t)total);
@@ -126,8 +102,9 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         m->act.action = m->change->name;
         m->act.filter = &m->filter;
         m->act.dry_run = !old_values;
+        m->act.purge = m->is_purge;
         m->act.on_found = on_found;
-        m->act.on_kind = on_kind;
+        m->act.on_kind = m->is_purge ? on_kind : NULL;
         m->act.cursor = cursor;
         m->act.on_task = on_task;
         m->act.arg = &g;
@@ -141,7 +118,8 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         sum->needed += step.needed;
         sum->kept_failures += step.kept_failures;
         sum->lone_children += step.lone_children;
-        sum->left_by_number += step.left_by_number;
+        sum->skipped += step.skipped;
+        sum->others_ended += step.others_ended;
         progress_update(g.done, g.done, &g.bar);
     } while (!rc && cursor);
     free(cursor);
@@ -152,51 +130,61 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     return rc;
 }
 
-/* Prints ": 12 due, 3 paused", without the kinds in `skipped`. */
-static void kinds_print(FILE *to, json_t *kinds, const char *skipped)
+/* Prints ": 12 due, 3 paused". */
+static void kinds_print(FILE *to, json_t *kinds)
 {
     const char *kind, *before = ": ";
     json_t *n;
     json_object_foreach (kinds, kind, n)
-        if (json_integer_value(n) > 0 && !strstr(skipped, kind)) {
+        if (json_integer_value(n) > 0) {
             fprintf(to, "%s%lld %s", before, json_integer_value(n), kind);
             before = ", ";
         }
 }
 
-#define LONE_CHILDREN                                                          \
-    "%" PRIu64                                                                 \
-    " of the tasks are lone children: their workflows have gone on "           \
-    "without them, and may have undone or replaced their work"
+static void count_put(json_t *o, const char *name, uint64_t n)
+{
+    if (n)
+        json_put(o, name, json_of_number((int64_t)n));
+}
+
+/* Says which tasks the action leaves out, and which others it would end. */
+static void others_print(const struct matching *m,
+                         const struct stint_acted *sum)
+{
+    if (sum->lone_children)
+        message("%" PRIu64 " lone children are left out: their workflows have "
+                "gone on without them, and may have undone or replaced their "
+                "work. To requeue one, name its id",
+                sum->lone_children);
+    if (sum->skipped)
+        message(
+            "%" PRIu64 " %s", sum->skipped,
+            m->is_purge
+                ? "schedules and workflows that have begun are left out. To "
+                  "delete them, name them with --kind"
+                : "tasks that wait for a signal are left out. To end such a "
+                  "wait, name the task's id");
+    if (sum->others_ended)
+        message(
+            "%" PRIu64
+            " more tasks would end or be deleted, because they depend on these "
+            "or were called by them",
+            sum->others_ended);
+}
 
 static void sum_print(const struct common *common, const struct matching *m,
                       const struct sum *all)
 {
     const struct stint_acted *sum = &all->tasks;
-    if (sum->lone_children && m->act.skip_lone_children)
-        message(LONE_CHILDREN ". They are left out", sum->lone_children);
-    else if (sum->lone_children && (m->yes || m->dry_run)) /* Else it asked. */
-        message("warning: " LONE_CHILDREN
-                ". --skip-lone-children leaves them out",
-                sum->lone_children);
-    if (sum->left_by_number)
-        message("warning: --id ends within a number of %" PRIu64
-                " ids, as order-1 does in order-10, so these tasks are left "
-                "out. Name them, or end --id before the number",
-                sum->left_by_number);
+    others_print(m, sum);
     if (common->json) {
         json_t *o = json_new_object();
-        if (sum->left_by_number)
-            json_put(o, "left_by_number",
-                     json_of_number((int64_t)sum->left_by_number));
-        if (sum->needed)
-            json_put(o, "needed", json_of_number((int64_t)sum->needed));
-        if (sum->kept_failures)
-            json_put(o, "kept_failures",
-                     json_of_number((int64_t)sum->kept_failures));
-        if (sum->lone_children)
-            json_put(o, "lone_children",
-                     json_of_number((int64_t)sum->lone_children));
+        count_put(o, "needed", sum->needed);
+        count_put(o, "skipped", sum->skipped);
+        count_put(o, "kept_failures", sum->kept_failures);
+        count_put(o, "lone_children", sum->lone_children);
+        count_put(o, "others_ended", sum->others_ended);
         json_put(o, "matched", json_of_number((int64_t)sum->matched));
         json_put(o, "done", json_of_number((int64_t)sum->done));
         json_put(o, "failed", json_of_number((int64_t)sum->failed));
@@ -212,7 +200,7 @@ static void sum_print(const struct common *common, const struct matching *m,
     if (sum->failed)
         printf(", %" PRIu64 " could not be", sum->failed);
     if (m->is_purge)
-        kinds_print(stdout, all->kinds, "");
+        kinds_print(stdout, all->kinds);
     putchar('\n');
     if (sum->needed)
         printf("%" PRIu64 " %s still needed by %s\n", sum->needed,
@@ -243,28 +231,12 @@ static bool is_answer_yes(const char *question)
 static bool is_agreed(const struct matching *m, const struct sum *sum)
 {
     uint64_t n = sum->tasks.matched;
+    others_print(m, &sum->tasks);
     fprintf(stderr, "%" PRIu64 " task%s will be %s", n, n == 1 ? "" : "s",
             m->change->became);
     if (m->is_purge)
-        kinds_print(stderr, sum->kinds, "");
+        kinds_print(stderr, sum->kinds);
     return is_answer_yes("Go on?");
-}
-
-/* Returns true if a purge of all QUEUED tasks has met kinds that are not in
- * PLAIN_KINDS, and the user wants to keep those. */
-static bool wants_plain_only(const struct matching *m, json_t *kinds)
-{
-    const char *kind;
-    json_t *n;
-    bool has_others = false;
-    json_object_foreach (kinds, kind, n)
-        has_others |= json_integer_value(n) > 0 && !strstr(PLAIN_KINDS, kind);
-    if (!has_others || !m->is_purge || m->filter.kind ||
-        strcasecmp(m->filter.status, "QUEUED") != 0)
-        return false;
-    fputs("Some tasks are schedules, paused workflows or disabled", stderr);
-    kinds_print(stderr, kinds, PLAIN_KINDS);
-    return !is_answer_yes("Delete these, too?");
 }
 
 /* Counts the tasks, and asks. Returns 1 if the user says no. */
@@ -272,16 +244,6 @@ static int consent_ask(stint *s, struct matching *m, struct sum *sum,
                        struct stint_err *err)
 {
     int rc = all_steps(s, m, NULL, 0, sum, err);
-    if (!rc && wants_plain_only(m, sum->kinds)) {
-        m->filter.kind = PLAIN_KINDS;
-        rc = all_steps(s, m, NULL, 0, sum, err);
-    }
-    if (!rc && sum->tasks.lone_children && !m->act.skip_lone_children) {
-        fprintf(stderr, LONE_CHILDREN, sum->tasks.lone_children);
-        m->act.skip_lone_children = !is_answer_yes("Requeue these, too?");
-        if (m->act.skip_lone_children)
-            rc = all_steps(s, m, NULL, 0, sum, err);
-    }
     return rc ? rc : sum->tasks.matched && !is_agreed(m, sum);
 }
 

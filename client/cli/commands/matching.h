@@ -14,7 +14,7 @@ struct matching {
     struct stint_act_options act;
     struct stint_search_options filter;
     int dry_run, yes;
-    /* A purge counts the tasks by kind, and asks about those that are kept. */
+    /* A purge counts the tasks by kind. See also `purge` in stint_act_options. */
     bool is_purge;
 };
 

@@ -12,6 +12,7 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
         {"group", OPTION_FILTER, &o->group},
         {"function", OPTION_FILTER, &o->function},
         {"id", OPTION_FILTER, &o->id},
+        {"id-prefix", OPTION_FILTER, &o->id_prefix},
         {"task-name", OPTION_FILTER, &o->task_name},
         {"tag", OPTION_FILTER, &o->tag},
         {"batch", OPTION_FILTER, &o->batch},
@@ -29,15 +30,13 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
     return FILTER_ROWS;
 }
 
-const char *filter_drop_empty(struct stint_search_options *o)
+const char *filter_find_empty(struct stint_search_options *o)
 {
     struct option_row rows[FILTER_ROWS];
     for (size_t i = 0, n = filter_rows(rows, o); i < n; i++) {
         const char **value = rows[i].to;
-        if (rows[i].kind != OPTION_FLAG && *value && !**value) {
-            *value = NULL;
+        if (rows[i].kind != OPTION_FLAG && *value && !**value)
             return rows[i].name;
-        }
     }
     return NULL;
 }
@@ -47,9 +46,9 @@ bool filter_is_given(const struct stint_search_options *o)
     /* begin generated: given */
     /* clang-format off */
     return o->status || o->kind || o->group || o->function || o->id ||
-           o->task_name || o->tag || o->batch || o->error || o->text || o->from
-           || o->until || o->scheduled || o->limit_key || o->waits_for ||
-           o->error_digest;
+           o->id_prefix || o->task_name || o->tag || o->batch || o->error ||
+           o->text || o->from || o->until || o->scheduled || o->limit_key ||
+           o->waits_for || o->error_digest;
     /* clang-format on */
     /* end generated: given */
 }

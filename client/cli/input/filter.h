@@ -6,14 +6,14 @@
 #include "cli.h"
 
 /* begin generated: filter */
-enum { FILTER_ROWS = 16 };
+enum { FILTER_ROWS = 17 };
 /* end generated: filter */
 
 /* Fills FILTER_ROWS rows, which store into *o, and returns that number. Set *o
  * to STINT_SEARCH_OPTIONS_INIT first. */
 size_t filter_rows(struct option_row *rows, struct stint_search_options *o);
-/* Unsets an option whose value is "", and returns its name, or else NULL. */
-const char *filter_drop_empty(struct stint_search_options *o);
+/* Returns the name of an option whose value is "", or else NULL. */
+const char *filter_find_empty(struct stint_search_options *o);
 /* Returns true if any filter is set. */
 bool filter_is_given(const struct stint_search_options *o);
 
@@ -30,8 +30,9 @@ bool filter_is_given(const struct stint_search_options *o);
     "                    commas.\n" KIND_USAGE                                 \
     "  --group G         Only tasks of this group.\n"                          \
     "  --function F      Only tasks of this function.\n"                       \
-    "  --id ID           Only the task with this id, or else those whose\n"    \
-    "                    ids begin with it.\n"                                 \
+    "  --id ID           Only the task with this id. If there is none, a\n"    \
+    "                    list shows those whose ids begin with it.\n"          \
+    "  --id-prefix TEXT  Only tasks whose ids begin with this text.\n"         \
     "  --task-name TEXT  Only tasks with this text in their label.\n"          \
     "  --tag T           Only tasks with this tag.\n"                          \
     "  --batch B         Only members of this batch.\n"                        \

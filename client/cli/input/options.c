@@ -192,9 +192,9 @@ static int option_take(const struct command *c, const struct option_row *row,
         (*used_next || strchr(word, '=')))
         message("--%s: the value is empty, which counts as no value",
                 row->name);
-    const char *earlier = row->kind == OPTION_FILTER ? *(char **)row->to : NULL;
-    if (earlier && strcmp(earlier, value))
-        message("warning: only the last --%s counts", row->name);
+    if ((row->kind == OPTION_FILTER || row->kind == OPTION_TIME) &&
+        *(char **)row->to && strcmp(*(char **)row->to, value))
+        return usage_fail(c, "--%s is given twice", row->name);
     if (!option_store(row, value))
         return usage_fail(c, "--%s: not a %snumber: %s", row->name,
                           row->kind == OPTION_COUNT ? "whole " : "", value);

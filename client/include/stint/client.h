@@ -510,11 +510,10 @@ struct stint_list_options {
     const char *group;
     /* One function, or NULL for all. */
     const char *function;
-    /* The most tasks to list, or 0 for all. Default: 100. */
+    /* The most tasks to list, or 0 for all, which is the default. */
     size_t limit;
 };
-#define STINT_LIST_OPTIONS_INIT                                                \
-    {sizeof(struct stint_list_options), 0, 0, 0, 100}
+#define STINT_LIST_OPTIONS_INIT {sizeof(struct stint_list_options), 0, 0, 0, 0}
 
 /* Receives one task, which is valid during the call. Return non-zero to
  * stop. */
@@ -536,8 +535,8 @@ struct stint_search_options {
     const char *status;
     const char *group;
     const char *function;
-    /* The task with this id. If there is none, all tasks whose ids begin with
-     * it. */
+    /* The task with this id. If there is none, stint_search takes it as
+     * `id_prefix`, but stint_act does not. */
     const char *id;
     /* A substring of the task's label. */
     const char *task_name;
@@ -577,6 +576,8 @@ struct stint_search_options {
     const char *kind;
     /* With 1, only workflows that have stored a step. */
     int workflows;
+    /* Only tasks whose ids begin with this text. */
+    const char *id_prefix;
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -592,6 +593,7 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      100,                                                                      \
+     0,                                                                        \
      0,                                                                        \
      0,                                                                        \
      0,                                                                        \
@@ -775,10 +777,7 @@ typedef void (*stint_requeued_fn)(const struct stint_requeued *task, void *arg);
 
 /* Requeues `n` tasks together, so that children wait for their parents in
  * whichever order you name them. An id may be GROUP/ID. It calls `fn` for each
- * task. A refused task does not make the call fail.
- *
- * Errors: TOO_BIG (there are over 10,000 dependents, and nothing has
- * changed). */
+ * task. A refused task does not make the call fail. */
 STINT_API STINT_CHECKED int stint_requeue_tasks(stint *s, const char *group,
                                                 const char *const *ids,
                                                 size_t n, unsigned flags,
@@ -854,19 +853,18 @@ STINT_API STINT_CHECKED int stint_signal_task(stint *s, const char *group,
 
 /* Receives the outcome for one task of stint_change_tasks. `why` is NULL if the
  * task was changed. `is_stopping` is 1 if the action is "stop" and the task's
- * worker has yet to end the run. Return 0 to go on with the next task. */
+ * worker has yet to end the run. Return 0 to go on. Otherwise the call ends, after it has reported the tasks that are changed already. */
 typedef int (*stint_changed_fn)(const char *id, int is_stopping,
                                 const struct stint_err *why, void *arg);
 
-/* Applies an action, such as "stop", to `n` tasks in their order. With "stop",
+/* Applies an action, such as "stop", to `n` tasks, in their order within each part of a group. With "stop",
  * "delete" and "disable", none of them runs or fails because another one was
  * changed first. An id may be GROUP/ID. `priority` is for the action
  * "priority". It calls `fn` for each task. A refused task does not make the
  * call fail.
  *
  * Errors: INVALID (there is no such action, or it is "requeue", for which there
- * is stint_requeue_tasks). After any other error, repeat the call: some tasks
- * may be postponed by ten minutes, and none is changed. */
+ * is stint_requeue_tasks). After any other error, some tasks may be changed. */
 STINT_API STINT_CHECKED int stint_change_tasks(stint *s, const char *action,
                                                int priority, const char *group,
                                                const char *const *ids, size_t n,
@@ -879,8 +877,9 @@ struct stint_act_options {
     size_t size;
     /* The name of the action as HTTP takes it, such as "stop" or "run-now". */
     const char *action;
-    /* The tasks to change, or NULL for all. Its limit and cursor are
-     * ignored. */
+    /* The tasks to change. It needs at least one filter: `from` with "0" fits
+     * every task. Without a status, "requeue" takes only failed tasks. Its limit
+     * and cursor are ignored. */
     const struct stint_search_options *filter;
     /* The new priority, for the action "priority". */
     int priority;
@@ -889,9 +888,7 @@ struct stint_act_options {
     /* With 1, the call only counts. */
     int dry_run;
     /* The most tasks that one call changes. 0 means 500, which is also the
-     * maximum. "requeue" may exceed it in two ways. It adds the ancestors of
-     * these tasks that fit the filter. And if it meets tasks with limits, it
-     * takes up to 10,000, and queues them in their old order. */
+     * maximum. */
     size_t limit;
     /* Where to continue, or NULL for the first call. */
     const char *cursor;
@@ -902,8 +899,7 @@ struct stint_act_options {
     /* It is passed to on_task. */
     void *arg;
     /* For "requeue": with 1, also requeue the tasks that failed because of
-     * these. One call then does everything. If over 10,000 tasks fit or depend
-     * on them, it fails with TOO_BIG and changes nothing. */
+     * these. */
     int64_t dependents;
     /* It gets each task as it is before the change, and `arg`. It may be NULL.
      * A task may come twice, and its change may still fail. */
@@ -911,12 +907,14 @@ struct stint_act_options {
     /* It gets the kind of each QUEUED task that is changed, or would be in a
      * dry run, and `arg`. It may be NULL. */
     stint_kind_fn on_kind;
-    /* For "requeue": with 1, leave out the `lone_children` of struct
-     * stint_acted. */
-    int64_t skip_lone_children;
+    /* It is ignored. */
+    int64_t reserved;
+    /* For "delete": with 1, QUEUED schedules and workflows that have begun stay,
+     * unless the filter has a `kind`. */
+    int64_t purge;
 };
 #define STINT_ACT_OPTIONS_INIT                                                 \
-    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* The counts of one call of stint_act. Initialize it with STINT_ACTED_INIT. */
 struct stint_acted {
@@ -937,17 +935,21 @@ struct stint_acted {
     /* The workflows that "requeue" has requeued with a failure that they do not
      * try again. See `kept_failure` in struct stint_requeued. */
     uint64_t kept_failures;
-    /* The lone children that "requeue" has found. These did not complete, and
+    /* The lone children that "requeue" has left out. These did not complete, and
      * their workflows have gone on without them, so their work may have been
-     * undone or replaced. With `skip_lone_children`, they are not in the other
-     * counts. */
+     * undone or replaced. They are not in the other counts. */
     uint64_t lone_children;
-    /* The tasks that the action has left because the filter's `id` ends within
-     * a number of their ids, as order-1 does in order-10. They are not in the
-     * other counts. */
-    uint64_t left_by_number;
+    /* It is always 0. */
+    uint64_t reserved;
+    /* The tasks that a purge has left out, or "run-now" because they wait for a
+     * signal. They are not in the other counts. */
+    uint64_t skipped;
+    /* In a dry run of "stop" or "delete": the other tasks that would end, because
+     * they depend on the matched ones or were called by them. */
+    uint64_t others_ended;
 };
-#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0, 0, 0}
+#define STINT_ACTED_INIT                                                       \
+    {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* Applies an action to the tasks that fit a filter. One call looks at up to
  * filter->scan tasks. It skips those to whose status the action does not apply,
@@ -958,10 +960,10 @@ struct stint_acted {
  * is NULL. By then it has reached every task that fitted the whole time, even
  * one that moved, and has changed none twice. With "stop" and "delete", no task
  * that fits runs or fails because another one was changed first. A call may
- * match nothing because it only prepares the tasks for that guarantee, or looks
- * for tasks that have moved.
+ * match nothing, because the tasks are selected before they are changed. Tasks
+ * that wait are on hold meanwhile, and go on five seconds after the last call.
  *
- * Errors: INVALID (an option is wrong, a filter is "", or the action does not
+ * Errors: INVALID (an option is wrong, the filter is empty or has a "", or the action does not
  * apply to the statuses of the filter), and those of the action. After an
  * error, you may repeat the call with the same cursor. */
 STINT_API STINT_CHECKED int stint_act(stint *s,

@@ -6,7 +6,4 @@ target_sources(stintcore PRIVATE
   change_named.c
   change_task.c
   edit_task.c
-  requeue.c
-  requeue_children.c
-  requeue_tasks.c
   signal_task.c)

@@ -195,7 +195,6 @@ static int groups_change(stint *s, const struct group_list *groups,
     char *cursor = NULL;
     int rc;
     filter.batch = name;
-    filter.status = strcmp(action, "requeue") == 0 ? "FAILED,TIMEOUT" : NULL;
     o.action = action;
     o.filter = &filter;
     o.on_task = member_on_change;

@@ -1,70 +1,100 @@
 /* SPDX-License-Identifier: MIT */
-/* stint_change_tasks: changes several tasks that the caller names by their ids.
- *
- * Stopping, deleting or disabling one task may release or fail another one that
- * waits for it. So these changes first postpone all named tasks that wait, as a
- * change of all matching tasks does: see postpone_task.lua. */
-#include "change_task.h"
+/* Changes several tasks that the caller names by their ids. */
+#include "change_matching.h"
 
 #include <string.h>
 
 #include "err.h"
-#include "handle/client.h"
-#include "handle/parts.h"
-#include "look/status.h"
 #include "names/task_name.h"
+#include "task/journal.h"
 
+/* One of the two functions hears of each task. */
 struct named {
-    const char *group; /* NULL means to look in every group. */
-    const char *id;
-    group_name own_group;
+    stint_requeued_fn on_requeued;
+    stint_changed_fn on_changed;
+    void *arg;
+    json_t *
+        given; /* the ids as the caller has written them, in the order of refs */
 };
 
-/* Reads ID or GROUP/ID. `group` applies to an id that names no group. */
-static void named_read(struct named *t, const char *group, const char *name)
+static const char *text_or_null(const struct redisReply *row, size_t i)
 {
-    *t = (struct named){.group = group, .id = name};
-    task_ref_split(&t->group, &t->id, t->own_group);
+    size_t len;
+    const char *text = reply_str(row, i, &len);
+    return len > 0 ? text : NULL;
 }
 
-/* Fails with STATE if the task waits for nothing. */
-static int postpone_once(stint *s, const struct named *t, const char *how,
-                         int64_t until_ms, struct stint_err *err)
+static void named_tell(struct acting *a, const struct stint_requeued *t,
+                       const char *given, int is_stopping)
 {
-    group_name part;
-    struct args a;
-    if (status_locate(s, t->group, t->id, part, err))
-        return -1;
-    args_init(&a);
-    args_add_str(&a, t->id);
-    args_add_i64(&a, until_ms);
-    args_add_str(&a, how);
-    struct redisReply *r = client_call(s, SCRIPT_POSTPONE_TASK, part, &a, err);
-    args_close(&a);
-    int rc = r != NULL ? 0 : -1;
-    client_reply_free(r);
-    return rc;
+    const struct named *n = a->arg;
+    if (n->on_requeued != NULL)
+        n->on_requeued(t, n->arg);
+    else
+        a->is_stopped |= n->on_changed(given, is_stopping, t->why, n->arg) != 0;
 }
 
-/* Ignores refusals. If a task is missing, the change itself will say so. */
-static int postpone_all(stint *s, const char *how, const char *group,
-                        const char *const *ids, size_t n, struct stint_err *err)
+static void named_hear(struct acting *a, const struct redisReply *row,
+                       const char *group, const struct stint_err *why)
 {
-    int64_t now_ms = client_redis_now_ms(s, err);
-    if (now_ms < 0)
-        return -1;
-    for (size_t i = 0; i < n; i++) {
-        struct stint_err why = {0};
-        struct named t;
-        named_read(&t, group, ids[i]);
-        int rc = postpone_once(s, &t, how, now_ms + POSTPONE_MS, &why);
-        if (rc && parts_look_again(s, t.group, &why))
-            rc = postpone_once(s, &t, how, now_ms + POSTPONE_MS, &why);
-        if (rc && why.code != STINT_STATE && why.code != STINT_NOT_FOUND &&
-            why.code != STINT_INVALID)
-            return err_set(err, why.code, "%s", why.text);
-    }
+    const struct named *n = a->arg;
+    size_t len;
+    const char *word = reply_str(row, TOLD_WORD, &len);
+    const struct stint_requeued t = {
+        .id = reply_str(row, TOLD_ID, &len),
+        .group_name = group,
+        .is_dependent = strcmp(reply_str(row, TOLD_ROLE, &len), "other") == 0,
+        .runs_once = strcmp(word, "ONCE") == 0,
+        .why = why,
+        .kept_failure = text_or_null(row, TOLD_KEPT),
+        .forgotten_failure = text_or_null(row, TOLD_FORGOTTEN),
+        .warning = text_or_null(row, TOLD_WARNING)};
+    const char *given = json_string_value(
+        json_array_get(n->given, (size_t)reply_i64(row, TOLD_INDEX)));
+    named_tell(a, &t, given != NULL ? given : t.id,
+               strcmp(word, "STOPPING") == 0);
+}
+
+/* Adds a task to a->refs, or tells the caller that there is none. */
+static int named_add(stint *s, struct acting *a, const char *group,
+                     const char *given, struct stint_err *err)
+{
+    const struct named *n = a->arg;
+    group_name part, own_group;
+    struct stint_err why = {0};
+    const char *id = given;
+    if (id == NULL)
+        return err_null(err, "ids");
+    task_ref_split(&group, &id, own_group);
+    if (status_find(s, group, id, part, &why) == 0)
+        return json_array_append_new(a->refs,
+                                     json_sprintf("%s/%s", part, id)) ||
+                       procedure_add(n->given, given)
+                   ? err_set(err, STINT_NOMEM, "out of memory")
+                   : 0;
+    if (why.code != STINT_NOT_FOUND && why.code != STINT_INVALID)
+        return err_set(err, why.code, "%s", why.text);
+    named_tell(
+        a, &(struct stint_requeued){.id = id, .group_name = group, .why = &why},
+        given, 0);
     return 0;
+}
+
+static int named_change(stint *s, struct acting a, struct named n,
+                        const char *group, const char *const *ids, size_t n_ids,
+                        struct stint_err *err)
+{
+    int rc = 0;
+    a.refs = json_array();
+    a.on_row = named_hear;
+    a.arg = &n;
+    n.given = json_array();
+    for (size_t i = 0; i < n_ids && rc == 0 && !a.is_stopped; i++)
+        rc = named_add(s, &a, group, ids[i], err);
+    rc = rc ? rc : act_on_refs(s, &a, err);
+    json_decref(a.refs);
+    json_decref(n.given);
+    return rc;
 }
 
 int stint_change_tasks(stint *s, const char *action, int priority,
@@ -72,32 +102,88 @@ int stint_change_tasks(stint *s, const char *action, int priority,
                        stint_changed_fn fn, void *arg, struct stint_err *err)
 {
     ERR_OWN(err);
-    int has_null = s == NULL || action == NULL || ids == NULL || fn == NULL;
-    for (size_t i = 0; i < n && !has_null; i++)
-        has_null = ids[i] == NULL;
-    if (has_null)
+    if (s == NULL || action == NULL || ids == NULL || fn == NULL)
         return err_null(err, "s, action, ids, fn");
-    struct change_order order = {.change = change_find(action),
-                                 .priority = priority};
-    if (order.change == NULL)
+    if (change_find(action) == NULL)
         return err_set(err, STINT_INVALID, "action: must be " CHANGE_NAMES);
-    if (order.change->id == CHANGE_REQUEUE)
+    if (strcmp(action, "requeue") == 0)
         return err_set(err, STINT_INVALID,
                        "action: to requeue tasks, call stint_requeue_tasks");
-    if (change_priority_check(priority, err))
+    return named_change(
+        s, (struct acting){.o = {.action = action, .priority = priority}},
+        (struct named){.on_changed = fn, .arg = arg}, group, ids, n, err);
+}
+
+static struct acting requeue_of(unsigned flags, const char *from_step)
+{
+    return (struct acting){
+        .o = {.action = "requeue",
+              .reset = (flags & STINT_REQUEUE_RESET) != 0,
+              .dry_run = (flags & STINT_REQUEUE_DRY_RUN) != 0,
+              .dependents = (flags & STINT_REQUEUE_DEPENDENTS) != 0},
+        .from_step = from_step};
+}
+
+int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
+                        size_t n, unsigned flags, stint_requeued_fn fn,
+                        void *arg, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || ids == NULL || fn == NULL)
+        return err_null(err, "s, ids, fn");
+    return named_change(s, requeue_of(flags, NULL),
+                        (struct named){.on_requeued = fn, .arg = arg}, group,
+                        ids, n, err);
+}
+
+int stint_requeue_from_step(stint *s, const char *group, const char *id,
+                            const char *step, unsigned flags,
+                            stint_requeued_fn fn, void *arg,
+                            struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || id == NULL || step == NULL || fn == NULL)
+        return err_null(err, "s, id, step, fn");
+    if (!journal_name_is_valid(step, strlen(step)))
+        return err_set(err, STINT_INVALID,
+                       "from_step: must be the name of a step");
+    return named_change(s, requeue_of(flags, step),
+                        (struct named){.on_requeued = fn, .arg = arg}, group,
+                        &id, 1, err);
+}
+
+struct outcome {
+    int runs_once;
+    struct stint_err why;
+};
+
+static void outcome_keep(const struct stint_requeued *t, void *arg)
+{
+    struct outcome *o = arg;
+    o->runs_once = t->runs_once;
+    if (t->why != NULL)
+        o->why = *t->why;
+}
+
+int stint_requeue_task_told(stint *s, const char *group, const char *id,
+                            int reset, int *runs_once, struct stint_err *err)
+{
+    ERR_OWN(err);
+    struct outcome o = {0};
+    if (s == NULL || id == NULL)
+        return err_null(err, "s, id");
+    if (stint_requeue_tasks(s, group, &id, 1, reset ? STINT_REQUEUE_RESET : 0u,
+                            outcome_keep, &o, err))
         return -1;
-    if (n > 1 && order.change->postpones != NULL &&
-        postpone_all(s, order.change->postpones, group, ids, n, err))
-        return -1;
-    change_mark(&order);
-    for (size_t i = 0; i < n; i++) {
-        struct stint_err why = {0};
-        struct named t;
-        char word[16] = "";
-        named_read(&t, group, ids[i]);
-        int rc = change_order(s, &order, t.group, t.id, word, &why);
-        if (fn(ids[i], strcmp(word, "STOPPING") == 0, rc ? &why : NULL, arg))
-            break;
-    }
+    if (o.why.code != STINT_OK)
+        return err_set(err, o.why.code, "%s", o.why.text);
+    if (runs_once != NULL)
+        *runs_once = o.runs_once;
     return 0;
+}
+
+int stint_requeue_task(stint *s, const char *group, const char *id, int reset,
+                       struct stint_err *err)
+{
+    return stint_requeue_task_told(s, group, id, reset, NULL, err);
 }

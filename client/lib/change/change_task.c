@@ -5,13 +5,16 @@
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 
 #include "err.h"
 #include "handle/parts.h"
+#include "look/search_filter.h"
 #include "look/status.h"
 #include "names/task_name.h"
+#include "task/audit_entry.h"
 #include "time/clock.h"
 
 /* Returns 1 if `text` ends in one of the states. In `states`, each has a blank
@@ -24,48 +27,72 @@ static int state_is_one_of(const char *text, const char *states)
     return at != NULL && (at[len] == ' ' || at[len] == '\0');
 }
 
-int change_is_done(const struct change *change, const struct stint_err *why)
+/* Returns 1 if a repeated call failed with `why` only because the first one had
+ * worked. */
+static int change_is_done(const struct change *change,
+                          const struct stint_err *why)
 {
     return (why->code == STINT_STATE &&
             state_is_one_of(why->text, change->done)) ||
            (why->code == STINT_NOT_FOUND && strcmp(change->done, " GONE") == 0);
 }
 
-void change_mark(struct change_order *order)
+void change_mark(char mark[static CHANGE_MARK_CAP])
 {
     uint64_t random;
     if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random))
         random = (uint64_t)clock_mono_us() * UINT64_C(0x9e3779b97f4a7c15);
-    snprintf(order->mark, sizeof(order->mark), "%" PRIu64,
-             random & 0xffffffffffff);
+    snprintf(mark, CHANGE_MARK_CAP, "%" PRIu64, random & 0xffffffffffff);
 }
 
-void change_args(const struct change_order *order, const char *id,
-                 struct args *args)
+static json_t *filter_json(const struct stint_search_options *filter)
 {
-    args_init(args);
-    args_add_str(args, id);
-    if (order->change->id == CHANGE_PRIORITY)
-        args_add_i64(args, order->priority);
-    if (order->change->id == CHANGE_REQUEUE) {
-        args_add_str(args, order->from_step ? order->from_step
-                           : order->reset   ? "1"
-                                            : "0");
-        args_add_str(args, order->mark);
+    json_t *words = json_array(), *o = json_object();
+    struct stint_err ignored = {0};
+    size_t n =
+        search_filter_add(words, filter, &ignored) ? 0 : json_array_size(words);
+    for (size_t i = 0; i < n; i += 2) {
+        const char *name = json_string_value(json_array_get(words, i));
+        /* These two may hold what is encrypted in the tasks. */
+        int hides = strcmp(name, "text") == 0 || strcmp(name, "error") == 0;
+        json_object_set_new(o, name,
+                            hides ? json_string("(hidden)")
+                                  : json_incref(json_array_get(words, i + 1)));
     }
-    if (order->mark[0] != '\0' && (order->change->id == CHANGE_RUN_NOW ||
-                                   order->change->id == CHANGE_STOP_RUN))
-        args_add_str(args, order->mark);
+    json_decref(words);
+    return o;
 }
 
-int change_priority_check(int priority, struct stint_err *err)
+void change_audit(stint *s, const struct change_entry *e)
 {
-    if (priority >= -100 && priority <= 100)
-        return 0;
-    return err_set(err, STINT_INVALID,
-                   "priority: must be a whole number from -100 to 100");
+    const char *method = s->learnt->audit_as, *ref = e->ref ? e->ref : "main";
+    /* The command line writes entries of its own, which have the old values. */
+    if (e->n_tasks == 0 || *method == '\0' || strcmp(method, "CLI") == 0)
+        return;
+    char path[TASK_REF_CAP + 8];
+    group_name group;
+    struct stint_err ignored = {0};
+    snprintf(group, sizeof(group), "%.*s", (int)strcspn(ref, "~/"), ref);
+    snprintf(path, sizeof(path), "/tasks%s", ref + strcspn(ref, "/"));
+    json_t *entry = audit_entry_new(method, e->action, path, group);
+    json_object_set_new(entry, "tasks", json_integer((json_int_t)e->n_tasks));
+    json_object_set_new(entry, "continues", json_boolean(e->continues));
+    if (e->filter != NULL)
+        json_object_set_new(json_object_get(entry, "details"), "filter",
+                            filter_json(e->filter));
+    char *text = entry != NULL ? json_dumps(entry, JSON_COMPACT) : NULL;
+    int rc = text != NULL ? stint_add_audit(s, text, &ignored) : -1;
+    (void)rc;
+    free(text);
+    json_decref(entry);
 }
 
+struct change_order {
+    const struct change *change;
+    int priority; /* for CHANGE_PRIORITY */
+};
+
+/* `word` gets what the script answers. */
 static int change_once(struct stint *s, const struct change_order *order,
                        const char *group, const char *id, char word[static 16],
                        struct stint_err *err)
@@ -76,26 +103,30 @@ static int change_once(struct stint *s, const struct change_order *order,
     size_t len;
     if (status_locate(s, group, id, in, err))
         return -1;
-    change_args(order, id, &args);
+    args_init(&args);
+    args_add_str(&args, id);
+    if (order->change->id == CHANGE_PRIORITY)
+        args_add_i64(&args, order->priority);
     struct redisReply *r =
         client_call(s, order->change->script, in, &args, &why);
     args_close(&args);
-    if (r != NULL) {
-        snprintf(word, 16, "%s", reply_str(r, 1, &len));
+    if (r != NULL || (s->tries > 1 && change_is_done(order->change, &why))) {
+        char ref[TASK_REF_CAP];
+        snprintf(word, 16, "%s", r != NULL ? reply_str(r, 1, &len) : "AGAIN");
+        snprintf(ref, sizeof(ref), "%.128s/%.128s", in, id);
         client_reply_free(r);
+        change_audit(
+            s, &(struct change_entry){order->change->name, ref, .n_tasks = 1});
         return 0;
     }
-    snprintf(word, 16, "AGAIN");
-    if (s->tries > 1 && change_is_done(order->change, &why))
-        return 0;
     if (why.code == STINT_NOT_FOUND)
         return err_set(err, why.code, "there is no task %.128s", id);
     return err_set(err, why.code, "%s", why.text);
 }
 
-int change_order(struct stint *s, const struct change_order *order,
-                 const char *group, const char *id, char word[static 16],
-                 struct stint_err *err)
+static int change_order(struct stint *s, const struct change_order *order,
+                        const char *group, const char *id, char word[static 16],
+                        struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL || id == NULL)
@@ -175,7 +206,8 @@ int stint_set_priority(stint *s, const char *group, const char *id,
     char word[16];
     struct change_order order = {.change = &changes[CHANGE_PRIORITY],
                                  .priority = priority};
-    if (change_priority_check(priority, err))
-        return -1;
+    if (priority < -100 || priority > 100)
+        return err_set(err, STINT_INVALID,
+                       "priority: must be a whole number from -100 to 100");
     return change_order(s, &order, group, id, word, err);
 }

@@ -40,14 +40,14 @@ static struct redisReply *edit_call(const struct edit *e, struct args *args,
 static int edit_write(const struct edit *e, const char *version,
                       const stint_task *t, struct stint_err *err)
 {
-    struct change_order random;
+    char mark[CHANGE_MARK_CAP];
     struct args args;
     size_t len;
-    change_mark(&random);
+    change_mark(mark);
     args_init(&args);
     args_add_str(&args, e->id);
     args_add_str(&args, version);
-    args_add_str(&args, random.mark);
+    args_add_str(&args, mark);
     args_add_i64(&args, json_object_get(e->changes, "start_time") != NULL);
     args_add_str(&args, t->start);
     args_add_str(&args, t->stop);

@@ -75,12 +75,12 @@ int stint_signal_named(stint *s, const char *group, const char *id,
     char *text = data_encode(id, data, err);
     if (text == NULL)
         return -1;
-    struct change_order random;
+    char mark[CHANGE_MARK_CAP];
     struct args args;
-    change_mark(&random);
+    change_mark(mark);
     args_init(&args);
     args_add_str(&args, id);
-    args_add_str(&args, key != NULL ? key : random.mark);
+    args_add_str(&args, key != NULL ? key : mark);
     args_add_str(&args, text);
     if (name != NULL)
         args_add_str(&args, name);

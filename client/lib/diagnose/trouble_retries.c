@@ -81,7 +81,7 @@ static int retries_judge(struct trouble_look *l, const char *group,
     o.limit = 0;
     o.scan = SCAN_MAX;
     int rc = search_open(&r->q, l->s, &o, task_count, r, l->err);
-    r->q.how = " RETRIES";
+    r->q.retries = 1;
     rc = rc ? rc : search_page(&r->q, l->err);
     for (const struct retried *row = r->rows; row < r->rows + r->n; row++)
         if (row->tasks >= MANY / 2)

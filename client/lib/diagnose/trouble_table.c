@@ -163,7 +163,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "many runs fail",
         "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
         RETRY_NOW "[ If the failed tasks are children of workflows, requeue those workflows, which stay FAILED otherwise. To run other failed tasks again: "
-        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --skip-lone-children --yes`. "
+        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`. "
         "A workflow that has compensated for its steps fails again, and stint why then says what it needs]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",

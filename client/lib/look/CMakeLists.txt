@@ -12,9 +12,7 @@ target_sources(stintcore PRIVATE
   locate.c
   schedules.c
   search.c
-  search_ended.c
   search_filter.c
-  search_waits.c
   status.c
   task_steps.c
   wait.c

@@ -6,8 +6,22 @@
 
 #include "search_filter.h"
 
+/* The filters that apply to a failed run, and not to its task. */
+struct run_filter {
+    struct stint_search_options o;
+    int64_t from_ms, until_ms;
+};
+
+/* Errors: INVALID, if the filter wants no failures. */
+int run_filter_read(struct run_filter *f, const struct stint_search_options *o,
+                    int64_t now_ms, struct stint_err *err);
+/* Takes a task with the status and the error of a run that has ended at `ms`.
+ * Returns 1 if it fits, 0 if not, and -1 without memory. */
+int run_filter_fits(const struct run_filter *f, const struct stint_status *t,
+                    int64_t ms);
+
 struct failed_runs {
-    const struct search_filter *filter;
+    const struct run_filter *filter;
     /* Receives the schedule with the status and the error of one run, and the
      * time when that run ended. */
     void (*fn)(const struct stint_status *t, int64_t ended_ms, void *arg);

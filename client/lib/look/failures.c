@@ -53,8 +53,8 @@ struct row {
 
 struct tally {
     struct search q;
-    struct search_filter filter; /* what the caller has asked for */
-    struct row *rows;            /* room for ROWS_MAX */
+    struct run_filter filter; /* what the caller has asked for */
+    struct row *rows;         /* room for ROWS_MAX */
     size_t n;
     struct name_map by_key;
     int64_t now_ms;
@@ -209,7 +209,7 @@ static int tally_add_retried(const struct stint_status *t, void *arg)
     snprintf(st.status, sizeof(st.status), "FAILED");
     failed.status = st.status;
     st.stop_ms = st.stop_ms != 0 ? st.stop_ms : st.next_ms;
-    int fits = search_fits(&y->filter, &failed, &st, y->now_ms);
+    int fits = run_filter_fits(&y->filter, &failed, st.stop_ms);
     struct row *r = fits == 1 ? tally_count(y, t, st.stop_ms) : NULL;
     if (r != NULL) {
         r->pub.retrying++;
@@ -250,7 +250,7 @@ static int tally_runs(struct tally *y, stint *s, const char *group,
 }
 
 static int tally_search(struct tally *y, stint *s,
-                        struct stint_search_options o, const char *how,
+                        struct stint_search_options o, int retries,
                         stint_list_fn fn, struct stint_err *err)
 {
     char cursor[sizeof(y->q.cursor)] = "";
@@ -265,11 +265,9 @@ static int tally_search(struct tally *y, stint *s,
         o.scan = left < SCAN_PAGE ? left : SCAN_PAGE;
         if (search_open(&y->q, s, &o, fn, y, err))
             return -1;
-        if (fn == tally_add)
-            y->q.f = y->filter;
-        y->q.how = how;
-        /* In this order, the bounds leave out the oldest tasks. */
-        y->q.is_listing = 1;
+        y->q.errors = y->q.failing = 1;
+        y->q.retries = retries;
+        y->q.failed = fn == tally_add;
         if (search_page(&y->q, &why) && rc == 0)
             rc = err_set(err, why.code, "%s", why.text);
         if (y->lacks_memory)
@@ -288,10 +286,10 @@ static int tally_retried(struct tally *y, stint *s,
 {
     o.error_digest = o.from = o.until = NULL;
     o.status = "QUEUED";
-    if (tally_search(y, s, o, " FAILING RETRIES", tally_add_retried, err))
+    if (tally_search(y, s, o, 1, tally_add_retried, err))
         return -1;
     o.status = "ASSIGNED,RUNNING";
-    return tally_search(y, s, o, " FAILING", tally_add_retried, err);
+    return tally_search(y, s, o, 0, tally_add_retried, err);
 }
 
 static void tally_note_runs_of(struct tally *y, stint *s, const char *group,
@@ -329,13 +327,10 @@ static int tally_all(struct tally *y, stint *s,
                      const struct stint_search_options *o,
                      struct stint_err *err)
 {
-    if (search_filter_read(&y->filter, o, err) ||
-        search_filter_failures(&y->filter, err))
+    if (run_filter_read(&y->filter, o, y->now_ms, err))
         return -1;
-    search_filter_settle(&y->filter, y->now_ms);
-    if (tally_search(y, s, *o, " FAILING", tally_add, err) ||
-        ((o->status == NULL || *o->status == '\0') &&
-         tally_retried(y, s, *o, err)) ||
+    if (tally_search(y, s, *o, 0, tally_add, err) ||
+        (o->status == NULL && tally_retried(y, s, *o, err)) ||
         tally_runs(y, s, o->group, err))
         return -1;
     tally_find_firsts(y, s);

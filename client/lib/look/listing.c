@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "err.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
 #include "redis/part.h"
-#include "search_filter.h"
 #include "sized.h"
 #include "status.h"
 
@@ -86,6 +86,22 @@ static int list_group(struct listing *l, const char *group,
     return rc;
 }
 
+/* Returns the status that the text names in any case, or NULL and err. */
+static const char *status_named(const char *text, struct stint_err *err)
+{
+    static const char *const all[] = {"QUEUED",    "ASSIGNED", "RUNNING",
+                                      "COMPLETED", "FAILED",   "TIMEOUT",
+                                      "STOPPED",   "EXPIRED"};
+    for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+        if (strcasecmp(all[i], text) == 0)
+            return all[i];
+    err_set(err, STINT_INVALID,
+            "status: no such status: %.40s; must be of QUEUED ASSIGNED RUNNING "
+            "COMPLETED FAILED TIMEOUT STOPPED EXPIRED",
+            text);
+    return NULL;
+}
+
 int stint_list(stint *s, const struct stint_list_options *o, stint_list_fn fn,
                void *arg, struct stint_err *err)
 {
@@ -98,7 +114,7 @@ int stint_list(stint *s, const struct stint_list_options *o, stint_list_fn fn,
     if (sized_read(&full, o, "stint_list_options", err))
         return -1;
     if (full.status != NULL && *full.status != '\0') {
-        const char *state = search_state(full.status, strlen(full.status), err);
+        const char *state = status_named(full.status, err);
         if (state == NULL)
             return -1;
         full.status = state;

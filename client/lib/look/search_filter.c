@@ -1,238 +1,33 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides whether a decoded task fits a filter. Every comparison takes time in
- * proportion to the text, whatever is looked for. */
+/* Every comparison takes time in proportion to the text, whatever is looked for. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* memmem */
 #endif
 #include "search_filter.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "bounds.h"
 #include "err.h"
-#include "names/key_text.h"
-#include "search_waits.h"
-#include "task/task_kind.h"
+#include "handle/procedure.h"
 #include "text/error_digest.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
-static const char *const all_states[] = {
-    "QUEUED", "ASSIGNED", "RUNNING", "COMPLETED",
-    "FAILED", "TIMEOUT",  "STOPPED", "EXPIRED",
-};
-#define STATES_N (sizeof(all_states) / sizeof(*all_states))
-
-/* ---- Reading --------------------------------------------------------------- */
-
-static int word_is_in(const char *words, const char *word)
+int search_request_add(json_t *request, const char *name, const char *value)
 {
-    size_t len = strlen(word);
-    for (const char *at = words; *at != '\0';) {
-        size_t n = strcspn(at, " ");
-        if (n == len && memcmp(at, word, n) == 0)
-            return 1;
-        at += n + (at[n] == ' ');
-    }
-    return 0;
+    return value != NULL && (procedure_add(request, name) ||
+                             procedure_add(request, value))
+               ? -1
+               : 0;
 }
 
-static void state_add(char states[static 100], const char *word)
-{
-    size_t len = strlen(states);
-    if (!word_is_in(states, word))
-        snprintf(states + len, 100 - len, "%s%s", len > 0 ? " " : "", word);
-}
-
-const char *search_state(const char *text, size_t n, struct stint_err *err)
-{
-    for (size_t i = 0; i < STATES_N; i++)
-        if (strlen(all_states[i]) == n &&
-            strncasecmp(all_states[i], text, n) == 0)
-            return all_states[i];
-    char states[100] = "";
-    for (size_t i = 0; i < STATES_N; i++)
-        state_add(states, all_states[i]);
-    err_set(err, STINT_INVALID, "status: no such status: %.*s; must be of %s",
-            n < 40 ? (int)n : 40, text, states);
-    return NULL;
-}
-
-static int states_read(struct search_filter *f, const char *text,
-                       struct stint_err *err)
-{
-    while (text != NULL && *text != '\0') {
-        size_t n = strcspn(text, ",");
-        const char *state = search_state(text, n, err);
-        if (state == NULL)
-            return -1;
-        state_add(f->states, state);
-        text += n + (text[n] == ',');
-    }
-    return 0;
-}
-
-int search_filter_narrow(struct search_filter *f, const char *words)
-{
-    char kept[sizeof(f->states)] = "";
-    for (size_t i = 0; i < STATES_N; i++)
-        if (word_is_in(words, all_states[i]) &&
-            (f->states[0] == '\0' || word_is_in(f->states, all_states[i])))
-            state_add(kept, all_states[i]);
-    memcpy(f->states, kept, sizeof(kept));
-    return kept[0] != '\0';
-}
-
-static char lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
-}
-
-static int text_read(char to[static SEARCH_TEXT_MAX + 1], const char *name,
-                     const char *from, struct stint_err *err)
-{
-    size_t i = 0;
-    for (; from != NULL && from[i] != '\0'; i++) {
-        if (i == SEARCH_TEXT_MAX)
-            return err_set(err, STINT_INVALID, "%s: must be up to %d bytes",
-                           name, SEARCH_TEXT_MAX);
-        to[i] = lower(from[i]);
-    }
-    to[i] = '\0';
-    return 0;
-}
-
-static int time_read(int64_t *ms, int *is_relative, const char *name,
-                     const char *text, struct stint_err *err)
-{
-    *ms = -1;
-    if (text == NULL || *text == '\0')
-        return 0;
-    if (time_text_read(text, ms, is_relative))
-        return err_set(err, STINT_INVALID,
-                       "%s: must be a time: now, +45s, -2h, RFC 3339 with a "
-                       "zone, or seconds since the epoch",
-                       name);
-    return 0;
-}
-
-static int names_read(struct search_filter *f,
-                      const struct stint_search_options *o,
+int search_filter_add(json_t *request, const struct stint_search_options *o,
                       struct stint_err *err)
-{
-    f->function = o->function != NULL ? o->function : "";
-    f->id = o->id != NULL ? o->id : "";
-    f->tag = o->tag != NULL ? o->tag : "";
-    f->batch = o->batch != NULL ? o->batch : "";
-    if (*f->batch && !task_batch_is_valid(f->batch, strlen(f->batch)))
-        return err_set(err, STINT_INVALID,
-                       "batch: must be 1 to 64 of A-Za-z0-9_.:-");
-    if (*f->function && !task_name_is_valid(f->function, strlen(f->function)))
-        return err_set(err, STINT_INVALID,
-                       "function: must be 1 to 128 of A-Za-z0-9_.:/-");
-    if (*f->id && !task_id_is_valid(f->id, strlen(f->id)))
-        return err_set(err, STINT_INVALID,
-                       "id: must be 1 to 128 of A-Za-z0-9_.:-");
-    if (*f->tag && (strlen(f->tag) > TAG_LEN_MAX ||
-                    !task_name_is_valid(f->tag, strlen(f->tag))))
-        return err_set(err, STINT_INVALID,
-                       "tag: must be 1 to 64 of A-Za-z0-9_.:/-");
-    return 0;
-}
-
-int search_filter_failures(struct search_filter *f, struct stint_err *err)
-{
-    f->whole_errors = 1;
-    if (!search_filter_narrow(f, "FAILED TIMEOUT"))
-        return err_set(err, STINT_INVALID,
-                       "status: must be FAILED or TIMEOUT to look for errors");
-    return 0;
-}
-
-static int digest_read(struct search_filter *f, const char *text,
-                       struct stint_err *err)
-{
-    f->digest = text != NULL ? text : "";
-    if (*f->digest == '\0')
-        return 0;
-    if (strlen(f->digest) != ERROR_DIGEST_LEN ||
-        strspn(f->digest, "0123456789abcdef") != ERROR_DIGEST_LEN)
-        return err_set(err, STINT_INVALID,
-                       "error_digest: must be 12 of 0-9a-f");
-    f->whole_errors = 1;
-    return f->kinds[0] ? 0 : search_filter_failures(f, err);
-}
-
-static int kinds_read(struct search_filter *f, const char *text,
-                      struct stint_err *err)
-{
-    if (text == NULL || *text == '\0')
-        return 0;
-    for (size_t n;; text += n + 1) {
-        n = strcspn(text, ",");
-        int i = task_kind_find(text, n);
-        if (i < 0)
-            return err_set(err, STINT_INVALID,
-                           "kind: must be due, later, waiting, paused, "
-                           "retrying, schedule or disabled");
-        size_t len = strlen(f->kinds);
-        if (strstr(f->kinds, task_kinds[i]) == NULL)
-            snprintf(f->kinds + len, sizeof(f->kinds) - len, " +%s",
-                     task_kinds[i]);
-        if (text[n] == '\0')
-            break;
-    }
-    if (!search_filter_narrow(f, "QUEUED"))
-        return err_set(err, STINT_INVALID,
-                       "kind: only QUEUED tasks have a kind");
-    return 0;
-}
-
-static int waits_read(struct search_filter *f,
-                      const struct stint_search_options *o,
-                      struct stint_err *err)
-{
-    f->limit = o->limit_key != NULL ? o->limit_key : "";
-    f->waits_for = "";
-    if (*f->limit && !key_limit_is_valid(f->limit, strlen(f->limit)))
-        return err_set(err, STINT_INVALID,
-                       "limit_key: must be " LIMIT_TEXT_RULE);
-    if (o->waits_for == NULL || *o->waits_for == '\0')
-        return 0;
-    f->waits_for = search_waits_word(o->waits_for);
-    if (f->waits_for == NULL)
-        return err_set(err, STINT_INVALID,
-                       "waits_for: must be limit, parent, signal, breaker, "
-                       "function or worker");
-    if (!search_filter_narrow(f, "QUEUED"))
-        return err_set(err, STINT_INVALID,
-                       "waits_for: only QUEUED tasks wait for something");
-    return 0;
-}
-
-int search_filter_read(struct search_filter *f,
-                       const struct stint_search_options *o,
-                       struct stint_err *err)
-{
-    *f = (struct search_filter){.scheduled = o->scheduled != 0,
-                                .workflows = o->workflows != 0};
-    if (states_read(f, o->status, err) || names_read(f, o, err) ||
-        kinds_read(f, o->kind, err) || digest_read(f, o->error_digest, err) ||
-        waits_read(f, o, err) ||
-        text_read(f->name, "task_name", o->task_name, err) ||
-        text_read(f->error, "error", o->error, err) ||
-        text_read(f->text, "text", o->text, err) ||
-        time_read(&f->from_ms, &f->from_is_relative, "from", o->from, err) ||
-        time_read(&f->until_ms, &f->until_is_relative, "until", o->until, err))
-        return -1;
-    return 0;
-}
-
-const char *search_filter_empty(const struct stint_search_options *o)
 {
     const struct {
         const char *name, *value;
@@ -244,6 +39,7 @@ const char *search_filter_empty(const struct stint_search_options *o)
         {"group", o->group},
         {"function", o->function},
         {"id", o->id},
+        {"id_prefix", o->id_prefix},
         {"task_name", o->task_name},
         {"tag", o->tag},
         {"batch", o->batch},
@@ -257,31 +53,42 @@ const char *search_filter_empty(const struct stint_search_options *o)
         /* clang-format on */
         /* end generated: filter */
     };
-    for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++)
-        if (fields[i].value != NULL && *fields[i].value == '\0')
-            return fields[i].name;
-    return NULL;
+    int rc =
+        search_request_add(request, "scheduled", o->scheduled ? "1" : NULL) ||
+        search_request_add(request, "workflows", o->workflows ? "1" : NULL);
+    for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+        const char *name = fields[i].name, *value = fields[i].value;
+        char time[24];
+        int64_t ms;
+        int is_relative;
+        if (value != NULL && *value != '\0' &&
+            (strcmp(name, "from") == 0 || strcmp(name, "until") == 0)) {
+            if (time_text_read(value, &ms, &is_relative))
+                return err_set(err, STINT_INVALID,
+                               "%s: must be a time: now, +45s, -2h, RFC 3339 "
+                               "with a zone, or seconds since the epoch",
+                               name);
+            if (value[strspn(value, "0123456789.")] == '\0' &&
+                time_is_early(ms))
+                return err_set(err, STINT_INVALID,
+                               "%s: is before 1990, because a number means "
+                               "seconds since 1970: write -300s or -5m",
+                               name);
+            snprintf(time, sizeof(time), is_relative ? "%+" PRId64 : "%" PRId64,
+                     ms);
+            value = time;
+        }
+        rc = rc || search_request_add(request, name, value);
+    }
+    return rc ? err_set(err, STINT_NOMEM, "out of memory") : 0;
 }
 
-int search_filter_is_relative(const struct search_filter *f)
+/* ---- Testing ------------------------------------------------------------------ */
+
+static char lower(char c)
 {
-    return f->from_is_relative || f->until_is_relative;
+    return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
 }
-
-static int64_t time_settle(int64_t ms, int is_relative, int64_t now_ms)
-{
-    ms += is_relative ? now_ms : 0;
-    return is_relative && ms < 0 ? 0 : ms;
-}
-
-void search_filter_settle(struct search_filter *f, int64_t now_ms)
-{
-    f->from_ms = time_settle(f->from_ms, f->from_is_relative, now_ms);
-    f->until_ms = time_settle(f->until_ms, f->until_is_relative, now_ms);
-    f->from_is_relative = f->until_is_relative = 0;
-}
-
-/* ---- Deciding --------------------------------------------------------------- */
 
 /* Returns 1 if those bytes contain `text`, which is in lower case, and -1
  * without memory. */
@@ -391,70 +198,29 @@ static int text_fits(const char *text, const struct stint_status *t)
     return has != 0 ? has : key_fits(text, t);
 }
 
-static int tag_fits(const char *tag, const struct stint_status *t)
+/* Returns `to`, with the text in lower case. Redis refuses a longer text. */
+static const char *lower_copy(char to[static SEARCH_TEXT_MAX + 1],
+                              const char *text)
 {
-    size_t i;
-    json_t *one;
-    int has = 0;
-    json_t *tags = json_read(t->tags, strlen(t->tags), 0, NULL);
-    if (tags == NULL)
-        return errno == ENOMEM ? -1 : 0;
-    json_array_foreach (tags, i, one)
-        if (json_is_string(one) && strcmp(json_string_value(one), tag) == 0)
-            has = 1;
-    json_decref(tags);
-    return has;
+    size_t i = 0;
+    for (; i < SEARCH_TEXT_MAX && text[i] != '\0'; i++)
+        to[i] = lower(text[i]);
+    to[i] = '\0';
+    return to;
 }
 
-static int batch_fits(const char *batch, const struct stint_status *t)
+int search_texts_fit(const struct stint_search_options *o,
+                     const struct stint_status *t)
 {
-    char member[BATCH_NAME_LEN + 16];
-    snprintf(member, sizeof(member), ",\"batch\":\"%s\"", batch);
-    return strstr(t->options, member) != NULL;
-}
-
-static int digest_fits(const char *wanted, const struct stint_status *t)
-{
-    char digest[ERROR_DIGEST_LEN + 1];
-    error_digest(t->error, digest);
-    return strcmp(digest, wanted) == 0;
-}
-
-static int time_fits(const struct search_filter *f, const struct task_state *st)
-{
-    int waits = strcmp(st->status, "QUEUED") == 0 ||
-                strcmp(st->status, "ASSIGNED") == 0;
-    int64_t ms = waits                                ? st->next_ms
-                 : strcmp(st->status, "RUNNING") == 0 ? st->start_ms
-                                                      : st->stop_ms;
-    return (f->from_ms < 0 || ms >= f->from_ms) &&
-           (f->until_ms < 0 || ms <= f->until_ms);
-}
-
-int search_fits(const struct search_filter *f, const struct stint_status *t,
-                const struct task_state *st, int64_t now_ms)
-{
+    char text[SEARCH_TEXT_MAX + 1];
     int fits = 1;
-    if ((f->states[0] && !word_is_in(f->states, t->status)) ||
-        (*f->function && strcmp(f->function, t->function) != 0) ||
-        strncmp(f->id, t->id, strlen(f->id)) != 0 || !time_fits(f, st) ||
-        (f->kinds[0] && (!t->kind || !strstr(f->kinds, t->kind))) ||
-        (*f->digest && !digest_fits(f->digest, t)) ||
-        (*f->batch && !batch_fits(f->batch, t)) ||
-        (*f->waits_for &&
-         strcmp(f->waits_for, search_waits_of(st, now_ms)) != 0) ||
-        (f->workflows && st->steps == 0) ||
-        (f->scheduled && t->repeats == 1 && !st->cron))
-        return 0;
-    if (*f->tag)
-        fits = tag_fits(f->tag, t);
-    if (fits == 1 && *f->limit)
-        fits = search_names_limit(t, f->limit);
-    if (fits == 1 && f->name[0])
-        fits = string_has(t->task_name, f->name);
-    if (fits == 1 && f->error[0])
-        fits = string_has(t->error, f->error);
-    if (fits == 1 && f->text[0])
-        fits = text_fits(f->text, t);
+    if (o->error_digest != NULL) {
+        error_digest(t->error, text);
+        fits = strcmp(text, o->error_digest) == 0;
+    }
+    if (fits == 1 && o->error != NULL)
+        fits = string_has(t->error, lower_copy(text, o->error));
+    if (fits == 1 && o->text != NULL)
+        fits = text_fits(lower_copy(text, o->text), t);
     return fits;
 }

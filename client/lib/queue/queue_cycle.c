@@ -13,9 +13,25 @@
 
 #include "array.h"
 #include "bounds.h"
-#include "change/requeue.h"
 #include "err.h"
 #include "links/batch_join.h"
+#include "redis/part.h"
+
+static void ref_join(char ref[static TASK_REF_CAP], const char *part,
+                     const char *id)
+{
+    if (snprintf(ref, TASK_REF_CAP, "%s/%s", part, id) >= TASK_REF_CAP)
+        *ref = '\0';
+}
+
+/* Takes PART/ID, and returns its id. */
+static const char *ref_split(const char *ref, group_name part, group_name group)
+{
+    size_t len = strcspn(ref, "/");
+    snprintf(part, sizeof(group_name), "%.*s", (int)len, ref);
+    snprintf(group, sizeof(group_name), "%.*s", (int)part_group_len(part), ref);
+    return ref + len + (ref[len] == '/');
+}
 
 struct visit {
     char node[TASK_REF_CAP];
@@ -79,7 +95,7 @@ static int walk_read_call(struct walk *w)
             bad |= waiter_add(w, node, i);
         if (batch_node(node, t, "behind="))
             bad |= waiter_add(w, node, i);
-        requeue_join(node, t->group, t->id);
+        ref_join(node, t->group, t->id);
         bad |= json_object_set_new_nocheck(w->own, node, json_true());
     }
     return bad;
@@ -95,7 +111,7 @@ static int visit_ask(struct walk *w, struct visit *v, struct stint_err *err)
     if (w->n_asked++ >= CYCLE_NODES_MAX)
         return 1;
     args_init(&a);
-    args_add_str(&a, requeue_split(v->ref, part, group));
+    args_add_str(&a, ref_split(v->ref, part, group));
     args_add_str(&a, w->n > 0 ? w->way[w->n - 1].ref : "");
     struct redisReply *r = client_call(w->q->s, SCRIPT_WAITERS, part, &a, &why);
     args_close(&a);
@@ -149,8 +165,8 @@ static int walk_enter(struct walk *w, const char *ref, json_int_t task,
     char batch[TASK_REF_CAP];
     struct visit v = {.task = task};
     const stint_task *t = ref == NULL ? w->q->tasks[task] : NULL;
-    const char *id = t != NULL ? t->id : requeue_split(ref, part, group);
-    requeue_join(v.node, t != NULL ? t->group : group, id);
+    const char *id = t != NULL ? t->id : ref_split(ref, part, group);
+    ref_join(v.node, t != NULL ? t->group : group, id);
     snprintf(v.ref, sizeof(v.ref), "%s", t != NULL ? v.node : ref);
     const json_t *met = json_object_get(w->met, v.node);
     if (t == NULL && json_object_get(w->own, v.node) != NULL)

@@ -432,8 +432,7 @@ test(`with ${name}`, async (t) => {
             .map((line) => JSON.parse(line));
         const own = await c.list();
         for (const [i, task] of own.entries()) {
-            const {error, ...rest} = listed[i]; // only stint list looks for it
-            same(task, error ? {...rest, reason: task.reason} : rest);
+            same(task, listed[i].error ? {...listed[i], reason: task.reason} : listed[i]);
         }
         const [fleet] = await c.workers();
         const shown = JSON.parse(await server.stint('workers', '--json'));

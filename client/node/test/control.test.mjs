@@ -110,13 +110,15 @@ test('events', async () => {
                          {name: 'TimeoutError'});
 });
 
+const ENDED = ['FAILED', 'STOPPED'];
+
 test('act', async () => {
-    for (const filter of [{gruop: 'wide'}, {tag: undefined}, {tag: ''}, {scheduled: false},
+    for (const filter of [{gruop: 'wide'}, {}, {tag: undefined}, {tag: ''}, {scheduled: false},
                           [], new Map([['tag', 'x']]), Promise.resolve({tag: 'x'}),
                           {status: 'RUNNING'}])
         await assert.rejects(client.act('delete', filter), {code: 'INVALID'});
     assert.equal((await client.act('delete', {group: 'wide'}, {dry_run: true})).matched, 1103);
-    assert.equal((await client.act('priority', {id: 'w'}, {priority: 7})).done, 2);
+    assert.equal((await client.act('priority', {id_prefix: 'w'}, {priority: 7})).done, 2);
     assert.equal((await client.act('enable', {group: 'main'})).done, 1);
     assert.equal((await client.act('stop', {group: 'main'})).done, 3);
     assert.equal((await client.taskStatus('c')).status, 'STOPPED');
@@ -125,17 +127,17 @@ test('act', async () => {
     await server.stint('fsck');
 });
 
-test('an action cuts no number of an id in two', async () => {
+test('the id of an action is exact', async () => {
     await client.queueTask('f', [], {id: 'order-10'});
     assert.equal((await client.act('delete', {id: 'order-1'})).matched, 0);
-    assert.equal((await client.act('delete', {id: 'order-'})).done, 1);
+    assert.equal((await client.act('delete', {idPrefix: 'order-'})).done, 1);
 });
 
 test('requeued children wait', async () => {
     await server.stint('queue-task', 'kin', '--id', 'kin1', '--disabled');
     await server.stint('queue-task', 'kin', '--id', 'kin2', '--depends-on', 'kin1');
     await client.stopTask('kin1');
-    assert.equal((await client.act('requeue', {function: 'kin'})).done, 2);
+    assert.equal((await client.act('requeue', {function: 'kin', status: ENDED})).done, 2);
     assert.equal((await client.taskStatus('kin2')).reason, 'waits for 1 task');
     await client.stopTask('kin2');
     await client.requeueTask('kin2');
@@ -150,11 +152,11 @@ test('dependents', async () => {
     await client.requeueTask('dep1', {dependents: true});
     assert.equal((await client.taskStatus('dep2')).reason, 'waits for 1 task');
     await client.stopTask('dep1');
-    assert.equal((await client.act('requeue', {id: 'dep1'}, {dependents: true})).done, 3);
+    assert.equal((await client.act('requeue', {id: 'dep1', status: ENDED}, {dependents: true})).done, 3);
     await client.stopBatch('D');
     assert.equal((await client.taskStatus('dep3')).status, 'STOPPED');
     await client.queueTasks([{function: 'dep', unique: 'dep1'}]);
-    assert.equal((await client.act('requeue', {function: 'dep'})).failed, 1);
+    assert.equal((await client.act('requeue', {function: 'dep', status: ENDED})).failed, 1);
     assert.equal((await client.taskStatus('dep2')).status, 'FAILED');
 });
 
@@ -168,7 +170,7 @@ test('dependents keep their order', async () => {
     for (const id of ids)
         await client.queueTasks([{function: 'heir', id, depends_on: ['root'], limits: ['k']}]);
     for (const requeue of [() => client.requeueTask('root', {dependents: true}),
-        () => client.act('requeue', {id: 'root'}, {dependents: true})]) {
+        () => client.act('requeue', {id: 'root', status: ENDED}, {dependents: true})]) {
         await client.stopTask('root');
         await requeue();
         const marks = await Promise.all(ids.map((id) => stored(id, 'born')));
@@ -182,20 +184,15 @@ test('a refused member fails the task behind its batch', async () => {
     await client.stopTask('member');
     await client.closeBatch('R');
     await client.queueTasks([{function: 'owner', unique: 'member'}]);
-    assert.equal((await client.act('requeue', {function: 'part'})).failed, 1);
+    assert.equal((await client.act('requeue', {function: 'part', status: ENDED})).failed, 1);
     assert.equal((await client.taskStatus('behind')).status, 'FAILED');
 });
 
-test('enabling frees postponed tasks', async () => {
-    await server.stint('limit', 'half', '--running', '1');
-    await client.queueTasks(['h1', 'h2'].map((id) => ({function: 'half', id, limits: ['half']})));
-    await server.cli('FCALL', 'stint_postpone_task', '1', '{stint:main}', '1', '0', 'h2',
-                     '9000000000000', 'line');
-    await client.stopTask('h1');
-    assert.equal((await client.act('enable', {function: 'half'})).done, 1);
-    assert.doesNotMatch(await server.cli('HGET', '{stint:main}:state', 'h2'), /doomed/);
-    await client.stopTask('h2');
-    await server.stint('limit', 'half', '--delete');
+test('an action is recorded', async () => {
+    await client.queueTask('noted', [], {id: 'noted'});
+    await client.act('delete', {function: 'noted'});
+    const {method, details, tasks} = JSON.parse(await server.stint('audit', '--json', '--limit', '1'));
+    assert.deepEqual([method, details, tasks], ['Node.js', {action: 'delete', filter: {function: 'noted'}}, 1]);
 });
 
 test('why at a limit', async () => {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The order of calls, and odd values, filters and options.
 import assert from 'node:assert/strict';
-import {once} from 'node:events';
 import test from 'node:test';
 
 import {Client, setDefaultClient, task} from '../index.js';
@@ -67,19 +66,12 @@ withClient('a call that fails holds up no other, and lets none overtake', async 
     assert.deepEqual(await stored(client), [first.value, last.value]);
 });
 
-withClient('an action that destroys nothing takes an empty filter', async (client) => {
-    await client.queueTask('f');
-    const filter = {function: 'f', tag: '', group: '', status: null, scheduled: false};
-    assert.equal((await client.act('disable', filter)).done, 1);
-    await assert.rejects(client.act('delete', filter), /has no value/);
-    await assert.rejects(client.act('enable', {tag: ''}), /has no value/);
-});
-
-withClient('the filter {} stops every task, with a warning', async (client) => {
-    const id = await client.queueTask('f'), warning = once(process, 'warning');
-    await client.act('stop', {});
-    assert.equal((await client.taskStatus(id)).status, 'STOPPED');
-    assert.match((await warning)[0].message, /stop applies to every task/);
+withClient('an empty filter, and one without a value, are refused', async (client) => {
+    for (const empty of [{tag: ''}, {group: ''}, {status: null}, {tag: undefined}, {scheduled: false}]) {
+        await assert.rejects(client.act('disable', {function: 'f', ...empty}), /has no value/);
+        await assert.rejects(client.list(empty), /has no value/);
+    }
+    await assert.rejects(client.act('stop', {}), /is empty/);
 });
 
 withClient('a URL may have parameters of ioredis', async () => {

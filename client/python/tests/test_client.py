@@ -151,7 +151,7 @@ class Queueing(WithServer):
         self.assertEqual(self.assert_alike("theirs")["args"], ["ü", 1000.0])
         for status in (None, "QUEUED"):
             args = ("--status", status) if status else ()
-            mine = list(self.client.list(status=status))
+            mine = list(self.client.list(**dict(zip(["status"], args[1:]))))
             theirs = [json.loads(line) for line in self.server.stint(
                 "list", "--json", *args).splitlines()]
             self.assertEqual(len(mine), 4)

@@ -2,11 +2,12 @@
 """Search, why, events, groups and workers give what the program prints."""
 import json
 import re
-from unittest import mock
 
 import stint
 from test_calling import worker_start
 from test_client import WithServer
+
+ENDED = "FAILED,STOPPED"
 
 
 class Control(WithServer):
@@ -27,7 +28,8 @@ class Control(WithServer):
         c.queue_task("kin", id="k1")
         c.queue_task("kin", id="k2", depends_on=["k1"])
         c.stop_task("k1")
-        self.assertEqual(c.act("requeue", function="kin")["done"], 2)
+        self.assertEqual(
+            c.act("requeue", function="kin", status=ENDED)["done"], 2)
         self.assertEqual(c.task_status("k2")["reason"], "waits for 1 task")
         c.stop_task("k2")
         c.requeue_task("k2")
@@ -42,15 +44,8 @@ class Control(WithServer):
                          start_time=1700000000 + n)
         c.stop_task("o1")
         c.requeue_task("o1")
-        ready, disable = [], c.disable_task
-
-        def disable_and_look(id, group):
-            disable(id, group=group)
-            ready.append(c.limits(limit="turn")[0]["tasks_ready"])
-
-        with mock.patch.object(c, "disable_task", disable_and_look):
-            c.act("disable", function="turn")
-        self.assertEqual(ready[1:], [0, 0])
+        c.act("disable", function="turn")
+        self.assertEqual(c.limits(limit="turn")[0]["tasks_ready"], 0)
         c.act("enable", function="turn")
         self.assertIn("Task o2 is ahead", c.why("o1")["reason"])
         c.act("delete", function="turn")
@@ -62,7 +57,8 @@ class Control(WithServer):
         for id in ids:
             c.queue_task("heir", id=id, depends_on=["root"], limits=["k"])
         for requeue in (lambda: c.requeue_task("root", dependents=True),
-                        lambda: c.act("requeue", id="root", dependents=True)):
+                        lambda: c.act("requeue", id="root", status=ENDED,
+                                      dependents=True)):
             c.stop_task("root")
             requeue()
             marks = [int(c._link.call("family", "main", 1, id)[1]
@@ -76,20 +72,52 @@ class Control(WithServer):
         c.stop_task("member")
         c.close_batch("R")
         c.queue_task("owner", unique="member")
-        self.assertEqual(c.act("requeue", function="part")["failed"], 1)
+        self.assertEqual(
+            c.act("requeue", function="part", status=ENDED)["failed"], 1)
         self.assertEqual(c.task_status("behind")["status"], "FAILED")
 
-    def test_enabling_frees_postponed_tasks(self):
+    def test_a_requeue_takes_only_failed_tasks_and_is_recorded(self):
         c = self.client
-        c.set_limit("half", running=1)
-        for id in ("h1", "h2"):
-            c.queue_task("half", id=id, limits=["half"])
-        c._link.call("postpone_task", "main", "h2", 9000000000000, "line")
-        c.stop_task("h1")
-        self.assertEqual(c.act("enable", function="half")["done"], 1)
-        self.assertNotIn("about to be stopped", c.why("h2")["reason"])
-        c.act("delete", function="half")
-        c.delete_limit("half")
+        c.queue_task("narrow", id="n1")
+        c.queue_task("narrow", id="n2", depends_on=["n1"])
+        c.stop_task("n1")
+        self.assertEqual(c.act("requeue", function="narrow")["done"], 1)
+        self.assertEqual(c.task_status("n1")["status"], "STOPPED")
+        log = self.server.stint("audit", "--json", "--limit", "2").splitlines()
+        self.assertEqual(
+            [(e["method"], e["details"]["action"], e["path"], e["tasks"])
+             for e in map(json.loads, log)],
+            [("Python", "requeue", "/tasks", 1),
+             ("Python", "stop", "/tasks/n1", 1)])
+        c.act("delete", function="narrow")
+
+    def test_a_dry_run_counts_all_that_would_go(self):
+        c = self.client
+        self.server.stint("group", "dry", "--parts", "3")
+        ids = ["c%d" % n for n in range(6)]
+        for n, id in enumerate(ids):
+            c.queue_task("head" if n == 0 else "tail", id=id, group="dry",
+                         depends_on=ids[:n][-1:])
+        self.assertEqual(c.act("stop", function="head", dry_run=True), {
+            "matched": 1, "done": 0, "failed": 0, "others_ended": 5})
+        for n, id in enumerate(ids):
+            c.queue_task("link", id=id, depends_on=ids[:n][-1:])
+        chain = {"function": "link", "kind": "due,waiting"}
+        self.assertEqual(c.act("delete", chain, dry_run=True)["matched"], 6)
+        self.assertEqual(c.act("delete", chain)["done"], 6)
+        self.assertEqual(c.act("stop", group="dry")["done"], 6)
+        self.assertEqual(c.act("requeue", group="dry", status=ENDED)["done"], 6)
+        self.assertEqual(len(list(c.search(group="dry", kind="waiting"))), 5)
+        c.act("delete", group="dry")
+
+    def test_a_list_has_all_tasks(self):
+        c = self.client
+        self.server.stint("group", "long", "--parts", "3")
+        c.queue_tasks({"function": "f", "group": "long"} for _ in range(700))
+        self.assertEqual(c.act("stop", group="long")["done"], 700)
+        self.assertEqual(len({t["id"] for t in c.list(group="long")}), 700)
+        self.alike(c.search(group="long"), "list", "--group", "long")
+        self.assertEqual(c.act("delete", group="long")["done"], 700)
 
     def test_dependents(self):
         c, ids = self.client, ["d1", "d2", "d3"]
@@ -100,11 +128,13 @@ class Control(WithServer):
         c.requeue_task("d1", dependents=True)
         self.assertEqual(c.task_status("d2")["reason"], "waits for 1 task")
         c.stop_task("d1")
-        self.assertEqual(c.act("requeue", id="d1", dependents=True)["done"], 3)
+        self.assertEqual(c.act("requeue", id="d1", status=ENDED,
+                               dependents=True)["done"], 3)
         c.stop_batch("D")
         self.assertEqual(c.task_status("d3")["status"], "STOPPED")
         c.queue_task("kin", unique="d1")
-        self.assertEqual(c.act("requeue", function="kin")["failed"], 1)
+        self.assertEqual(
+            c.act("requeue", function="kin", status=ENDED)["failed"], 1)
         self.assertEqual(c.task_status("d2")["status"], "FAILED")
         c.delete_batch("D")
         c.act("delete", function="kin")
@@ -150,11 +180,11 @@ class Control(WithServer):
             self.alike([c.why(id)], "why", id)
         c.act("delete", function="lim")
 
-    def test_an_action_cuts_no_number_of_an_id_in_two(self):
+    def test_the_id_of_an_action_is_exact(self):
         c = self.client
         c.queue_task("f", id="order-10")
         self.assertEqual(c.act("delete", id="order-1")["matched"], 0)
-        self.assertEqual(c.act("delete", id="order-")["done"], 1)
+        self.assertEqual(c.act("delete", id_prefix="order-")["done"], 1)
 
     def test_act(self):
         c = self.client
@@ -174,7 +204,8 @@ class Control(WithServer):
         self.assertEqual(c.act("delete", function="f", dry_run=True),
                          {"matched": 3, "done": 0, "failed": 0})
         for action in "priority", "disable", "enable", "stop", "delete":
-            self.assertEqual(c.act(action, function="f", priority=2),
+            more = {"priority": 2} if action == "priority" else {}
+            self.assertEqual(c.act(action, function="f", **more),
                              {"matched": 3, "done": 3, "failed": 0})
         self.assertEqual([t["id"] for t in c.search()], ["o"])
 

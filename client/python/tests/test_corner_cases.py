@@ -132,14 +132,14 @@ class Accepted(WithServer):
             self.assertRaises(stint.Refused, self.client.queue_task, "f",
                               start_time=wrong)
 
-    def test_an_empty_filter_of_an_action_that_destroys_nothing(self):
-        self.client.queue_task("f")
-        empty = {"tag": "", "group": "", "status": None, "scheduled": False}
-        with self.assertLogs("stint", "WARNING"):
-            acted = self.client.act("disable", function="f", **empty)
-        self.assertEqual(acted["done"], 1)
-        self.assertRaises(stint.Refused, self.client.act, "delete",
-                          function="f", tag="")
+    def test_a_filter_without_a_value_is_refused(self):
+        c = self.client
+        for empty in {"tag": ""}, {"group": ""}, {"status": None}, {
+                "scheduled": False}:
+            self.assertRaises(stint.Refused, c.act, "disable", function="f",
+                              **empty)
+            self.assertRaises(stint.Refused, list, c.list(**empty))
+        self.assertRaises(stint.Refused, c.act, "enable", {})
 
     def test_parameters_of_redis_py_in_a_url(self):
         self.server.redis.execute_command(

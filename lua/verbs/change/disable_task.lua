@@ -30,10 +30,6 @@ local function disable_waiting(w, id, r, task, now)
     end
     r.disabled = '1'
     put(w, kind .. 'REM', old_set, id)
-    -- A client that is about to change many tasks sets doomed_until on those that wait for a
-    -- limit or for parents (postpone_task.lua). A disabled task no longer waits for its limits.
-    -- So it still needs that field only if it waits for parents.
-    r.doomed_until = r.open_parents and r.doomed_until
     local turn = r.slot and limits.step_back(w, id, r)
         or kind == 'Z' and turns.turn_in(old_set, id)
     moves.requeue(w, id, r, r.next, task, turn)

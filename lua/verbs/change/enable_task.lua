@@ -1,6 +1,4 @@
--- enable_task: lets a disabled task run. It also undoes postpone_task for a task that waits for a
--- limit. A client postpones such tasks before it changes many of them, and that client may have
--- died.
+-- enable_task: lets a disabled task run. It is no error if the task is enabled already.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -20,7 +18,6 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
@@ -40,10 +37,6 @@ return function(KEYS, ARGV)
             moves.save(w, id, r)
             events.tell(w, id, r, payloads.function_of(task))
         end
-    elseif r.doomed_until and limits.line_of(r) then
-        r.doomed_until = nil
-        moves.save(w, id, r)
-        limits.touch(w, string.format('=%s', limits.line_of(r)))
     end
     writer.flush(w, now)
     return {num(now_us), 'OK'}

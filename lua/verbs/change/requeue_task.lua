@@ -74,6 +74,7 @@ local series = require 'task.series'
 local batches = require 'features.batches'
 local callers = require 'features.callers'
 local dependencies = require 'features.dependencies'
+local dooms = require 'features.dooms'
 local hooks = require 'features.hooks'
 local journal = require 'features.journal'
 local steps = require 'features.steps'
@@ -82,7 +83,6 @@ local workflows = require 'features.workflows'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
-local HOLD_MS = 600000
 local FIRST_PARENT, PARENTS_MAX = 7, 1000
 
 -- Returns an error reply if the mark or a parent is malformed.
@@ -112,7 +112,7 @@ end
 local function ask_batch(w, id, r, batch, hold, now)
     local held = dependencies.held_message(w, id, r, batch)
     if hold == 'hold' then
-        put(w, 'ZADD', w.base .. keys.MESSAGES, num(now + HOLD_MS), held)
+        put(w, 'ZADD', w.base .. keys.MESSAGES, num(now + dooms.LEASE_MS), held)
         return 'HELD'
     end
     put(w, 'ZREM', w.base .. keys.MESSAGES, held)

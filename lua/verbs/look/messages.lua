@@ -11,8 +11,25 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local records = require 'base.records'
+local dooms = require 'features.dooms'
 
 local sub = string.sub
+
+-- requeue_task holds a message back until the time in its score, and the lease of the action that has
+-- requeued the task extends that time.
+local function is_held(base, message, now)
+    local key = base .. keys.MESSAGES
+    if tonumber(redis.call('ZSCORE', key, message)) > now then
+        return true
+    end
+    local record = redis.call('HGET', base .. keys.STATE, string.match(message, '/(%S+) %S+$') or '')
+    local ends = dooms.lease_of(base, records.decode(record or '').batch_requeue_mark, now)
+    if ends then
+        redis.call('ZADD', key, num(ends), message)
+    end
+    return ends
+end
 
 return function(KEYS, ARGV)
     local base = KEYS[1]
@@ -22,8 +39,7 @@ return function(KEYS, ARGV)
         redis.call('ZREM', key, unpack(ARGV, 4, #ARGV))
     end
     for _, message in ipairs(redis.call('ZRANGE', key, 0, tonumber(ARGV[3]) - 1)) do
-        -- requeue_task may hold a message back until the time in its score.
-        if sub(message, -5) ~= '@held' or tonumber(redis.call('ZSCORE', key, message)) <= now then
+        if sub(message, -5) ~= '@held' or not is_held(base, message, now) then
             reply[#reply + 1] = message
         end
     end

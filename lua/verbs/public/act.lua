@@ -10,8 +10,9 @@
 --           request and call again, with its `key` if it has one.
 -- Refuses: EXISTS, INVALID, KEY, NOTFOUND, STATE, TOOBIG
 -- end generated: call
+local num = require('base.numbers').num
 local actions = require 'public.actions'
-local change_matching = require 'public.change_matching'
+local carry = require 'public.carry'
 local change_one = require 'public.change_one'
 local filter = require 'public.filter'
 local place = require 'public.place'
@@ -46,7 +47,7 @@ local MEMBERS = {
     priority = {read_priority, 'a whole number from -100 to 100', action = 'priority'},
     reset = {read_flag, 'true or false', action = 'requeue'},
     from_step = {read_name, 'the name of a step', action = 'requeue', with = 'id'},
-    skip_lone_children = {read_flag, 'true or false', action = 'requeue', with = 'filter'},
+    dependents = {read_flag, 'true or false', action = 'requeue'},
     name = {syntax.text_of, 'a string', action = 'signal'},
     key = {read_name, 'a string or an integer', action = 'signal'},
     data = {function(json) return json end, 'JSON other than null, which tells a run that no signal came',
@@ -57,7 +58,7 @@ local MEMBERS = {
 local function read_member(order, given, name)
     local member, json = MEMBERS[name], given[name]
     if not member then
-        return name == 'dependents' and 'needs a client: ' .. CLIENT or 'unknown member'
+        return 'unknown member'
     elseif not json then -- Only a null that narrows nothing may stand for no value.
         return name ~= 'cursor' and 'must be ' .. member[2]
     elseif member.action and member.action ~= order.name_of_action then
@@ -84,12 +85,23 @@ local function read_order(text)
         end
     end
     order.action = actions.BY_NAME[name]
-    order.purpose = table.concat({name, order.filter or '', order.priority or '', order.dry_run and 'dry' or ''}, ' ')
+    order.purpose = table.concat({name, order.filter or order.id or ''}, ' ')
     local fault = not order.id == not order.filter and 'pass either id or filter'
         or name == 'signal' and order.filter and 'filter: a signal goes to one task'
         or name == 'priority' and not order.priority and 'priority: is required'
         or order.reset and order.from_step and 'from_step: does not go with reset'
     return not fault and order or nil, fault
+end
+
+local function answer(run)
+    local counts, task = run.counts, run.task
+    local all = {'matched', num(counts.matched or 0), 'done', num(counts.done or 0), 'failed', num(counts.failed or 0),
+                 'reason', task and syntax.quote(string.format('%s: %s', task[3], task[7])) or 'null',
+                 'scanned', num(counts.scanned or 0), 'cursor', run.cursor or 'null', 'key', run.key or false}
+    for _, name in ipairs({'needed', 'skipped', 'kept_failures', 'lone_children', 'others_ended'}) do
+        all[#all + 1], all[#all + 2] = name, counts[name] and num(counts[name]) or false
+    end
+    return request.object(all)
 end
 
 return function(KEYS, ARGV)
@@ -104,11 +116,12 @@ return function(KEYS, ARGV)
         return change_one.run(KEYS, order)
     end
     local here = place.enter(KEYS)
-    local given, names = syntax.members(order.filter, {})
-    local f, wrong = filter.read(given, names, here.now)
-    if not f or not names[1] then
-        return request.invalid(wrong or 'filter: is empty, and would match every task')
+    local words, wrong = filter.words(syntax.members(order.filter, {}))
+    refusal = not words and request.invalid(wrong) or not order.cursor and place.group_refusal(here, words.group_name)
+    if refusal then
+        return refusal
     end
-    order.purpose = here.group .. ' ' .. order.purpose
-    return place.group_refusal(here, f.group_name) or change_matching.run(here, order, f)
+    local run
+    run, refusal = carry.run(here, order, words)
+    return refusal or answer(run)
 end

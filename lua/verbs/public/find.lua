@@ -12,14 +12,15 @@
 -- Refuses: INVALID, KEY, TOOBIG
 -- end generated: call
 local num = require('base.numbers').num
+local search = require 'finding.search'
 local filter = require 'public.filter'
-local pages = require 'public.pages'
 local place = require 'public.place'
 local request = require 'public.request'
 local status = require 'public.status'
 local syntax = require 'public.syntax'
 
-local SCAN = 100 -- how many tasks a call looks at
+local SCAN = '100' -- how many tasks a call looks at
+local FIRST = '=' -- the cursor of a search that has not begun
 local MARKS, MARKS_PER_TASK, BYTES_PER_MARK = 3000, 150, 100 -- the budget of public/syntax.lua
 
 -- Adds the task to the page if it fits. Returns false if it has to wait for the next call.
@@ -28,20 +29,34 @@ local function add(page, here, f, row)
     if #page.tasks == page.limit then
         return false
     end
-    budget.spent, page.is_empty = budget.spent + (#row.task + #row.outcome) / BYTES_PER_MARK, false
-    local fits, why = filter.fits(f, row, here.now, budget)
+    budget.spent, page.is_empty = budget.spent + (#row[4] + #row[6]) / BYTES_PER_MARK, false
+    local fits, why = filter.test(f, row, budget)
     if fits then
         budget.spent = budget.spent + MARKS_PER_TASK
-        local json = not syntax.is_spent(budget) and status.write_listed(here, row, budget)
+        local json = not syntax.is_spent(budget) and status.write_listed(
+            here, {id = row[2], record = row[3], task = row[4], due = row[5], outcome = row[6]}, budget)
         why = syntax.is_spent(budget) and 'too large'
         page.tasks[#page.tasks + 1] = not why and json or nil
     end
     if syntax.is_spent(budget) and not is_first then
         return false
     elseif why then
-        page.skipped[#page.skipped + 1] = request.object({'id', syntax.quote(row.id), 'reason', syntax.quote(why)})
+        page.skipped[#page.skipped + 1] = request.object({'id', syntax.quote(row[2]), 'reason', syntax.quote(why)})
     end
     return true
+end
+
+-- Adds the rows that a step of the search has told. `cursor` is where the step began, and `part` is the
+-- next one. Returns the cursor and the part with which to go on. The part is '' at the end.
+local function fill(page, here, f, step, cursor, part)
+    for i = 3, #step.told do
+        if not add(page, here, f, step.told[i]) then
+            page.is_full = true
+            return cursor, here.name
+        end
+        cursor = step.told[i][8]
+    end
+    return step.told[1] ~= '' and step.told[1] or step.state.exact and FIRST or string.format('%s,', part), part
 end
 
 -- Takes `cursor` and `limit` out of the members, and returns the names of the others.
@@ -60,7 +75,7 @@ return function(KEYS, ARGV)
         return refusal
     end
     local given, order = syntax.members(ARGV[1], {})
-    local f, fault = filter.read(given, filter_names(order), here.now)
+    local f, fault = filter.words(given, filter_names(order))
     local limit, cursor = given.limit and string.match(given.limit, '^[1-9]%d*$'), nil
     if not f or given.limit and not limit then
         return request.invalid(fault or 'limit: must be a whole number > 0')
@@ -71,18 +86,25 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     end
-    local at, scanned = cursor and pages.read(cursor) or pages.first(here, f), 0
     local page = {tasks = {}, skipped = {}, limit = tonumber(limit or ''), is_empty = true,
                   budget = syntax.soft_budget(MARKS)}
-    local is_stopped
-    while at.part == here.part and not at.is_done and not is_stopped do
-        scanned, is_stopped = pages.step(here, f, nil, SCAN, at, function(row)
-            return add(page, here, f, row)
-        end)
+    local scanned, part = 0, here.name
+    while part == here.name and scanned < tonumber(SCAN) and not page.is_full do
+        local step = {base = here.base, part = here.name, now = here.now, now_us = here.now_us, state = {},
+                      request = {'parts', place.parts(here), 'scan', SCAN, 'errors', '1', 'by_part', '1', unpack(f)}}
+        if cursor and cursor ~= FIRST then
+            step.request[#step.request + 1], step.request[#step.request + 2] = 'cursor', cursor
+        end
+        local reply = search.step(step)
+        if reply.err then
+            return reply
+        end
+        scanned = scanned + step.told[2]
+        cursor, part = fill(page, here, f, step, cursor or FIRST, reply[3])
     end
     return request.object({
         'tasks', '[' .. table.concat(page.tasks, ',') .. ']',
-        'cursor', at.is_done and 'null' or request.cursor('find ' .. here.group .. (f.id or ''), pages.write(at)),
-        'key', pages.other_key(here, at), 'scanned', num(scanned),
+        'cursor', part == '' and 'null' or request.cursor('find ' .. here.group .. (f.id or ''), cursor),
+        'key', part ~= '' and part ~= here.name and syntax.quote(place.key(here, part, 0)), 'scanned', num(scanned),
         'skipped', page.skipped[1] ~= nil and '[' .. table.concat(page.skipped, ',') .. ']'})
 end

@@ -8,6 +8,7 @@ const {warnOfMilliseconds} = require('../base/warn.js');
 const {STATUSES} = require('../control/status.js');
 const {ALIASES, CALLS, FILTER} = require('./methods.js');
 
+const FILTERING = ['list', 'search']; // Redis must see a filter without a value, to refuse it.
 const GENERATORS = ['search', 'events']; // checksAdd applies their `limit`
 
 /** @param {string} name @param {string} why @returns {never} */
@@ -47,8 +48,6 @@ const READERS = {
     filter(v, name) {
         if (Object.prototype.toString.call(v) !== '[object Object]')
             refuse(name, 'must be a plain object');
-        if (['number', 'bigint'].includes(typeof v.id))
-            refuse('id', 'also matches the beginning of ids: pass ids instead, or a string');
         return namedRead(v, FILTER, true);
     },
 };
@@ -84,7 +83,7 @@ function namedRead(given, kinds, keepsEmpty = false) {
             if (!Object.is(read[name] ?? one, one))
                 refuse(spelled, `${name} is given twice, and the two differ`);
             read[name] = typeof one === 'function' ? one.bind(given) : one;
-        } else if (keepsEmpty) {
+        } else if (keepsEmpty && Object.hasOwn(FILTER, name)) {
             read[name] ??= value;
         }
     }
@@ -102,7 +101,7 @@ function argumentsRead(method, args) {
     // map() and forEach() pass an index and their array.
     if (typeof given !== 'object' && given !== false && !isList(args.at(-1)))
         throw new TypeError('pass the options as an object');
-    const options = typeof given === 'object' ? namedRead(given, named) : {};
+    const options = typeof given === 'object' ? namedRead(given, named, FILTERING.includes(method)) : {};
     if (first[0] === 'ids') // a single id is checked as in any call for one task
         groupMoved({...options, id: read[0]});
     if (first[0] !== 'id' || !named.group)
@@ -121,7 +120,7 @@ function checksAdd({prototype}) {
             ? /** @this {unknown} */ async function* (...args) {
                 const [options] = argumentsRead(name, args);
                 let left = options.limit || Infinity;
-                // The id of a search is the beginning of ids, and names no group.
+                // The id of a search names no group.
                 const read = name === 'search' ? options : groupMoved(options);
                 for await (const row of method.call(this, read)) {
                     yield row;

@@ -17,25 +17,24 @@ const {memory} = require('../connection/testing_switch.js');
 const {STATS_REPLY: AT} = require('../connection/verbs.js');
 const {ACTIONS} = require('../control/actions.js');
 const {Batch} = require('../control/batches.js');
-const {act, changeIsDone, priorityWord} = require('../control/change_matching.js');
+const {act, actionRecord} = require('../control/change_matching.js');
 const {declaration, declare, synchronize} = require('../control/declaring.js');
 const {eventsRead} = require('../control/events.js');
 const {backlogRead, commandSend, countsRead, settingsChange} = require('../control/fleet.js');
 const {graphRead} = require('../control/graph.js');
 const {breakersRead, limitsList, limitWords} = require('../control/limits.js');
 const {regroup} = require('../control/regroup.js');
-const {dependentsFind, parentsRead, refOf, requeueAll} = require('../control/requeue.js');
-const {childWarning} = require('../control/requeue_children.js');
 const {schedulesRead} = require('../control/schedules.js');
-const {filterRead, searchPages} = require('../control/search.js');
+const {search} = require('../control/search.js');
 const {signalEncode} = require('../control/state_and_signals.js');
 const {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead, statusFull,
-       statusMake, stepsRead} = require('../control/status.js');
+       stepsRead} = require('../control/status.js');
 const {Watches} = require('../control/wait.js');
 const {whyRead} = require('../control/why.js');
 const {cycleCheck} = require('../queueing/batch_join.js');
 const {durabilityCheck, durabilityMost, durabilityWait} = require('../queueing/durability.js');
 const {keysLoad, sealReady} = require('../queueing/encryption.js');
+const {valuesRead} = require('../queueing/options.js');
 const {deliver, parentsAreFar, parentsOrder} = require('../queueing/parents.js');
 const {cronStart, taskMake, taskSeal, taskTrace} = require('../queueing/record.js');
 const {flightQueue} = require('../queueing/send.js');
@@ -45,7 +44,6 @@ const {traceQueue} = require('../runs/tracing.js');
 const {checksAdd} = require('./arguments.js');
 
 const IS_LAZY = Symbol('a client leaves its errors to its calls');
-const LIST_STEP = 200; // tasks a call
 // The counts of a group, in the order of the reply of stats.lua.
 const WORKER_COUNTS = ['reconnects', 'leases_lost', 'outbox', 'calls',
     'calls_us', 'reaped', 'reaper_calls', 'rss_kb'];
@@ -114,6 +112,13 @@ function nowhere() {
     return new StintError('INVALID', 'Client: pass a connected client of redis or ' +
                                      'ioredis, or a URL, or set STINT_URL (`stint ' +
                                      'embedded url` prints that of the embedded Redis)');
+}
+
+/** Was a repeated call refused only because its first attempt had succeeded?
+ * @param {string[]} done */
+function changeIsDone(err, done) {
+    return err.code === 'NOTFOUND' ? done.includes('GONE')
+        : err.code === 'STATE' && done.includes(err.message.split(' ').at(-1));
 }
 
 class Client {
@@ -560,36 +565,10 @@ class Client {
 
     // Returns tasks, as taskStatus has them without options. limit 0: all.
     async list(options = {}) {
-        const {status = '', function: fn, limit = 100, group, ...further} = options;
-        await sealReady();
         const found = [];
-        if (Object.keys(further).length > 0) {
-            for await (const task of this.search({...options, limit}))
-                found.push(task);
-            return found;
-        }
-        const most = limit > 0 ? limit : Infinity;
-        for (const name of [...await this.#groups.wanted(group)].sort())
-            for (const [part, state] of this.#groups.partsNamed(name).flatMap((one) =>
-                [...new Set(status.split(','))].map((word) => [one, word])))
-                for (let cursor = ''; found.length < most;) {
-                    const reply = await this.#caller.call('list', part, [
-                        state, fn ?? '', String(LIST_STEP), cursor]);
-                    this.#listRead(found, part, reply);
-                    cursor = reply[1];
-                    if (cursor === '')
-                        break;
-                }
-        return found.slice(0, most);
-    }
-
-    #listRead(found, part, reply) {
-        for (let i = 2; i + 3 < reply.length; i += 4) {
-            const [id, record, text, due] = reply.slice(i, i + 4);
-            if (isThere(text))
-                found.push(statusMake(id, part, stateRead(record, due), text,
-                                      null, replyMs(reply)));
-        }
+        for await (const task of this.search(options))
+            found.push(task);
+        return found;
     }
 
     // Returns the counts of each group, or of one, as `stint stats --json`.
@@ -654,10 +633,9 @@ class Client {
     }
 
     // Yields all tasks that fit, as `stint list --json`.
-    async *search(filter = {}) {
-        const f = await filterRead(this.#caller, filter);
-        for await (const {rows} of searchPages(this.#caller, this.#groups, f))
-            yield* rows.map((row) => row.task);
+    search(options = {}) {
+        const filter = Object.fromEntries(Object.entries(options).filter(([name]) => name !== 'limit'));
+        return search(this.#groups, filter);
     }
 
     // Yields what `stint events --json` prints.
@@ -800,7 +778,7 @@ class Client {
 
     // Lets nobody add more, and stops its tasks.
     stopBatch(name) {
-        return new Batch(this.#caller, name).stop();
+        return new Batch(this.#caller, name).stop(this.#groups);
     }
 
     // Queues its FAILED and TIMEOUT tasks again.
@@ -810,7 +788,7 @@ class Client {
 
     // Stops it, and removes it with its tasks.
     deleteBatch(name) {
-        return new Batch(this.#caller, name).delete();
+        return new Batch(this.#caller, name).delete(this.#groups);
     }
 
     // ---- Changing -----------------------------------------------------------
@@ -820,36 +798,17 @@ class Client {
     async #changeOnce(groups, verb, id, group, args, done) {
         const part = await this.#locate(groups, group, id);
         const seen = {};
-        const read = verb === 'requeue_task' && await parentsRead(groups.caller, groups, part, id);
-        const parents = read ? [`requeued @${read.stop}`, ...read.parents] : [];
-        const warning = read && await childWarning(groups.caller, read.record);
+        const action = Object.keys(ACTIONS).find((name) => ACTIONS[name].verb === verb);
         try {
-            const reply = await groups.caller.call(verb, part, [id, ...args, ...parents],
-                                                  seen);
-            if (warning)
-                process.emitWarning(`${id}: ${warning}`);
+            const reply = await groups.caller.call(verb, part, [id, ...args], seen).catch((err) =>
+                seen.isRepeated && changeIsDone(err, done) ? ['', 'AGAIN'] : Promise.reject(err));
             if (verb === 'signal_task' && reply[2])
                 process.emitWarning(`task ${id} keeps this signal for later, and waits for ` +
                                     `one with the name ${reply[2]}`);
-            else if (reply[2] === 'MORE')
-                await deliver(groups.caller, part);
-            if (verb === 'requeue_task' && reply[3])
-                process.emitWarning(`task ${id} keeps the failure of step ${reply[3]}, because ` +
-                                    'later steps may have undone the work. It does retry a failure ' +
-                                    'that no step has followed. To do the work again, ' +
-                                    'use reset, or fromStep with the first step that was undone. ' +
-                                    'If none was undone, name the failed step. The later steps ' +
-                                    'of all branches then run again too, with new keys. ' +
-                                    'A wait among them needs a new signal, and a map repeats ' +
-                                    'even its completed children');
-            if (verb === 'requeue_task' && reply[4])
-                process.emitWarning(`task ${id} does not repeat its earlier steps, although the ` +
-                                    `steps after the failure of ${reply[4]} may have undone their ` +
-                                    'work. If so, stop it, and requeue it with reset');
+            if (action)
+                await actionRecord(groups.caller, action, 1, {}, `${part}/${id}`);
             return reply[1];
         } catch (err) {
-            if (seen.isRepeated && changeIsDone(err, done))
-                return 'AGAIN';
             if (err instanceof StintError && err.code === 'NOTFOUND')
                 throw notFound(id);
             throw err;
@@ -871,22 +830,32 @@ class Client {
     // true if its stop_time has passed: then it runs once and does not repeat.
     // options.dependents: also the tasks that failed because of it.
     async requeueTask(id, options = {}) {
-        const args = [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))];
-        const {from_step: fromStep} = options;
-        if (fromStep !== undefined && (options.reset || typeof fromStep !== 'string' || !fromStep))
-            throw new StintError('INVALID', 'fromStep: must be the name of a step, and does ' +
-                                 'not go with reset');
-        const word = await this.#change('requeue_task', id, options,
-                                        fromStep ? [`=${fromStep}`, args[1]] : args,
-                                        ACTIONS.requeue.doneIn);
-        if (options.dependents) {
-            const part = await this.#locate(this.#groups, options.group, id);
-            const more = (await dependentsFind(this.#caller, [refOf({part, id})])).map(refOf);
-            for (const err of await requeueAll(this.#caller, this.#groups, [], args, more))
-                if (err.code === 'EXISTS')
-                    throw err;
-        }
+        const {group, reset, dependents, from_step: step} = options;
+        let word, refusal;
+        await act(this.#groups, 'requeue', {},
+                  {reset: Boolean(reset), dependents: Boolean(dependents), from_step: step, tell: true}, {
+                refs: await this.#refs(group, [id]),
+                onTask(role, err, its) {
+                    word = role === 'other' ? word : its;
+                    refusal ??= role !== 'other' || err?.code === 'EXISTS' ? err : undefined;
+                }});
+        if (word === undefined || refusal)
+            throw refusal ?? notFound(id);
         return word === 'ONCE';
+    }
+
+    // Returns PART/ID of those tasks that may exist.
+    async #refs(group, ids) {
+        const refs = [], known = new Set();
+        for (const ref of ids) {
+            const [, name = group, id = ref] = /^(.+)\/(.*)$/.exec(ref) ?? []; // GROUP/ID, or ID
+            if (isGroup(name) && !known.has(name))
+                await this.#groups.refresh(name);
+            known.add(name);
+            await this.#locate(this.#groups, name, id).then((part) => refs.push(`${part}/${id}`),
+                (err) => err.code === 'NOTFOUND' || Promise.reject(err));
+        }
+        return refs;
     }
 
     // Sends a signal. Returns WOKEN; KEPT for the task's next wait; or AGAIN: it
@@ -901,13 +870,27 @@ class Client {
     }
 
     async setPriority(id, priority, options = {}) {
-        await this.#change('set_priority', id, options, [priorityWord(priority)], []);
+        const {errors} = valuesRead({priority: priority ?? null});
+        if (errors['priority'])
+            throw new StintError('INVALID', `priority: ${errors['priority']}`);
+        await this.#change('set_priority', id, options, [String(priority)], []);
     }
 
     // Changes all tasks that fit the filter, and counts them.
-    act(action, filter, options = {}) {
-        const partOf = (group, id) => this.#locate(this.#groups, group, id);
-        return act(this.#caller, this.#groups, action, filter, options, partOf);
+    async act(action, given, more = {}) {
+        const filter = given ?? {}, {priority, ...flags} = more;
+        const options = {...Object.fromEntries(Object.entries(flags).map(([name, v]) => [name, Boolean(v)])),
+                         priority: JSON.stringify(priority)};
+        if (!('ids' in filter))
+            return act(this.#groups, action, filter, options);
+        const {ids, ...rest} = filter, {group, ...others} = rest;
+        if (!Array.isArray(ids))
+            throw new StintError('INVALID', 'ids: must be an array of ids');
+        const unique = new Set(ids), refs = await this.#refs(group || undefined, unique);
+        const counts = await act(this.#groups, action, group ? others : rest, options, {refs});
+        const missing = unique.size - refs.length;
+        return {...counts, matched: counts.matched + missing, failed: counts.failed + missing,
+                scanned: unique.size};
     }
 
     // begin generated: actions (schema/actions.toml)

@@ -21,13 +21,15 @@ const CALLS = {
     "wait": {"first": ["ids"], "named": {"timeout": "seconds", "group": "value",
         "signal": "value"}},
     "list": {"first": [], "named": {"status": "statuses", "kind": "words", "group": "value",
-        "function": "value", "id": "id", "task_name": "value", "tag": "value", "batch": "value",
-        "error": "value", "text": "value", "from": "time", "until": "time", "scheduled": "flag",
-        "limit_key": "value", "waits_for": "value", "error_digest": "value", "limit": "most"}},
+        "function": "value", "id": "id", "id_prefix": "value", "task_name": "value",
+        "tag": "value", "batch": "value", "error": "value", "text": "value", "from": "time",
+        "until": "time", "scheduled": "flag", "limit_key": "value", "waits_for": "value",
+        "error_digest": "value", "limit": "most"}},
     "search": {"first": [], "named": {"status": "statuses", "kind": "words", "group": "value",
-        "function": "value", "id": "id", "task_name": "value", "tag": "value", "batch": "value",
-        "error": "value", "text": "value", "from": "time", "until": "time", "scheduled": "flag",
-        "limit_key": "value", "waits_for": "value", "error_digest": "value", "limit": "most"}},
+        "function": "value", "id": "id", "id_prefix": "value", "task_name": "value",
+        "tag": "value", "batch": "value", "error": "value", "text": "value", "from": "time",
+        "until": "time", "scheduled": "flag", "limit_key": "value", "waits_for": "value",
+        "error_digest": "value", "limit": "most"}},
     "why": {"first": ["id"], "named": {"group": "value"}},
     "graph": {"first": ["id"], "named": {"group": "value", "limit": "most"}},
     "events": {"first": [], "named": {"group": "value", "id": "id", "ended": "flag",
@@ -65,7 +67,7 @@ const CALLS = {
     "signalTask": {"first": ["id", "value"], "named": {"group": "value", "name": "value",
         "key": "value"}},
     "act": {"first": ["value", "filter"], "named": {"priority": "value", "reset": "flag",
-        "dependents": "flag", "skip_lone_children": "flag", "dry_run": "flag"}},
+        "dependents": "flag", "dry_run": "flag"}},
     "stopRun": {"first": ["id"], "named": {"group": "value"}},
     "resumeTask": {"first": ["id"], "named": {"group": "value"}},
     "deleteTask": {"first": ["id"], "named": {"group": "value"}},
@@ -77,9 +79,9 @@ const CALLS = {
 /** @type {Record<string, string>} */
 const FILTER = {
     "status": "statuses", "kind": "words", "group": "value", "function": "value", "id": "id",
-        "task_name": "value", "tag": "value", "batch": "value", "error": "value", "text": "value",
-        "from": "time", "until": "time", "scheduled": "flag", "limit_key": "value",
-        "waits_for": "value", "error_digest": "value", "ids": "ids"
+        "id_prefix": "value", "task_name": "value", "tag": "value", "batch": "value",
+        "error": "value", "text": "value", "from": "time", "until": "time", "scheduled": "flag",
+        "limit_key": "value", "waits_for": "value", "error_digest": "value", "ids": "ids"
 };
 
 /** @type {Record<string, string>} */

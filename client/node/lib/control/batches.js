@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Looks at batches and changes them, as client/lib/change/batches.c does.
 'use strict';
-const {randomBytes} = require('node:crypto');
 const {setTimeout: sleep} = require('node:timers/promises');
 
 const {StintError} = require('../base/errors.js');
 const {timeWrite} = require('../base/time.js');
-const {replyMs} = require('../connection/scripts.js');
 const {HOME} = require('../queueing/batch_join.js');
 const {deliver} = require('../queueing/parents.js');
-const {byQueueing, requeueAll} = require('./requeue.js');
-const {ENDED, stateRead} = require('./status.js');
+const {act} = require('./change_matching.js');
 
 const STOP_PASSES = 3; // runs may add members until they are stopped
 const STOP_MS = 10000; // that delete waits for runs to end
-const POSTPONE_MS = 600000;
-const FLIGHT = 200; // calls at once
 
 // Makes a handler that throws all errors but those with these codes.
 const allow = (...codes) => (err) => {
@@ -81,84 +76,49 @@ class Batch {
         await this.#deliver();
     }
 
-    async *#search(part, states) {
-        let cursor = '';
-        do {
-            const reply = await this.#caller.call('search', part, ['200', cursor,
-                states, ...Array(7).fill(''), `"${this.#name.toLowerCase()}"`]);
-            yield* reply.flatMap((id, i) => i % 6 === 3 &&
-                JSON.parse(reply[i + 2].replace(/^\S+/, '')).batch === this.#name
-                ? {part, id, st: stateRead(reply[i + 1], reply[i + 3])} : []);
-            cursor = reply[1];
-        } while (cursor !== '');
-    }
-
-    // Returns members as they were queued. The second search finds those that
-    // have moved during the first.
-    async #all(states) {
-        const found = new Map();
-        for (const part of this.#parts)
-            for (const words of states.includes('WAITING') ? [states] : [states, `${states} RECORDS`])
-                for await (const member of this.#search(part, words))
-                    found.set(`${part}/${member.id}`, member);
-        return [...found.values()].sort(byQueueing);
-    }
-
-    // Leaves out members that have changed meanwhile. Throws the first other
-    // refusal when all others are done.
-    async #each(states, verb, ...args) {
+    // Changes all members. It leaves out those that have changed meanwhile, and throws the first
+    // other refusal when all others are done.
+    async #act(groups, action) {
+        const names = [...new Set(this.#parts.map((part) => part.split('~')[0]))];
         let refused;
-        const onError = (err) => {
-            allow('NOTFOUND', 'STATE', 'EXISTS')(err);
-            refused ??= err.code === 'EXISTS' ? err : undefined;
-        };
-        const members = await this.#all(states);
-        for (let i = 0; i < members.length; i += FLIGHT)
-            await Promise.all(members.slice(i, i + FLIGHT).map(({part, id}) =>
-                this.#caller.call(verb, part, [id, ...args]).catch(onError)));
+        await Promise.all(names.map((name) => groups.refresh(name)));
+        await act(groups, action, {batch: this.#name}, {}, {names, onTask(_, err) {
+            refused ??= err?.code === 'EXISTS' ? err : undefined;
+        }});
+        await this.#deliver();
         if (refused)
             throw refused;
     }
 
-    // Returns false if all had ended. Members that wait for others must not run
-    // or fail because these are stopped first.
-    async #stopMembers() {
+    // Returns false if all had ended.
+    async #stopMembers(groups) {
         if ((await this.#read()).pending === 0)
             return false;
-        const nowMs = replyMs(await this.#caller.call('fleet_list', null,
-                                                      ['none']));
-        await this.#each('QUEUED WAITING', 'postpone_task',
-                         String(nowMs + POSTPONE_MS), 'doom');
-        await this.#each('QUEUED ASSIGNED RUNNING', 'stop_task');
-        await this.#deliver();
+        await this.#act(groups, 'stop');
         return true;
     }
 
-    async stop() {
+    async stop(groups) {
         await this.change('stop');
         for (let i = 0; i < STOP_PASSES; i++)
-            await this.#stopMembers();
+            await this.#stopMembers(groups);
     }
 
     async requeue(groups) {
         await this.#read();
-        const refs = (await this.#all('FAILED TIMEOUT')).map(({part, id}) => `${part}/${id}`);
-        const refusals = await requeueAll(this.#caller, groups, refs,
-                                          ['0', String(randomBytes(6).readUIntBE(0, 6))]);
-        await this.#deliver();
-        refusals.forEach(allow('NOTFOUND', 'STATE'));
+        await this.#act(groups, 'requeue');
     }
 
-    async delete() {
-        await this.stop();
+    async delete(groups) {
+        await this.stop(groups);
         const until = performance.now() + STOP_MS;
-        while (await this.#stopMembers()) {
+        while (await this.#stopMembers(groups)) {
             if (performance.now() > until)
                 throw new StintError('STATE', `tasks of batch ${this.#name} are ` +
                                      'still being stopped: try again');
             await sleep(100);
         }
-        await this.#each(['QUEUED', ...ENDED].join(' '), 'delete_task');
+        await this.#act(groups, 'delete');
         await this.change('delete').catch(allow('NOTFOUND')); // a repeated call
     }
 }

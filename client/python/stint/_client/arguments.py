@@ -16,6 +16,7 @@ from .._control.status import ENDED
 from .methods import ALIASES, CALLS, FILTER
 
 C = TypeVar("C", bound=type)
+_FILTERING = ("list", "search", "act")
 _STATUSES = ("QUEUED", "ASSIGNED", "RUNNING", *ENDED)
 
 
@@ -98,24 +99,22 @@ def _read(call: str, given: Iterable[tuple[str, Any]],
         if name not in kinds:
             raise WrongName({spelled: unknown_name(spelled, kinds)})
         try:
-            if call == "act" and name == "id" and isinstance(value, int):
-                raise _Wrong("also matches the beginning of ids: pass ids "
-                             "instead, or a string")
             if value is not None and kinds[name] in _READERS:
                 value = _READERS[kinds[name]](value)
         except _Wrong as why:
             raise Refused({spelled: str(why)}) from None
-        # A filter without a value and a signal's None must be seen, to be refused.
+        # An empty filter and a signal's None must be seen, to be refused.
         if value is None and name not in (*required, "data") \
                 and kinds[name] != "most" \
-                and (call != "act" or name not in FILTER or name == "ids"):
+                and (call not in _FILTERING or name not in FILTER
+                     or name == "ids"):
             continue
         name = "since" if name == "from" else name  # `from` is a keyword
         if name in read and read[name] != value:
             raise WrongName({spelled: "is given twice"})
         read[name] = value
-    # The id of a filter is the beginning of ids, and names no group.
-    return read if call in ("search", "act") else _group_moved(read)
+    # The id of a filter names no group.
+    return read if call in _FILTERING else _group_moved(read)
 
 
 def _checked(method: Callable[..., Any]) -> Callable[..., Any]:

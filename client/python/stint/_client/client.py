@@ -2,17 +2,17 @@
 """The client: queues tasks, looks at them and changes them through Redis."""
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from functools import partial
-from itertools import islice, product
+from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from .._base.errors import Error, NotFound, Refused, WaitTimeout
 from .._base.generated import CHUNK_TASKS_MAX
-from .._base.ids import GROUP, id_text, part_name, random_digits
+from .._base.ids import GROUP, id_text
 from .._connection import call_order, testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed, text_of
@@ -26,8 +26,6 @@ from .._control.fleet import backlog_read
 from .._control.graph import graph_read
 from .._control.limits import (Limits, breakers_read, call_parts, limit_set,
                                limit_words, limits_list)
-from .._control.requeue import dependents_find, parents_read, requeue_all
-from .._control.requeue_children import child_warning
 from .._control.schedules import schedules_read
 from .._control.state_and_signals import signal_encode
 from .._control.status import steps_read
@@ -411,47 +409,17 @@ class Client:
         got: fleet.Rows = self._looking(group, look)
         return got
 
-    def list(self, /, *, status: str | Iterable[str] | None = None,
-             group: str | None = None, function: str | None = None,
-             limit: int | None = 100,
-             **filter: Any) -> Iterator[dict[str, Any]]:
-        """Yields up to `limit` tasks as `task_status` returns them, or all if
-        `limit` is 0 or None. With further filters, it is `search`."""
-        if filter:
-            yield from self.search(status=status, group=group,
-                                   function=function, limit=limit, **filter)
-            return
-        left = float("inf") if limit is None else limit
-        states = dict.fromkeys(str(status or "").split(","))
-        for name in sorted(self._link.groups_wanted(group)):
-            parts = range(self._link.parts_of(name))
-            for part, state in product(parts, states):
-                for one in self._list_part(part_name(name, part), state,
-                                           function or ""):
-                    if left <= 0:
-                        return
-                    yield one
-                    left -= 1
+    def list(self, /, *, limit: int | None = None,
+             **filter: Unpack[_search.Filter]) -> Iterator[dict[str, Any]]:
+        """Is another name for `search`."""
+        return islice(_search.search(self._link, filter), limit)
 
-    def _list_part(self, part: str, status: str,
-                   function: str) -> Iterator[dict[str, Any]]:
-        cursor, is_first = "", True
-        while cursor or is_first:
-            reply = self._link.call("list", part, status, function, "200",
-                                    cursor)
-            now_ms, cursor, is_first = int(reply[0]) // 1000, reply[1], False
-            for i in range(2, len(reply) - 3, 4):
-                id, state, task, due = reply[i:i + 4]
-                if len(task) > 1:
-                    yield _status.status_dict(
-                        id, part, _status.State(state, due), task, now_ms)
-
-    def search(self, *, limit: int | None = 100,
+    def search(self, *, limit: int | None = None,
                **filter: Unpack[_search.Filter]) -> Iterator[dict[str, Any]]:
-        """Yields up to `limit` tasks that fit the filters of `stint list`, or
-        all if `limit` is 0 or None. A task that changes meanwhile may be
-        missed, or come twice."""
-        return islice((t for t, _ in _search.search(self._link, filter)), limit)
+        """Yields the tasks that fit the filters of `stint list`: all, or up to
+        `limit`. A filter without a value is refused. A task that changes
+        meanwhile may be missed, or come twice."""
+        return islice(_search.search(self._link, filter), limit)
 
     def why(self, id: TaskId, *, group: str | None = None) -> dict[str, Any]:
         """Returns why a task does not run, or how it has ended, as `stint why
@@ -712,41 +680,17 @@ class Client:
         state of `done` has succeeded before."""
         id = _id(id)
 
+        part = ""
+
         def change() -> str:
+            nonlocal part
             part = self._locate(group, id)
-            parents: list[str] = []
-            warning = ""
-            if verb == "requeue_task":
-                refs, st = parents_read(self._link, part, id)
-                parents = ["requeued @%d" % st.stop_ms, *refs]
-                warning = child_warning(self._link, st)
             try:
-                reply = self._link.caller.call(verb, part, id, *more, *parents)
-                if warning:
-                    logging.getLogger("stint").warning("%s: %s", id, warning)
-                if parents and reply[2:3] == ["MORE"]:
-                    deliver(self._link, part)
+                reply = self._link.caller.call(verb, part, id, *more)
                 if verb == "signal_task" and len(reply) > 2 and reply[2]:
                     logging.getLogger("stint").warning(
                         "task %s keeps this signal for later, and waits for "
                         "one with the name %s", id, reply[2])
-                if verb == "requeue_task" and len(reply) > 4:
-                    logging.getLogger("stint").warning(
-                        "task %s does not repeat its earlier steps, although "
-                        "the steps after the failure of %s may have undone "
-                        "their work. If so, stop it, and requeue it with reset",
-                        id, reply[4])
-                elif verb == "requeue_task" and len(reply) > 3:
-                    logging.getLogger("stint").warning(
-                        "task %s keeps the failure of step %s, because later "
-                        "steps may have undone the work. It does retry a "
-                        "failure that no step has followed. To do the work "
-                        "again, use reset, or from_step with the first step "
-                        "that was undone. If none was undone, name the failed "
-                        "step. The later steps of all branches then run again "
-                        "too, with new keys. A wait among them needs a new "
-                        "signal, and a map repeats even its completed "
-                        "children", id, reply[3])
                 return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]
@@ -758,6 +702,8 @@ class Client:
                 raise why.as_error() from why.__cause__
 
         word: str = self._looking(group, change)
+        for name in (name for name in ACTIONS if ACTIONS[name].verb == verb):
+            change_matching.record(self._link, name, 1, {}, f"{part}/{id}")
         return word
 
     def stop_task(self, id: TaskId, *, group: str | None = None) -> str:
@@ -781,20 +727,35 @@ class Client:
         logger "stint" warns of it. It also warns if `from_step` keeps steps
         whose work may have been undone."""
         id = _id(id)
-        if from_step is not None and (reset or not from_step):
-            raise Refused({"from_step": "must be the name of a step, and does "
-                                        "not go with reset"})
-        once = self._change(
-            "requeue_task", group, id, ACTIONS["requeue"].done_in,
-            "=" + from_step if from_step else "1" if reset else "0",
-            random_digits()) == "ONCE"
-        if dependents:
-            ref = "%s/%s" % (self._locate(group, id), id)
-            _, more = dependents_find(self._link, [ref])
-            for why in requeue_all(self._link, (), reset, more):
-                if why.code == "EXISTS":
-                    raise why.as_error()
-        return once
+        words: list[str] = []
+        refusals: list[Error] = []
+
+        def on_task(role: str, why: Error | None, word: str) -> None:
+            if role != "other":
+                words.append(word)
+            if why and (role != "other" or why.code == "EXISTS"):
+                refusals.append(why)
+
+        change_matching.act(self._link, "requeue", {}, {
+            "reset": bool(reset), "dependents": bool(dependents), "tell": True,
+            "from_step": from_step}, refs=self._refs(group, [id]),
+            on_task=on_task)
+        if not words or refusals:
+            raise refusals[0] if refusals else _not_found(id)
+        return words[0] == "ONCE"
+
+    def _refs(self, group: str | None, ids: Iterable[str]) -> Sequence[str]:
+        """Returns PART/ID of those tasks that may exist."""
+        refs, known = [], set()
+        for ref in ids:
+            named, _, id = ref.rpartition("/")  # GROUP/ID, or ID
+            name = named or group
+            if name not in known:
+                known.add(name)
+                self._link.look_again(name)
+            with contextlib.suppress(NotFound):
+                refs.append(f"{self._locate(name, id)}/{id}")
+        return refs
 
     def signal_task(self, id: TaskId, data: Any = True, *,
                     name: str | None = None, key: TaskId | None = None,
@@ -818,58 +779,38 @@ class Client:
             priority: int | None = None, reset: bool = False,
             dependents: bool = False, dry_run: bool = False,
             ids: Iterable[TaskId] | None = None,
-            skip_lone_children: bool = False,
             **named: Unpack[_search.Filter]) -> dict[str, int]:
-        """Changes all tasks that `search` finds, as --matching does. Returns
-        the counts matched, done and failed. `action` is the name of an action,
-        such as "stop", "requeue" or "run-now". A deletion by `status` leaves
-        the finished tasks that something needs, and one by `kind` the QUEUED
-        ones. It adds their count as needed. The filter `id` cuts no number in
-        two: order-1 leaves order-10 out, and counts it as left_by_number.
+        """Changes all tasks that fit the filters, as --matching does. `action`
+        names an action, such as "stop", "requeue" or "run-now". Without a
+        status, a requeue takes only failed tasks. Returns the counts matched,
+        done and failed, and those of needed, skipped, lone_children,
+        kept_failures and others_ended that are not 0.
 
-        A requeue warns of children whose workflows have gone on without them.
-        With `skip_lone_children`, it leaves them out, and adds their count as
-        lone_children.
-
-        Pass the filters as named arguments, or as the dict `filter`. The filter
-        {} means every task, but stop, stop-run and delete refuse it.
+        Pass the filters as named arguments, or as the dict `filter`. An empty
+        filter, and one without a value, are refused. `since=0` fits every task.
 
         With `ids`, it changes these tasks instead, so that none of them runs or
         fails because another was changed first. Then `group` is the only
         filter, and an id without a task counts as failed."""
-        if action not in ACTIONS:
-            raise Refused({"action": "must be " + ", ".join(ACTIONS)})
-        if filter is None and ids is None and not named:
-            raise Refused({"filter": "is required"})
-        if skip_lone_children and action != "requeue":
-            raise Refused({
-                "skip_lone_children": "applies only to the action requeue"})
         if filter and named:
             raise Refused({"filter": "does not go with named filters"})
         filter = dict(filter or named)
         ids = filter.pop("ids", ids)
-        change = getattr(self, ACTIONS[action].verb)
-        if action == "priority":
-            change = partial(change, priority=priority)
-        elif action in ("run-now", "stop-run"):
-            row, mark = ACTIONS[action], random_digits()
-            change = partial(self._change_once, row.verb, row.done_in, mark)
-        if ids is not None:
-            if dry_run or action == "requeue" or filter.keys() - {"group"}:
-                raise Refused({"ids": "go with no filter but group, and "
-                               "neither with dry_run nor with the action "
-                               "requeue"})
-            return change_matching.act_on_ids(self._link, action, ids, change,
-                                              self._locate, filter.get("group"))
-        return change_matching.act(self._link, action, filter,
-                                   None if dry_run else change, reset,
-                                   dependents, skip_lone_children)
-
-    def _change_once(self, verb: Verb, done: tuple[str, ...], mark: str,
-                     id: str, *, group: str) -> None:
-        """By the mark, Redis knows a call that is repeated after the next run
-        of the task."""
-        self._change(verb, group, id, done, mark)
+        options = {"priority": None if priority is None else repr(priority),
+                   "reset": bool(reset), "dependents": bool(dependents),
+                   "dry_run": bool(dry_run)}
+        if ids is None:
+            return change_matching.act(self._link, action, filter, options)
+        if isinstance(ids, str):
+            raise Refused({"ids": "must be a list of ids"})
+        unique = dict.fromkeys(map(str, ids))
+        refs = self._refs(filter.pop("group") if filter.get("group") else None,
+                          unique)
+        counts = change_matching.act(self._link, action, filter, options,
+                                     refs=refs)
+        for name in "matched", "failed":
+            counts[name] += len(unique) - len(refs)
+        return counts
 
     def set_priority(self, id: TaskId, priority: int, *,
                      group: str | None = None) -> None:

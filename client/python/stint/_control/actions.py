@@ -10,37 +10,26 @@ from .._connection.verbs import Verb
 
 class Action(NamedTuple):
     verb: Verb  # also the name of the client's method
-    states: tuple[str, ...]
     done_in: tuple[str, ...]
-    skips: dict[str, object]
-    postpones: str
-    busy: tuple[str, ...]
 
 
 ACTIONS = {
     'stop': Action(
-        'stop_task', ('QUEUED', 'ASSIGNED', 'RUNNING'), ('STOPPED',), {},
-        'doom', ()),
+        'stop_task', ('STOPPED',)),
     'stop-run': Action(
-        'stop_run', ('RUNNING',), ('QUEUED', 'STOPPED'), {}, '', ()),
+        'stop_run', ('QUEUED', 'STOPPED')),
     'requeue': Action(
-        'requeue_task', ('COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
-        'EXPIRED'), ('QUEUED', 'ASSIGNED', 'RUNNING'), {}, '', ()),
+        'requeue_task', ('QUEUED', 'ASSIGNED', 'RUNNING')),
     'resume': Action(
-        'resume_task', ('STOPPED',), ('QUEUED', 'ASSIGNED', 'RUNNING'), {}, '',
-        ()),
+        'resume_task', ('QUEUED', 'ASSIGNED', 'RUNNING')),
     'delete': Action(
-        'delete_task', ('QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
-        'EXPIRED'), ('GONE',), {}, 'doom', ('ASSIGNED', 'RUNNING')),
+        'delete_task', ('GONE',)),
     'enable': Action(
-        'enable_task', ('QUEUED', 'ASSIGNED', 'RUNNING'), (), {'disabled':
-        False}, '', ()),
+        'enable_task', ()),
     'disable': Action(
-        'disable_task', ('QUEUED', 'ASSIGNED', 'RUNNING'), (), {'disabled':
-        True}, 'line', ()),
+        'disable_task', ()),
     'priority': Action(
-        'set_priority', ('QUEUED', 'ASSIGNED', 'RUNNING'), (), {}, '', ()),
+        'set_priority', ()),
     'run-now': Action(
-        'run_now', ('QUEUED',), ('ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED',
-        'TIMEOUT'), {'disabled': True}, '', ('RUNNING',)),
+        'run_now', ('ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT')),
 }

@@ -3,26 +3,22 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import time
-from collections.abc import Iterator
 from typing import Any
 
-from .._base.errors import NotFound, StateError
+from .._base.errors import Error, NotFound, StateError
 from .._base.time import time_write
 from .._connection.routing import Link
 from .._connection.scripts import Failed
 from .._connection.verbs import Verb
 from .._queueing.batch_join import HOME
 from .._queueing.parents import deliver
-from .requeue import order_of, requeue_all
-from .status import ENDED, State
+from .change_matching import act
 
 COUNTS = ("pending", "completed", "failed", "timeout", "stopped", "expired",
           "deleted")
 STOP_PASSES = 3  # runs may add members until they are stopped
 STOP_S = 10  # that delete waits for runs to end
-POSTPONE_MS = 600000
 
 
 class Batch:
@@ -70,49 +66,29 @@ class Batch:
         self.parts = self._home("change_batch", action)
         self._deliver()
 
-    def _search(self, part: str, states: str) -> Iterator[tuple[str, State]]:
-        cursor = None
-        while cursor != "":
-            _, cursor, _, *found = self.link.call(
-                "search", part, "200", cursor or "", states, *[""] * 7,
-                '"%s"' % self.name.lower())
-            for at in range(0, len(found), 6):
-                id, record, task, due = found[at:at + 4]
-                if json.loads(task.partition(" ")[2]).get("batch") == self.name:
-                    yield id, State(record, due)
+    def _act(self, action: str) -> None:
+        """Changes all members. It leaves out those that have changed meanwhile,
+        and raises the first other refusal when all others are done."""
+        groups = {part.partition("~")[0] for part in self.parts}
+        refused: list[Error] = []
 
-    def _members(self, states: str) -> list[tuple[str, str]]:
-        """Returns part and id of each, as they were queued. The second search
-        finds those that have moved during the first."""
-        words = [states] + [states + " RECORDS"] * ("WAITING" not in states)
-        found = {(part, id): order_of(st, id) for part in self.parts
-                 for one in words for id, st in self._search(part, one)}
-        return sorted(found, key=found.__getitem__)
+        def on_task(role: str, why: Error | None, word: str) -> None:
+            if why and why.code == "EXISTS" and not refused:
+                refused.append(why)
 
-    def _each(self, states: str, verb: Verb, *args: str) -> None:
-        """Leaves out members that have changed meanwhile. Raises the first
-        other refusal when all others are done."""
-        refused = None
-        for part, id in self._members(states):
-            try:
-                self.link.caller.call(verb, part, id, *args)
-            except Failed as why:
-                if why.code == "EXISTS":
-                    refused = refused or why
-                elif why.code not in ("NOTFOUND", "STATE"):
-                    raise why.as_error() from why.__cause__
+        for group in groups:
+            self.link.refresh(group)
+        act(self.link, action, {"batch": self.name}, {}, groups=groups,
+            on_task=on_task)
+        self._deliver()
         if refused:
-            raise refused.as_error()
+            raise refused[0]
 
     def _stop_members(self) -> bool:
-        """Returns False if all had ended. Members that wait for others must
-        not run or fail because these are stopped first."""
+        """Returns False if all had ended."""
         if not self._read()["pending"]:
             return False
-        self._each("QUEUED WAITING", "postpone_task",
-                   str(self.link.now_ms() + POSTPONE_MS), "doom")
-        self._each("QUEUED ASSIGNED RUNNING", "stop_task")
-        self._deliver()
+        self._act("stop")
         return True
 
     def stop(self) -> None:
@@ -122,12 +98,7 @@ class Batch:
 
     def requeue(self) -> None:
         self._read()
-        refs = ("%s/%s" % ref for ref in self._members("FAILED TIMEOUT"))
-        refusals = requeue_all(self.link, refs, False)
-        self._deliver()
-        for why in refusals:
-            if why.code == "EXISTS":
-                raise why.as_error()
+        self._act("requeue")
 
     def delete(self) -> None:
         self.stop()
@@ -137,6 +108,6 @@ class Batch:
                 raise StateError("tasks of batch %s are still being stopped: "
                                  "try again" % self.name)
             self.link.deadline.sleep(0.1)
-        self._each(" ".join(["QUEUED", *ENDED]), "delete_task")
+        self._act("delete")
         with contextlib.suppress(NotFound):  # a repeated call
             self.change("delete")

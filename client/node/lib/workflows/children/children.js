@@ -21,7 +21,7 @@ const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../../base/optio
 const {causeBuilt, causeOfTask, cut, firstMiss} = require('../../base/stored_error.js');
 const {warnOnce} = require('../../base/warn.js');
 const {RETRIED} = require('../../connection/scripts.js');
-const {requeueAll} = require('../../control/requeue.js');
+const {act} = require('../../control/change_matching.js');
 const {hasEnded} = require('../../control/status.js');
 const {keysLoad} = require('../../queueing/encryption.js');
 const {valuesRead} = require('../../queueing/options.js');
@@ -276,7 +276,8 @@ class Children {
         // The mark stays until the workflow is requeued again.
         const mark = createHash('sha256').update(
             `${this.#key} ${this.#stored.attempts} ${this.#stored.stop ?? 0}`).digest();
-        await requeueAll(groups.caller, groups, failed, ['0', String(mark.readUIntBE(0, 6))]);
+        if (failed.length > 0)
+            await act(groups, 'requeue', {}, {mark: mark.readUIntBE(0, 6), children: true}, {refs: failed});
         await this.#waitFor(
             statuses.flatMap(([ref, status]) => status === 'STOPPING' ? [ref] : []));
         return new Set(statuses.map(([ref]) => ref));

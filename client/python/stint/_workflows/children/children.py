@@ -30,7 +30,7 @@ from ..._connection import testing_switch
 from ..._connection.routing import Link
 from ..._connection.scripts import Failed
 from ..._control import status as _status
-from ..._control.requeue import requeue_all
+from ..._control.change_matching import act
 from ..._functions import unique_key as _unique_key
 from ..._functions.registry import Handler
 from ..._functions.signature import Arguments, Signature, _are_json
@@ -208,7 +208,8 @@ def _requeue(client: Client, own: str, refs: list[str], mark: str) -> list[str]:
         statuses = _statuses(link, refs).items()
     failed = [ref for ref, status in statuses
               if status in _status.ENDED and status != "COMPLETED"]
-    requeue_all(link, failed, False, mark=mark)
+    if failed:
+        act(link, "requeue", {}, {"mark": mark, "children": True}, refs=failed)
     return [ref for ref, status in statuses if status == "STOPPING"]
 
 

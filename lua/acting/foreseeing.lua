@@ -1,0 +1,113 @@
+-- What a dry run has to foresee: which tasks a deletion would free for deletion, and which other tasks
+-- would end with those that are stopped or deleted. A task whose entry is `done` counts as gone.
+--
+-- The functions that take an entry return nil or false if they wait for an errand.
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local records = require 'base.records'
+local ENDED = require('base.records').ENDED
+local callers = require 'features.callers'
+local dependencies = require 'features.dependencies'
+local hooks = require 'features.hooks'
+local needs = require 'features.needs'
+local applying = require 'acting.applying'
+local errands = require 'acting.errands'
+local selection = require 'acting.selection'
+
+local match = string.match
+
+local PAGE, LOOK_US = 50, 15
+
+local foreseeing = {}
+
+local function is_gone(c, id)
+    local e = selection.entry(c, id)
+    return e and e.stage == 'done'
+end
+
+local function record_of(c, id)
+    local text = redis.call('HGET', c.base .. keys.STATE, id)
+    c.spent = c.spent + LOOK_US
+    return text and records.decode(text)
+end
+
+-- ---- What would still be needed ------------------------------------------------------------
+
+-- Answers an errand: would the dependent task, or with a `life` the workflow, still need a result?
+function foreseeing.reads(c, id, life)
+    local r = not is_gone(c, id) and record_of(c, id)
+    local does = r and (life and r.life == life and r.status ~= 'COMPLETED' or not life and not ENDED[r.status])
+    return {does and '1' or '0'}
+end
+
+-- Returns true if the deletion would leave the task. It follows features/needs.lua. In doubt, the
+-- task counts as deleted.
+function foreseeing.is_needed(c, e, r)
+    if not ENDED[r.status] then
+        return needs.must_stay(c.base, e.id, r, c.now, function(id) return is_gone(c, id) end) or false
+    end
+    local alone = records.decode(records.encode(r))
+    alone.caller, alone.has_children, alone.batch = nil, nil, not c.f.status.QUEUED and r.batch or nil
+    if needs.of(hooks.writer(c.base, 'change_tasks'), e.id, alone, c.now) == 'NEEDED' then
+        return true
+    end
+    local readers = r.has_children and redis.call('ZRANGEBYSCORE', c.base .. keys.CHILDREN_OF .. e.id, '-inf',
+                                                  dependencies.TOLD, 'LIMIT', '0', num(PAGE)) or {}
+    readers[#readers + 1] = not r.is_released and callers.option(r) or nil
+    local is_known = true
+    for _, ref in ipairs(readers) do
+        local part, id, life = match(ref, '^([^/ ]+)/([^/ @]+)@?(%d*)')
+        local answer = not part and {} or errands.ask(c, part, 'reads', id, life ~= '' and life or nil)
+        if answer and answer[1] == '1' then
+            return true
+        end
+        is_known = is_known and answer
+    end
+    if is_known then
+        return false
+    end
+end
+
+-- ---- What would end with a task ------------------------------------------------------------
+
+function foreseeing.has_followers(r)
+    return r.has_children and not ENDED[r.status] or r.life
+end
+
+-- Answers an errand: counts the task if it would end with its parent or its workflow, or be deleted
+-- with that workflow.
+function foreseeing.follows(c, id, link)
+    local r = not selection.entry(c, id) and record_of(c, id)
+    local ends = r and (not ENDED[r.status] or link == 'called' and c.name == 'delete')
+        and (link == 'called' and not r.detached
+             or link == 'parent' and r.open_parents and not r.run_if_parent_failed and not r.joins)
+    if ends then
+        local e = {id = id, stage = 'left', status = r.status, role = 'other', index = '0', tie = '-'}
+        applying.count(c, 'others_ended')
+        selection.save(c, e)
+        if r.has_children or link == 'called' and r.life then
+            selection.push(c, 'follow', e, 0)
+        end
+    end
+    return {}
+end
+
+-- Looks at a page of the dependent tasks, and of the tasks that a workflow has called. Returns true
+-- after the last page.
+function foreseeing.follow(c, e)
+    local s, r, is_known, has_more = c.s, record_of(c, e.id) or {}, true, false
+    local sets = {{'parent', not ENDED[r.status] and r.has_children and c.base .. keys.CHILDREN_OF .. e.id},
+                  {'called', r.life and callers.key(c.base, e.id, r.life)}}
+    for _, set in ipairs(sets) do
+        local refs = set[2] and redis.call('ZRANGE', set[2], num(s.offset), num(s.offset + PAGE - 1)) or {}
+        has_more = has_more or #refs == PAGE
+        for _, ref in ipairs(refs) do
+            local part, id = match(ref, '^([^/ ]+)/([^/ ]+)')
+            is_known = (not part or errands.ask(c, part, 'follows', id, set[1])) and is_known
+        end
+    end
+    s.offset = not is_known and s.offset or has_more and s.offset + PAGE or 0
+    return is_known and not has_more
+end
+
+return foreseeing

@@ -1,0 +1,109 @@
+-- The procedure (base/procedure.lua) that lists the tasks that fit a filter. The tasks that have not
+-- ended come first, part by part. The ended tasks of all parts follow, the newest first.
+--
+-- A *position* is "PART,CURSOR". A search can go on from any position, so users get it as their
+-- cursor. The filter `id` means the tasks with that id, or if there is none, the beginning of ids.
+local num = require('base.numbers').num
+local procedure = require 'base.procedure'
+local ENDED = require('base.records').ENDED
+local candidates = require 'finding.candidates'
+local filter = require 'finding.filter'
+local merge = require 'finding.merge'
+local scope = require 'finding.scope'
+
+local format, match = string.format, string.match
+
+local OPTIONS = {parts = true, away = true, cursor = true, scan = true, errors = true, failed = true,
+                 failing = true, retries = true, by_part = true}
+local LIVE = {QUEUED = true, ASSIGNED = true, RUNNING = true}
+local STEP, QUICK_STEP = 150, 500 -- the tasks of a call; the same if ids or records decide most cases
+local MADE_ID_LEN = 26 -- the length of an id that Stint makes. Nobody types half of one by chance.
+local END = 'end'
+
+local search = {}
+
+-- Returns the reply. `part` is that of the next call, or nil at the end. Without a `position`, the
+-- rows belong to a window that is not complete.
+local function reply(p, rows, scanned, part, position, is_ranked)
+    p.told = {not part and END or position or '', num(scanned)}
+    for _, row in ipairs(rows) do
+        local words = candidates.words(p, row)
+        words[8], words[9] = row.after == '' and END or format('%s,%s', p.part, row.after), is_ranked and row.score or '0'
+        p.told[#p.told + 1] = words
+    end
+    return part and procedure.call(p, part) or procedure.done(p)
+end
+
+local function merge_step(p, f, parts)
+    filter.narrow(f, ENDED)
+    local rows, scanned, part, last_part, cursor = merge.step(p, f, parts, p.state.merge)
+    return reply(p, rows, scanned, part, cursor and format('%s,%s', last_part, cursor), true)
+end
+
+local function walk_step(p, f, parts)
+    local s, rows, scanned = p.state, {}, 0
+    local merges = #parts > 1 and not f.by_part and filter.narrow({status = f.status}, ENDED)
+    local part = not (merges and candidates.ended_place(s.cursor)) and scope.from(parts, s.part)
+    if part and merges and not filter.narrow(f, LIVE) then
+        part = nil
+    end
+    s.cursor = (part == s.part or not part) and s.cursor or ''
+    if part == p.part then
+        local count = math.min((f.id_prefix or f.scheduled) and QUICK_STEP or STEP, tonumber(f.scan or math.huge))
+        rows, s.cursor, scanned = candidates.page(p.base, f, p.now, s.cursor, count)
+        part = s.cursor ~= '' and part or scope.from(parts, part, true)
+    end
+    if part or not merges then
+        s.part = part
+    else
+        if not candidates.ended_place(s.cursor) then
+            s.part, s.cursor = parts[1], candidates.ended_cursor('', '')
+        end
+        s.merge, part = merge.open(parts, s.part, s.cursor), scope.from(parts, '')
+    end
+    return reply(p, rows, scanned, part, part and format('%s,%s', s.part, s.cursor))
+end
+
+-- Looks for the task with exactly the filter's id, in one group after the other.
+local function exact_step(p, f, parts)
+    local s, rows, scanned = p.state, {}, 0
+    s.exact = scope.holder_from(parts, f.id, s.exact)
+    if s.exact == p.part then
+        local row, is_there = candidates.one(p.base, f, p.now, f.id)
+        rows, scanned, s.is_found = {row}, 1, s.is_found or is_there
+        s.exact = scope.holder_from(parts, f.id, s.exact, true)
+    end
+    return reply(p, rows, scanned, s.exact or not s.is_found and #f.id ~= MADE_ID_LEN and scope.from(parts, ''))
+end
+
+-- Returns what is wrong with the option `cursor`, or else puts it into the state.
+local function begin(s, f)
+    s.part, s.cursor = '', ''
+    if not f.cursor then
+        s.exact = f.id and ''
+        return nil
+    end
+    s.part, s.cursor = match(f.cursor, '^([%w_.-]+~?%d*),([%w_.:/~@,+!%%-]*)$')
+    return not (s.part and candidates.is_cursor(s.cursor)) and 'cursor: is not a cursor that a search has returned'
+        or f.group and f.group ~= scope.group_of(s.part) and 'cursor: belongs to another group'
+end
+
+function search.step(p)
+    local s = p.state
+    local f, fault = filter.read(p.request, OPTIONS, s.began or p.now)
+    fault = fault or not s.began and begin(s, f)
+    if fault then
+        return filter.refusal(fault)
+    end
+    local parts = scope.read(f)
+    s.began = s.began or p.now
+    if s.exact then
+        return exact_step(p, f, parts)
+    elseif f.id and f.id_prefix then
+        return reply(p, {}, 0)
+    end
+    f.id_prefix = f.id or f.id_prefix
+    return (s.merge and merge_step or walk_step)(p, f, parts)
+end
+
+return search
