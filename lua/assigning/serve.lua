@@ -225,13 +225,14 @@ function serve.lines(a, end_band, n_taken)
     return true
 end
 
--- Returns the lines' half of the worker's room. Lines and queues get the odd start in turns.
+-- Returns the lines' half of the worker's room. Lines and queues get the odd start in turns. Each
+-- worker has its own turn. Otherwise, of two that ask alternately, one would never serve a queue.
 function serve.half_of_room(a)
     local room = a.n_wanted - a.taken
     if room % 2 == 1 then
-        room = room + (a.fence_value == 'queues' and -1 or 1)
-        a.fence_value = a.fence_value == 'queues' and 'lines' or 'queues'
-        a.is_fence_changed = true
+        local had_mark
+        a.fence_value, had_mark = line_fence.flip_mark(a.fence_value, a.worker)
+        room, a.is_fence_changed = room + (had_mark and -1 or 1), true
     end
     return room / 2
 end

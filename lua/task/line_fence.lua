@@ -3,8 +3,8 @@
 --
 -- Those scripts need :gates to be a sorted set. So the *fence* is a string under that name, and
 -- makes them fail with WRONGTYPE before they start a task. Its value is UNCONVERTED until
--- features/old_lines.lua has begun its walks. After that, assigning/serve.lua keeps in it who gets
--- the next odd start.
+-- features/old_lines.lua has begun its walks. After that, assigning/serve.lua keeps in it a *mark* for
+-- each worker whose next odd start goes to the queues.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -25,6 +25,14 @@ end
 
 function line_fence.write(base, value)
     redis.call('SET', base .. keys.GATES, value)
+end
+
+-- Returns the value with the worker's mark added or removed, and whether it had the mark. There are
+-- only 256 marks, so workers may share one.
+function line_fence.flip_mark(value, worker)
+    local mark = string.format(' %.2s', redis.sha1hex(worker))
+    local without, n = string.gsub(value, mark, '')
+    return n > 0 and without or string.format('%s%s', value, mark), n > 0
 end
 
 -- Takes over some entries of the sorted set :gates. The walks of features/old_lines.lua replace

@@ -132,6 +132,17 @@ TEST(test_a_newcomer_waits_for_one_round)
     assert_in_range(RUN(10)['b'], 4, 5);
 }
 
+TEST(test_workers_that_ask_alternately_each_serve_lines_and_queues)
+{
+    queue_many("a", 4, "limit=api");
+    queue_many("p", 4, "");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a000");
+    assert_string_equal(rules_assign("w2", 1, 0, "f"), "a001");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "p000");
+    assert_string_equal(rules_assign("w2", 1, 0, "f"), "p001");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a002");
+}
+
 TEST(test_tasks_without_limits_get_half)
 {
     queue_many("a", 60, "limit=tenant/#");
