@@ -231,6 +231,7 @@ add_custom_command(
 
 # libstint does not need the files of core/ in this list.
 add_library(stinthttp OBJECT
+  core/task/limit_settings.c
   core/task/public_json.c
   core/task/settings_json.c
   core/text/json_build.c

@@ -36,7 +36,8 @@
 #define DEPENDS_MAX         1000          /* parents */
 #define KEY_BYTES_MAX       512           /* a limit's key, a unique key */
 #define TAGS_MAX            16            /* tags */
-#define TASK_LIMITS_MAX     3             /* limits that it names */
+#define TASK_LIMITS_MAX     4             /* limits that it names */
+#define COST_MAX            1000000000    /* at the rate of one of them */
 #define TAG_LEN_MAX         64            /* bytes of a tag */
 
 /* ---- Manual: a file of tasks ---------------------------------------------- */

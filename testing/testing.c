@@ -3,6 +3,7 @@
  * of production, but the calling test ticks it instead of an event loop, the
  * server's clock is its clock, and it calls functions inline. A tick in which
  * nothing happens means that nothing is due at that instant. */
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -258,6 +259,10 @@ static void bed_fill(struct bed *b)
     w->times.lease_ms = LEASE_MS(w->times.heartbeat_ms);
     w->slots.prefetch = w->drain.is_wanted = w->empty.max = 0;
     sw->config->concurrency = 1;
+    /* In a test, a limit without settings lets tasks through. */
+    if (sw->config->limits == NULL)
+        sw->config->limits = json_object();
+    json_object_set_new(sw->config->limits, "*", json_string(""));
     for (int i = 0; i < sw->config->n_types; i++)
         sw->config->types[i].collect.wait_ms = 0; /* it would block the slot */
     reaper_init(&w->reaper, &sw->caller, &sw->log, w->name,

@@ -35,7 +35,7 @@ static int functions_add(struct config *c, const struct child_news *news,
         if (config_add_reported(c, name, json_object_get(news->settings, name),
                                 err) < 0)
             return -1;
-    return 0;
+    return news->limits != NULL ? config_add_limits(c, news->limits, err) : 0;
 }
 
 /* Returns -1. If the worker ends for this error, it leaves `why` in Redis. */

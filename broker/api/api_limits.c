@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api.h"
+#include "task/limit_settings.h"
 #include "task/public_json.h"
 #include "text/json_build.h"
 
@@ -37,20 +38,14 @@ int api_limit_set(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
     const json_t *body = call_body(c);
-    const char *limit = NULL;
-    if (!member_text(c, body, "limit", &limit) ||
-        !member_number(c, body, "running", 0, 1000000, -1, &o.running) ||
-        !member_number(c, body, "rate", 0, 100000, -1, &o.rate) ||
-        !member_number(c, body, "burst", 0, 100000, -1, &o.burst) ||
-        !member_number(c, body, "waiting", 0, 1000000000, -1, &o.waiting))
+    const char *limit = NULL, *why;
+    if (!member_text(c, body, "limit", &limit))
         return 0;
-    const json_t *per = json_object_get(body, "per");
+    const char *wrong = limit_settings_read(body, &o, &why);
+    if (wrong != NULL)
+        return input_refuse(c, wrong, why), 0;
     if (limit == NULL)
         return input_refuse(c, "limit", "is required"), 0;
-    if (per != NULL && !(json_number_value(per) >= 0.001))
-        return input_refuse(c, "per", "must be a number of seconds > 0"), 0;
-    if (per != NULL)
-        o.per_s = json_number_value(per);
     if (stint_set_limit(s, call_segment(c, "group"), limit, &o, err))
         return -1;
     return limits_answer(s, c, limit, err);

@@ -30,7 +30,7 @@ const struct route_arguments route_arguments[] = {
     {"POST", "/api/v1/groups/{group}/events", "", "keep"},
     {"POST", "/api/v1/groups/{group}/parts", "", "parts"},
     {"GET", "/api/v1/groups/{group}", "", NULL},
-    {"PUT", "/api/v1/groups/{group}/limits", "", "limit running rate per burst waiting"},
+    {"PUT", "/api/v1/groups/{group}/limits", "", "limit running rate per burst waiting weight hold"},
     {"DELETE", "/api/v1/groups/{group}/limits", "limit", NULL},
     {"POST", "/api/v1/groups/{group}/limits/pause", "", "limit"},
     {"POST", "/api/v1/groups/{group}/limits/resume", "", "limit"},

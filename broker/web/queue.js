@@ -19,6 +19,7 @@ const KINDS = {
     retry_max_delay: 'number', priority: 'number', result_ttl: 'number',
     max_crashes: 'number', depends_on: 'words', sync_output: 'number', tags: 'words',
     limits: 'words', unique_for: 'number', context: 'json', failed_ttl: 'number',
+    costs: 'json',
     // end generated: kinds
 };
 
@@ -87,6 +88,7 @@ function rest() {
         field('Publish output every, s', num('sync_output', {min: 0,
             placeholder: '0'}), {hint: '0: at the end'}),
         field('Limits', input('limits'), {hint: 'NAME or NAME/KEY, with commas'}),
+        field('Costs', input('costs'), {hint: 'JSON, such as {"llm": 1800}'}),
         field('Unique key', input('unique')),
         field('Unique for, s', num('unique_for', {min: 0}),
             {hint: 'default: until it has ended'}),

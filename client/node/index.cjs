@@ -7,6 +7,7 @@ const {LazyClient: Client} = require('./lib/client/client.js');
 const {currentRun, logFields} = require('./lib/runs/current.js');
 const {syncSchedules} = require('./lib/client/declared_schedules.js');
 const {defaultClientOf, setDefaultClient} = require('./lib/client/default_client.js');
+const {limit} = require('./lib/tasks/limit.js');
 const {onStart, task} = require('./lib/tasks/task.js');
 const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
        TaskFailed} = require('./lib/base/errors.js');
@@ -23,6 +24,6 @@ function defaultClient() {
 
 // Node.js finds the names for `import` in this text, so it has to stay a plain list.
 module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
-                  TaskFailed, around, configure, currentRun, defaultClient, logFields, onQueue,
+                  TaskFailed, around, configure, currentRun, defaultClient, limit, logFields, onQueue,
                   onStart, onStop, outbox, serve, setDefaultClient, startWorker, syncSchedules,
                   task, testing, useSentry};

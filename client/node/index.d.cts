@@ -109,6 +109,9 @@ export interface Run {
     /** Reports how far the run is, for the dashboard and taskStatus(). It does nothing while
      * a workflow replays. */
     progress(percent?: number | null, text?: string | null): void;
+    /** Says what the run has really cost at the rate of one of its limits. The calls of one run add
+     * up, and their sum replaces the task's `costs` when the run ends. */
+    spend(limit: string, cost: number): void;
     /** Adds a line to the output of the run. */
     log(text: unknown): void;
     /** Ends one run of a Collector. Pass its result, or an Error to fail it. The first
@@ -465,8 +468,10 @@ export function logFields(): {stint_task_id?: string, stint_attempt?: number};
  * that has retry_failed gets no more retries than that allows. Any other task is retried up to
  * 20 times in a row. */
 export class Retry extends Error {
-    constructor(options?: {after?: number; reason?: string; cause?: unknown});
+    constructor(options?: {after?: number; limit?: string; reason?: string; cause?: unknown});
     readonly after: number;
+    /** No task of this limit starts for `after` seconds, and the run costs no attempt. */
+    readonly limit: string | undefined;
 }
 
 /** Throw this to fail the run with a final error, so that no retry follows. */
@@ -594,7 +599,7 @@ export interface TaskOptions extends OfGroup {
      * `next` with a cronline. */
     on_failure?: 'end' | 'next';
     /** The task waits until each of these limits has room for it. A task can name up to
-     * three; see `stint limit --help`. */
+     * four; see `stint limit --help`. */
     limits?: string[];
     /** While the task owns this key, no other task with the same key is queued in its
      * group. If you name no key, Stint makes one of the function and its arguments. */
@@ -617,6 +622,9 @@ export interface TaskOptions extends OfGroup {
     /** How many seconds the task is kept after it has failed. Without this option, it is
      * kept for 14 days, or for its `result_ttl` if that is longer. Default: 1209600. */
     failed_ttl?: number;
+    /** What the task costs at the rates of its limits, such as the tokens of a request.
+     * Default: 1 at each limit. */
+    costs?: Record<string, number>;
     // end generated: options
 }
 
@@ -816,7 +824,7 @@ export interface TaskStatus {
      * `next` with a cronline. */
     on_failure: 'end' | 'next';
     /** The task waits until each of these limits has room for it. A task can name up to
-     * three; see `stint limit --help`. */
+     * four; see `stint limit --help`. */
     limits: string[];
     /** While the task owns this key, no other task with the same key is queued in its
      * group. If you name no key, Stint makes one of the function and its arguments. */
@@ -836,6 +844,9 @@ export interface TaskStatus {
     /** How many seconds the task is kept after it has failed. Without this option, it is
      * kept for 14 days, or for its `result_ttl` if that is longer. Default: 1209600. */
     failed_ttl: number;
+    /** What the task costs at the rates of its limits, such as the tokens of a request.
+     * Default: 1 at each limit. */
+    costs: Record<string, number> | null;
     // end generated: status
 }
 
@@ -1026,16 +1037,21 @@ export interface OfGroup {
     group_name?: string;
 }
 
-/** The settings of a limit. At most `running` tasks run at once, `rate` start within
- * `per` seconds, `burst` of those start at once, and `waiting` wait. 0 means no
- * restriction, and null means not set. */
+/** The settings of a limit. At most `running` tasks run at once, and `waiting` wait. Those that start
+ * within `per` seconds cost at most `rate`, and `burst` of that starts at once. A key gets `weight`
+ * turns for one. 0 allows nothing, 'none' restricts nothing, and null means not set. */
 export interface LimitValues {
-    running: number | null;
-    rate: number | null;
+    running: number | 'none' | null;
+    rate: number | 'none' | null;
     per: number | null;
-    burst: number | null;
-    waiting: number | null;
+    burst: number | 'none' | null;
+    waiting: number | 'none' | null;
+    weight: number | 'none' | null;
 }
+
+/** Declares a limit beside the tasks. Each worker that loads them sets it for its groups. What an
+ * operator sets afterwards stays, until this declaration changes. */
+export function limit(name: string, settings?: Partial<LimitValues>): void;
 
 /** A limit, with its settings and its present counts. */
 export interface Limit extends LimitValues {
@@ -1044,10 +1060,12 @@ export interface Limit extends LimitValues {
     /** The tasks that have a slot, and wait for a worker. */
     tasks_ready: number;
     tasks_waiting: number;
-    /** The tasks that have started within `per` seconds. */
+    /** What the tasks that have started within `per` seconds have cost together. */
     tasks_started: number;
     /** It is there only while this limit is paused. */
     paused?: true;
+    /** For how many seconds it is still held, if it is. */
+    held?: number;
 }
 
 /** It is called when a task is not queued because the task `id` owns its unique key. */
@@ -1272,9 +1290,10 @@ export class Client {
     requeueBatch(name: string): Promise<void>;
     /** Stops a batch, and removes it with its tasks. */
     deleteBatch(name: string): Promise<void>;
-    /** Sets the limit NAME or NAME/KEY. Settings that you leave out stay as they are. */
+    /** Sets the limit NAME or NAME/KEY. Settings that you leave out stay as they are. No task
+     * starts in the next `hold` seconds. */
     setLimit(limit: string,
-             options: OfGroup & Partial<LimitValues>): Promise<void>;
+             options: OfGroup & Partial<LimitValues> & {hold?: number}): Promise<void>;
     /** Removes all settings of the limit, which then lets all tasks through. */
     deleteLimit(limit: string, options?: OfGroup): Promise<void>;
     /** Lets no task start that names the limit. Runs that are under way go on. The pause of

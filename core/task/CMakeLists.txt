@@ -5,6 +5,7 @@ target_sources(stintcore PRIVATE
   changes.c
   durability.c
   function_options.c
+  limit_settings.c
   journal.c
   keyed_digest.c
   keyring.c

@@ -403,7 +403,7 @@ const struct field option_table[FIELDS_N] = {
      .flag = "limit",
      .kind = FIELD_LIMITS,
      .form = FORM_LIST,
-     .text = "must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes",
+     .text = "must be an array of up to four limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes",
      .usual = "[]",
      .announce = "limit",
      .declined = "unbound",
@@ -484,6 +484,16 @@ const struct field option_table[FIELDS_N] = {
      .is_copied = true,
      .is_as_given = true,
      .is_inherited = true},
+    {.name = "costs",
+     PLACES(costs, costs),
+     .flag = "cost",
+     .kind = FIELD_COSTS,
+     .form = FORM_JSON,
+     .text = "must give up to four limits each a whole number from 0 to 1000000000",
+     .announce = "cost",
+     .is_shown = true,
+     .is_copied = true,
+     .is_inherited = true},
 };
 
 const struct field *const task_rule_order[] = {
@@ -508,6 +518,7 @@ const struct field *const task_rule_order[] = {
     &option_table[39], /* caller */
     &option_table[40], /* detached */
     &option_table[42], /* failed_ttl */
+    &option_table[43], /* costs */
     &option_table[35], /* limits */
     &option_table[36], /* unique */
     &option_table[37], /* unique_for */
@@ -528,6 +539,7 @@ const struct field *const task_json_order[] = {
     &option_table[28], /* durability */
     &option_table[27], /* sync_output */
     &option_table[39], /* caller */
+    &option_table[43], /* costs */
     &option_table[33], /* after_batch */
     &option_table[32], /* batch */
     NULL};
@@ -605,6 +617,7 @@ _Static_assert(PUBLIC_IS(caller, const char *), "caller must be const char *");
 _Static_assert(PUBLIC_IS(detached, int), "detached must be int");
 _Static_assert(PUBLIC_IS(context, const char *), "context must be const char *");
 _Static_assert(PUBLIC_IS(failed_ttl_s, double), "failed_ttl_s must be double");
+_Static_assert(PUBLIC_IS(costs, const char *), "costs must be const char *");
 
 /* schema/limits.toml must agree with core/bounds.h. */
 _Static_assert((int64_t)WORD_BYTES_MAX == 128, "WORD_BYTES_MAX");
@@ -614,7 +627,8 @@ _Static_assert((int64_t)JSON_DEPTH_MAX == 64, "JSON_DEPTH_MAX");
 _Static_assert((int64_t)CRON_TEXT_LEN == 500, "CRON_TEXT_LEN");
 _Static_assert((int64_t)DEPENDS_MAX == 1000, "DEPENDS_MAX");
 _Static_assert((int64_t)TAGS_MAX == 16, "TAGS_MAX");
-_Static_assert((int64_t)TASK_LIMITS_MAX == 3, "TASK_LIMITS_MAX");
+_Static_assert((int64_t)TASK_LIMITS_MAX == 4, "TASK_LIMITS_MAX");
+_Static_assert((int64_t)COST_MAX == 1000000000, "COST_MAX");
 _Static_assert((int64_t)RESULT_BYTES_MAX == 262144, "RESULT_BYTES_MAX");
 _Static_assert((int64_t)OUTPUT_BYTES_MAX == 65536, "OUTPUT_BYTES_MAX");
 _Static_assert((int64_t)ERROR_BYTES_MAX == 1000, "ERROR_BYTES_MAX");

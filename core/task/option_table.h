@@ -30,12 +30,13 @@ enum field_kind {
     FIELD_DURABILITY,
     FIELD_TAGS,
     FIELD_LIMITS,
+    FIELD_COSTS,
     FIELD_TRACE,
     FIELD_BATCH,
     FIELD_CALLER,
     FIELD_UNIQUE,
 };
-enum { FIELDS_N = 43 };
+enum { FIELDS_N = 44 };
 /* end generated: kinds */
 
 /* How a C program, the command line and a CSV file give a value. */

@@ -478,23 +478,31 @@ json_t *batch_deleted_json(const char *name)
     return o;
 }
 
+static json_t *setting_json(int64_t n)
+{
+    return n == STINT_LIMIT_NONE ? json_of_text("none") : json_of_known(n);
+}
+
 json_t *limit_json(const struct stint_limit *t)
 {
     json_t *o = json_new_object();
     json_put(o, "limit", json_of_text(t->name));
-    json_put(o, "running", json_of_known(t->running));
-    json_put(o, "rate", json_of_known(t->rate));
+    json_put(o, "running", setting_json(t->running));
+    json_put(o, "rate", setting_json(t->rate));
     json_put(o, "per",
              t->per_s < 0 ? json_null()
                           : json_of_seconds((int64_t)(t->per_s * 1000 + 0.5)));
-    json_put(o, "burst", json_of_known(t->burst));
-    json_put(o, "waiting", json_of_known(t->waiting));
+    json_put(o, "burst", setting_json(t->burst));
+    json_put(o, "waiting", setting_json(t->waiting));
+    json_put(o, "weight", setting_json(t->weight));
     json_put(o, "tasks_running", json_of_number(t->n_running));
     json_put(o, "tasks_ready", json_of_number(t->n_ready));
     json_put(o, "tasks_waiting", json_of_number(t->n_waiting));
     json_put(o, "tasks_started", json_of_number(t->n_started));
     if (t->is_paused)
         json_put(o, "paused", json_true());
+    if (t->held_s > 0)
+        json_put(o, "held", json_of_seconds((int64_t)(t->held_s * 1000 + 0.5)));
     return o;
 }
 

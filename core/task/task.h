@@ -15,7 +15,7 @@
 #include "names/task_name.h"
 #include "task_state.h"
 
-#define RULES_CAP 8192 /* enough for the longest names and unique key */
+#define RULES_CAP 16384 /* enough for the longest names and unique key */
 
 /* A checked task as the script queue_task takes it. */
 struct stint_task {

@@ -86,8 +86,16 @@ static void announce(struct rules *r, const struct task_fields *f,
 {
     size_t i;
     json_t *one;
-    char stored[KEY_STORED_CAP];
-    if (d->kind == FIELD_LIMITS) {
+    const char *limit;
+    char stored[KEY_STORED_CAP], cost[KEY_STORED_CAP + 24];
+    if (d->kind == FIELD_COSTS) {
+        json_object_foreach (tree_of(f, d), limit, one) {
+            snprintf(cost, sizeof(cost), "%s:%d",
+                     key_limit_encode(stored, limit),
+                     (int)json_integer_value(one));
+            rules_add(r, d->announce, cost);
+        }
+    } else if (d->kind == FIELD_LIMITS) {
         json_array_foreach (tree_of(f, d), i, one)
             rules_add(r, d->announce,
                       key_limit_encode(stored, json_string_value(one)));
@@ -153,6 +161,8 @@ static bool is_usual(const struct task_fields *f, const struct field *d)
     case FIELD_CHOICE: return number_of(f, d) == number_of(&task_defaults, d);
     default: break;
     }
+    if (d->kind == FIELD_COSTS)
+        return json_object_size(tree_of(f, d)) == 0;
     if (d->form == FORM_LIST)
         return json_array_size(tree_of(f, d)) == 0;
     return text_of(f, d) == NULL || (member_of(f, d) == &f->task_name &&

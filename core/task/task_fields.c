@@ -220,6 +220,21 @@ static int limits_read(json_t *v, json_t **out)
     return 0;
 }
 
+static int costs_read(json_t *v, json_t **out)
+{
+    const char *limit;
+    json_t *cost;
+    if (!json_is_object(v) || json_object_size(v) > TASK_LIMITS_MAX)
+        return -1;
+    json_object_foreach (v, limit, cost)
+        if (!key_limit_is_valid(limit, strlen(limit)) ||
+            !json_is_integer(cost) || json_integer_value(cost) < 0 ||
+            json_integer_value(cost) > COST_MAX)
+            return -1;
+    *out = v;
+    return 0;
+}
+
 static int word_read(const json_t *v, enum field_kind kind, const char **out,
                      struct stint_err *why)
 {
@@ -298,6 +313,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_IDS: return ids_read(v, at);
     case FIELD_TAGS: return tags_read(v, at);
     case FIELD_LIMITS: return limits_read(v, at);
+    case FIELD_COSTS: return costs_read(v, at);
     case FIELD_CRON:
     case FIELD_ZONE: return word_read(v, d->kind, at, why);
     case FIELD_CHOICE: return choice_read(v, d, at);

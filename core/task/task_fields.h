@@ -67,6 +67,7 @@ struct task_fields {
     int64_t detached;
     json_t *context;
     int64_t failed_ttl_ms;
+    json_t *costs;
     /* end generated: options */
 };
 

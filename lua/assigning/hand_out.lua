@@ -108,7 +108,7 @@ local function follow_function(a, id, score, r, task)
     elseif r.limits then
         limits.free_slots(a.w, id, r)
     end
-    limits.change(r, line)
+    functions.change_limits(a.w, r, payloads.function_of(task), line)
     r.parked = nil
     moves.requeue(a.w, id, r, r.next, task, turn)
     return true

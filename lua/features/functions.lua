@@ -18,9 +18,11 @@ local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local texts = require 'base.texts'
 local request = require 'task.request'
+local costs = require 'features.costs'
 local limits = require 'features.limits'
 
-local concat, find, gmatch, match = table.concat, string.find, string.gmatch, string.match
+local concat, find, format = table.concat, string.find, string.format
+local gmatch, match = string.gmatch, string.match
 
 local functions = {}
 
@@ -33,14 +35,17 @@ local UNIQUE_RULES = {unique = true, hold = true, dup = true}
 --   rules   a list of {KEY, VALUE}, for the fields of a record
 --   period  the first delay of a retry, for a task that names no period either
 --   limits  a list of its limits
+--   costs   a list of {LIMIT, N}
 --   unique  the rules that make a task unique, as text. An empty key stands for the default key
 functions.parse = memo.of(function(text)
-    local declared = {rules = {}, limits = {}}
+    local declared = {rules = {}, limits = {}, costs = {}}
     for rule in gmatch(text, '%S+') do
         local key, value = match(rule, '^(%l+)=(%S*)$')
         local is_number = find(value or '', '^-?%d+%.?%d*$')
         if key == 'limit' and texts.is_limit(value) then
             table.insert(declared.limits, value)
+        elseif key == 'cost' and find(value, '.:%d+$') then
+            table.insert(declared.costs, {match(value, '^(.*):(%d+)$')})
         elseif key == 'unique' and (value == '' or texts.is_unique(value)) then
             declared.unique = rule .. (declared.unique or '')
         elseif not is_number then
@@ -145,7 +150,15 @@ local function complete(rules, text)
         own[#own + 1] = limit
     end
     for _, limit in ipairs(limits_for(declared, has, own)) do
-        more[#more + 1] = 'limit=' .. limit
+        more[#more + 1], own[#own + 1] = 'limit=' .. limit, limit
+    end
+    for _, cost in ipairs(declared.costs) do
+        local name = match(cost[1], '^[^/]*')
+        if find(' ' .. concat(own, '/ ') .. '/', format(' %s/', cost[1]), 1, true)
+            and not find(padded, ' cost=' .. name .. ':', 1, true)
+            and not find(padded, ' cost=' .. name .. '/', 1, true) then
+            more[#more + 1] = format('cost=%s:%s', cost[1], cost[2])
+        end
     end
     return joined(rules, concat(more, ' ')), unique
 end
@@ -262,6 +275,24 @@ function functions.follow(w, r, fn)
     return all[1] and concat(all, '+'), places ~= '' and places or nil
 end
 
+-- Gives `r` the limits `line`. At those that are new to it, it costs what its function `fn` says.
+function functions.change_limits(w, r, fn, line)
+    local had, text = limits.names(r.limits or ''), read_once(w, fn)
+    limits.change(r, line)
+    local declared = line and text and functions.parse(text)
+    if not declared or not declared.costs[1] then
+        return
+    end
+    local names, given = limits.names(line), {}
+    for i, name in ipairs(names) do
+        given[name] = costs.of(r.costs, i)
+        for _, cost in ipairs(limits.index_in(had, name) and {} or declared.costs) do
+            given[name] = costs.means(cost[1], name) and cost[2] + 0 or given[name]
+        end
+    end
+    r.costs = costs.encode(names, given)
+end
+
 -- Returns why no task of this part can have the limits `line`, or nil.
 function functions.fault_of(base, line)
     if line and #limits.names(line) > limits.NAMES_MAX then
@@ -278,9 +309,11 @@ function functions.follow_declaration(base, r, new, fn)
     local line, places = functions.follow({base = base}, new, fn)
     if line ~= r.limits and new.limits == functions.own(r).limits
         and new.declines_limits == r.declines_limits then
-        new.limits, new.inherited_limits = r.limits, r.inherited_limits
+        functions.change_limits({base = base}, new, fn, r.limits)
+        new.inherited_limits = r.inherited_limits
     elseif not functions.fault_of(base, line) then
-        new.limits, new.inherited_limits = line, places
+        functions.change_limits({base = base}, new, fn, line)
+        new.inherited_limits = places
     end
 end
 

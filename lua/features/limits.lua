@@ -30,7 +30,9 @@
 --                  keeps its place
 --   :slots:LIMIT   the tasks that have a slot. The score is the start of the task's run. For a
 --                  holder, it is its cost with a minus sign
---   :unset         the limits that nobody has set, by the last time when a task named them
+--   :unknown       the NAMEs that nobody has set, by the last time when a task named them
+--   :known         a hash: each NAME that was ever set or deleted, with or without a key. With the
+--                  entry "*", which the testing mode makes, every NAME is known
 --
 -- So all tasks that wait for a limit are in :line:LIMIT or in :naming:LIMIT. These two sets,
 -- merged by score, are called the *order* of the limit. schema/record.toml explains the fields.
@@ -58,7 +60,7 @@ local find, match = string.find, string.match
 local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
 local SINGLE_READS = 3  -- how many limits a call reads one by one: see read_limit()
 local SMALL_HASH = 32   -- entries of :limits
-local UNSET_MAX = 100   -- how many limits :unset lists
+local UNKNOWN_MAX = 100 -- how many limits :unknown lists
 local NONE = {}
 local SETTINGS = {'running', 'rate', 'per', 'burst', 'waiting', 'weight', 'paused'}
 
@@ -154,14 +156,45 @@ end
 -- Takes the entries of NAME and of NAME/KEY in :limits, joined by a blank, and returns the table
 -- that limits.of() describes.
 local combined_values = memo.of(function(text)
-    local limit = {}
+    local limit = {is_set = true}
     for key, value in pairs(limits.read_values(text)) do
-        limit[key], limit.is_set = value == limits.ZERO and 0 or value > 0 and value or nil, true
+        limit[key] = value == limits.ZERO and 0 or value > 0 and value or nil
     end
     limit.closed_by = limit.paused and 'pause' or (limit.running == 0 or limit.rate == 0) and 'zero'
     limit.rate = limit.per and limit.rate ~= 0 and limit.rate or nil
     return limit
 end)
+
+local UNKNOWN = {closed_by = 'unset'}
+
+-- Returns true if versions up to 0.3, which have no :known, have used the NAME: a task has named it,
+-- or one of its keys has settings.
+local function was_in_use(base, name)
+    if redis.call('ZSCORE', base .. keys.UNSET, name) then
+        return true
+    end
+    local entries = redis.call('HSCAN', base .. keys.LIMITS, '0', 'COUNT', '200')[2]
+    for i = 1, #entries, 2 do
+        if plain_name(entries[i]) == name then
+            return true
+        end
+    end
+    return false
+end
+
+-- Takes the entries of NAME and of NAME/KEY in :limits, which may be missing. A limit without either
+-- restricts nothing if its NAME is known, and otherwise lets nothing start.
+local function values_for(w, plain, of_name, of_key)
+    if of_name or of_key then
+        return combined_values((of_name or '') .. ' ' .. (of_key or ''))
+    end
+    w.known_limits = w.known_limits or {}
+    if w.known_limits[plain] == nil then
+        local known = redis.call('HMGET', w.base .. keys.KNOWN, plain, '*')
+        w.known_limits[plain] = known[1] or known[2] or was_in_use(w.base, plain)
+    end
+    return w.known_limits[plain] and combined_values('') or UNKNOWN
+end
 
 -- Reads the values of a limit for limits.of(). A writing call that meets many keys reads the whole
 -- of :limits, if that is small. Then keys without an entry of their own share the values of NAME.
@@ -169,7 +202,7 @@ local function read_limit(w, name)
     local stored, plain = w.stored_limits, plain_name(name)
     if stored then
         return not stored[name] and name ~= plain and limits.of(w, plain)
-            or combined_values((stored[plain] or '') .. ' ' .. (stored[name] or ''))
+            or values_for(w, plain, stored[plain], stored[name])
     end
     local key = w.base .. keys.LIMITS
     w.n_limits_read = (w.n_limits_read or 0) + 1
@@ -182,7 +215,7 @@ local function read_limit(w, name)
         return read_limit(w, name)
     end
     local values = redis.call('HMGET', key, plain, name)
-    return combined_values((values[1] or '') .. ' ' .. (values[2] or ''))
+    return values_for(w, plain, values[1], values[2])
 end
 
 -- Returns the values that apply to a limit, and caches them for the call:
@@ -191,8 +224,8 @@ end
 --   burst      how much of that may start together
 --   waiting    how many tasks may wait before queue_task refuses more
 --   weight     how many turns it gets for one of another key
---   closed_by  'pause' or 'zero' if no task may start
---   is_set     true if :limits has any value for the limit
+--   closed_by  'pause', 'zero' or 'unset' if no task may start
+--   is_set     true if the limit's NAME is known
 -- The caller must not change this table. NAME/KEY inherits each value that it lacks from NAME.
 -- A value that restricts nothing is nil.
 function limits.of(w, name)
@@ -224,15 +257,25 @@ local function runs_in_order(w, r)
     return any_has(w, r, 'running', 1)
 end
 
--- Adds the limits of a line to :unset if the group has no values for them. Users see that list,
+-- Makes a NAME known. If it was not, its lines are reconsidered.
+function limits.make_known(w, name)
+    if not redis.call('HGET', w.base .. keys.KNOWN, name) then
+        put(w, 'HSET', w.base .. keys.KNOWN, name, '')
+        put(w, 'ZREM', w.base .. keys.UNKNOWN, name)
+        w.limits, w.limit_states, w.known_limits = nil, nil, {[name] = true}
+        limits.touch(w, '*')
+    end
+end
+
+-- Adds the limits of a line to :unknown if the group does not know them. Users see that list,
 -- because such a limit is probably misspelt or set in another group.
 function limits.note_if_unset(w, line, now)
     for i = 1, #line do
         local name = not limits.of(w, line[i]).is_set and plain_name(line[i])
         if name and name ~= w.last_unset then
             w.last_unset = name
-            if redis.call('ZADD', w.base .. keys.UNSET, num(now), name) == 1 then
-                redis.call('ZREMRANGEBYRANK', w.base .. keys.UNSET, '0', num(-UNSET_MAX - 1))
+            if redis.call('ZADD', w.base .. keys.UNKNOWN, num(now), name) == 1 then
+                redis.call('ZREMRANGEBYRANK', w.base .. keys.UNKNOWN, '0', num(-UNKNOWN_MAX - 1))
             end
         end
     end

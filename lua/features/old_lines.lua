@@ -53,6 +53,17 @@ local function convert_task(w, line, id, score, text)
     end
 end
 
+-- Lets the limits of an old line restrict nothing if they have no settings, as when it was stored. The
+-- limits of a new line are in :unknown.
+local function keep_open(w, line)
+    for _, name in ipairs(line) do
+        local plain = limits.plain_name(name)
+        if not limits.of(w, name).is_set and not redis.call('ZSCORE', w.base .. keys.UNKNOWN, plain) then
+            limits.make_known(w, plain)
+        end
+    end
+end
+
 -- Takes one step of the walk through all tasks in lines. `cursor` is empty, or "LINE SCORE ID" of
 -- the last task that it has seen. Returns the entry of :timers that goes on, or nil at the end.
 function old_lines.convert_some(w, cursor)
@@ -65,6 +76,7 @@ function old_lines.convert_some(w, cursor)
             rank, has_id = ranges.rank_of(key, score, id)
         end
         local ids, scores = ranges.first_of(key, '+inf', left, rank + (has_id and 1 or 0))
+        keep_open(w, limits.parse_line(line))
         for k, text in ipairs(reads.fetch(w.base .. keys.STATE, ids)) do
             convert_task(w, limits.parse_line(line), ids[k], scores[k], text or '')
         end

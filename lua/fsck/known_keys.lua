@@ -24,6 +24,8 @@ known_keys.GROUP = {
     {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
     {keys.READY, 'zset'}, {keys.TIMERS, 'zset'}, {keys.HOLDS, 'zset'},
+    {keys.DECLARED_LIMITS, 'hash'},
+    {keys.KNOWN, 'hash'}, {keys.UNKNOWN, 'zset'},
     {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
     {keys.SCHEDULES, 'zset'}, {keys.TAGS, 'zset'}, {keys.TAGGED, 'hash'},
     {keys.TOTALS, 'hash'}, {keys.RETRIES, 'zset'}, {keys.FAILED, 'zset'},

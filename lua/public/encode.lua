@@ -15,6 +15,9 @@ local function rule_value(option, value)
     end
     if option.kind == 'limits' then
         return texts.limit_stored(value)
+    elseif option.kind == 'costs' then
+        local limit, cost = string.match(value, '^(.*)(:%d+)$')
+        return format('%s%s', texts.limit_stored(limit), cost)
     elseif type(value) ~= 'number' then
         return value == true and '1' or value
     elseif option.kind == 'seconds' then
@@ -57,9 +60,10 @@ local function member_value(option, value, json)
     if type(value) == 'table' then
         local items = {}
         for i, item in ipairs(value) do
-            items[i] = syntax.quote(item)
+            local limit, cost = string.match(option.kind == 'costs' and item or '', '^(.*)(:%d+)$')
+            items[i] = format('%s%s', syntax.quote(limit or item), cost or '')
         end
-        return items[1] and '[' .. table.concat(items, ',') .. ']'
+        return items[1] and format(option.kind == 'costs' and '{%s}' or '[%s]', table.concat(items, ','))
     elseif type(value) == 'string' then
         return syntax.quote(value)
     end

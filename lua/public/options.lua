@@ -8,7 +8,7 @@ options.CONTEXT_BYTES_MAX = 8192
 options.DEPENDS_MAX = 1000
 options.JSON_DEPTH_MAX = 64
 options.TAGS_MAX = 16
-options.TASK_LIMITS_MAX = 3
+options.TASK_LIMITS_MAX = 4
 
 options.BY_NAME = {
     ['function'] = {kind = 'function', usual = 'null',
@@ -92,7 +92,7 @@ options.BY_NAME = {
         usual = '"end"', field = 'continue_after_failure', rule = 'onward',
         error = 'must be next or end'},
     ['limits'] = {kind = 'limits', usual = '[]', announce = 'limit', declined = 'unbound',
-        error = 'must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes'},
+        error = 'must be an array of up to four limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes'},
     ['unique'] = {kind = 'unique', default = false, usual = 'false', field = 'unique',
         rule = 'unique', declined = 'plural', error = 'must be true, or 1 to 512 bytes of text'},
     ['unique_for'] = {kind = 'seconds', least = 0, most = 10000000000, default = 0, usual = '0',
@@ -109,6 +109,8 @@ options.BY_NAME = {
     ['failed_ttl'] = {kind = 'seconds', least = 0, most = 10000000000, default = 1209600,
         usual = '1209600', field = 'failed_ttl', rule = 'fttl', is_as_given = true,
         error = 'must be a number of seconds >= 0'},
+    ['costs'] = {kind = 'costs', usual = 'null', announce = 'cost',
+        error = 'must give up to four limits each a whole number from 0 to 1000000000'},
 }
 
 -- All options.
@@ -119,7 +121,7 @@ options.NAMES = {
     'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency',
     'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch',
     'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller',
-    'detached', 'context', 'failed_ttl'
+    'detached', 'context', 'failed_ttl', 'costs'
 }
 
 -- The options that become rules of queue_task.
@@ -127,13 +129,14 @@ options.RULE_ORDER = {
     'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff',
     'retry_max_delay', 'priority', 'disabled', 'result_ttl', 'discard_results', 'max_crashes',
     'cronline', 'missed', 'on_dependency', 'broadcast', 'on_failure', 'caller', 'detached',
-    'failed_ttl', 'limits', 'unique', 'unique_for', 'on_duplicate', 'after_batch', 'batch'
+    'failed_ttl', 'costs', 'limits', 'unique', 'unique_for', 'on_duplicate', 'after_batch',
+    'batch'
 }
 
 -- The options that the stored JSON has.
 options.JSON_ORDER = {
     'task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 'limits', 'traceparent',
-    'durability', 'sync_output', 'caller', 'after_batch', 'batch'
+    'durability', 'sync_output', 'caller', 'costs', 'after_batch', 'batch'
 }
 
 -- The fields of a status.
@@ -145,8 +148,8 @@ options.STATUS_ORDER = {
     'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone',
     'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability',
     'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique',
-    'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl', 'progress', 'result',
-    'output', 'state', 'unread_signals', 'error', 'error_class', 'runs'
+    'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl', 'costs', 'progress',
+    'result', 'output', 'state', 'unread_signals', 'error', 'error_class', 'runs'
 }
 
 -- The counts of a status, and their fields in a record.

@@ -92,6 +92,22 @@ local READERS = {
     flag = flag,
 }
 
+-- Returns a list of LIMIT:N.
+function READERS.costs(json)
+    if not find(json, '^{') then
+        return nil
+    end
+    local costs, names = syntax.split(json, {})
+    for i, cost in ipairs(costs) do
+        if i > options.TASK_LIMITS_MAX or not texts.limit_stored(names[i])
+            or not find(cost, '^%d+$') or cost + 0 > 1e9 then
+            return nil
+        end
+        costs[i] = string.format('%s:%s', names[i], cost)
+    end
+    return costs
+end
+
 function READERS.caller(json)
     local text = word('^[%w_.-]+~?%d?%d?%d?/[%w_.:-]+@%d+%.?%d*$', 288)(json)
     return text and match(text, '^.*%d$')

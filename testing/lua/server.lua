@@ -65,7 +65,22 @@ function commands.DECLARE(...)
     declared, is_told = {...}, {}
 end
 
+-- The same for its limits.
+local limits, has_limits = {}, {}
+
+-- Takes each limit and its settings, as the verb declare_limits does.
+function commands.LIMITS(...)
+    limits, has_limits = {...}, {}
+end
+
 function commands.FCALL(name, _, base, ...)
+    if not has_limits[base] and string.find(base, ':') and name ~= 'stint_set_parts' then
+        has_limits[base] = true
+        try('HSET', base .. ':known', '*', '') -- A limit without settings lets tasks through.
+        for i = 1, #limits, 2 do
+            must(functions.stint_declare_limits({base}, {'1', digits(clock), limits[i], limits[i + 1]}))
+        end
+    end
     if not is_told[base] and (name == 'stint_assign' or name == 'stint_queue_task'
                               or name == 'stint_declare') and string.find(base, ':') then
         is_told[base] = true

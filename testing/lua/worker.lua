@@ -61,7 +61,7 @@ end
 
 -- after: "retry" or "after" of the child's last frame, or ''. signal: 'signal', 'flow', 'over' or
 -- ''. With TIMEOUT, `state` is the value for the steps that are late.
-function commands.END(name, status, payload, why, after, signal, state)
+function commands.END(name, status, payload, why, after, signal, state, limit)
     local advice = ''
     if status == 'TIMEOUT' then
         fail_late_steps(held[name], state)
@@ -75,11 +75,20 @@ function commands.END(name, status, payload, why, after, signal, state)
     if status == 'FAILED' or status == 'TIMEOUT' then
         advice = advice .. ' #' .. digest_of(why)
     end
-    report(held[name], status, advice, payload)
+    for spent_at, cost in pairs(held[name].spent or {}) do
+        advice = advice .. ' $' .. spent_at .. '=' .. digits(math.min(cost, 1e9))
+    end
+    report(held[name], status, advice .. (limit ~= '' and ' &' or '') .. limit, payload)
     held[name] = nil
 end
 
 -- ---- During a run --------------------------------------------------------------------------
+
+function commands.SPEND(name, limit, cost)
+    local run = held[name]
+    run.spent = run.spent or {}
+    run.spent[limit] = (run.spent[limit] or 0) + cost
+end
 
 function commands.SAVE(name, state)
     local run = held[name]

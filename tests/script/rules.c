@@ -289,6 +289,8 @@ int rules_clean(void **state)
     rules_group = "main";
     rules_other = 0;
     rules_is_quick = 0;
+    /* As in the testing mode, a limit needs no settings. */
+    REDIS("1", "HSET {stint:main}:known * 1");
     EXPECT("NEW 0 0 0 0", "heartbeat", "w1", "1000000000000", "0");
     EXPECT("NEW 0 0 0 0", "heartbeat", "w2", "1000000000000", "0");
     return 0;

@@ -591,6 +591,7 @@ static const struct one ones[] = {
      .n = FUNCTION_NAMES_MAX},
     {"declare_functions", "with all options",
      .args = {"f", "retry=5 delay=1 ttl=1 limit=a limit=b/c unique= hold=1"}},
+    {"declare_limits", "one", .args = {"llm", "rate 100 per 60000"}},
     {"offer", "the most functions", .args = {"w1", "7"}, .id = "f",
      .n = FUNCTIONS_MAX},
     {"offer_modules", "the most functions", .args = {"w1"}, .id = "f=m",

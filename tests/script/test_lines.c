@@ -496,8 +496,34 @@ TEST(test_why_names_the_task_that_holds_it_up)
              "stint why main/a.");
 }
 
+TEST(test_a_limit_lets_nothing_start_until_its_name_is_known)
+{
+    REDIS("1", "DEL {stint:main}:known");
+    rules_queue("a", "limit=db/x");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
+    assert_non_null(strstr(why_of("a"), "nobody has set it"));
+    assert_non_null(
+        strstr(ASK("heartbeat", "w1", "1000000000000", "0", "waits"), "unset"));
+    limit("db/other", "1");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    EXPECT("0", "limits", "unset");
+    ASK("set_limit", "db/other");
+    rules_queue("b", "limit=db/x");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "b");
+}
+
+TEST(test_names_that_were_in_use_before_restrict_nothing)
+{
+    REDIS("1", "DEL {stint:main}:known");
+    REDIS("1", "ZADD {stint:main}:unset 1 named");
+    REDIS("1", "HSET {stint:main}:limits keyed/big running=9");
+    rules_queue("a", "limit=named/x limit=keyed/x");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+}
+
 TEST(test_limits_without_settings_are_noted)
 {
+    REDIS("1", "DEL {stint:main}:known");
     limit("api/k", "1");
     rules_queue("a", "limit=api/k limit=db/x");
     assert_non_null(strstr(why_of("a"), "limit db/x has no settings"));
@@ -507,7 +533,7 @@ TEST(test_limits_without_settings_are_noted)
     rules_is_quick = 1;
     for (int i = 0; i < 110; i++)
         rules_queue(rules_text("t%d", i), rules_text("limit=l%d", i));
-    REDIS("100", "ZCARD {stint:main}:unset");
+    REDIS("100", "ZCARD {stint:main}:unknown");
 }
 
 /* ---- Data of older versions ----------------------------------------------- */

@@ -95,6 +95,7 @@ TEST(test_some_tasks_are_for_assign)
                                         "unique=k"};
     for (int i = 0; i < 4; i++) {
         rules_clean(NULL);
+        REDIS("1", "DEL {stint:main}:known");
         EXPECT("", "offer", "w1", "-7", "f");
         assert_string_equal(queued_as("a", rules[i]), "QUEUED");
     }

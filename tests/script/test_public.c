@@ -399,6 +399,8 @@ static int is_missing(int kind)
     X(stint_run_set_result_json,                                               \
       -(stint_run_set_result_json(O(NULL), NULL) != -1))                       \
     X(stint_run_set_retry, (stint_run_set_retry(O(NULL), 1), 0))               \
+    X(stint_run_hold_limit, -(stint_run_hold_limit(O(NULL), "l", 1) != -1))    \
+    X(stint_run_spend, -(stint_run_spend(O(NULL), "l", 1) != -1))              \
     X(stint_run_signal_data, -(stint_run_signal_data(O(NULL)) != NULL))        \
     X(stint_run_state, -(stint_run_state(O(NULL)) != NULL))                    \
     X(stint_run_traceparent, -(stint_run_traceparent(O(NULL)) != NULL))        \

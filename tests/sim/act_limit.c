@@ -8,6 +8,13 @@ static const char *const limits[] = {"one",   "two",         "fast",
                                      "one/a", SIM_KEY_GIVEN, "fast/x"};
 #define LIMITS (sizeof(limits) / sizeof(*limits))
 
+/* Returns a number up to `most`, or no restriction. */
+static int64_t setting_draw(struct sim_client *c, int64_t most)
+{
+    int64_t n = dice_between(&c->dice, 0, most);
+    return n > 0 ? n : STINT_LIMIT_NONE;
+}
+
 /* In all groups. o NULL: deletes it. */
 static void limit_set(struct sim_client *c, const char *name,
                       const struct stint_limit_options *o)
@@ -72,7 +79,7 @@ void act_limit(struct sim_client *c)
 {
     struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
     int which = (int)dice_random(&c->dice, 3);
-    o.running = which == 0 ? 1 : dice_between(&c->dice, 0, 3);
+    o.running = which == 0 ? 1 : setting_draw(c, 3);
     if (which == 2) {
         o.rate = dice_between(&c->dice, 1, 4);
         o.per_s = (double)dice_between(&c->dice, 1, 12) / 4;
@@ -94,10 +101,9 @@ void act_change_limit(struct sim_client *c)
          n--) {
         struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
         const char *name = limits[dice_random(&c->dice, LIMITS)];
-        o.running =
-            dice_chance(&c->dice, 400) ? 1 : dice_between(&c->dice, 0, 4);
+        o.running = dice_chance(&c->dice, 400) ? 1 : setting_draw(c, 4);
         if (dice_chance(&c->dice, 200)) {
-            o.rate = dice_between(&c->dice, 0, 4);
+            o.rate = setting_draw(c, 4);
             o.per_s = (double)dice_between(&c->dice, 1, 8) / 4;
         }
         limit_change(c, name, dice_chance(&c->dice, 200) ? NULL : &o);

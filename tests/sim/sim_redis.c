@@ -46,6 +46,11 @@ void sim_redis_begin(struct sim *s)
     if (s->busy == NULL && sim_dice(s, FEATURE_PARTS_AT) == NULL &&
         sim_dice(s, FEATURE_LIMITS_AT) == NULL)
         sim_server_in_parts(s->server);
+    /* Tasks name their limits before a client has set them. */
+    for (int i = 0; i < SIM_NAMED && sim_dice(s, FEATURE_LIMITS_AT) != NULL;
+         i++)
+        sim_redis_free(
+            s, sim_redis_ask(s, "HSET {stint:%s}:known * 1", sim_groups[i]));
 }
 
 void sim_redis_flush_functions(struct sim *s)

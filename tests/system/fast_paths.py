@@ -90,6 +90,7 @@ class Trial:
         self.permits = joined[1][1:]
         self.call("set_limit", "wide", "running", 5, "waiting", 20)
         self.call("set_limit", "one", "running", 1)
+        self.call("set_limit", "api")
         self.call("set_limit", "paced", "rate", 4, "per", 10)
         if seed % 2:
             self.call("keep_events", 100000)

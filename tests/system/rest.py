@@ -122,7 +122,7 @@ def every_option():
     # Times come as RFC 3339; durability needs a Redis that is set up for it;
     # a broadcast has no limits.
     same("all are here", set(known) - {"start_time", "stop_time",
-                                       "durability", "limits"}, set(options))
+                                       "durability", "limits", "costs"}, set(options))
     queue(**options)
     t = c.get(f"{API}/tasks/every")
     for name, value in options.items():
@@ -750,6 +750,7 @@ def errors():
           *(row[k] for k in ("function", "id", "count", "hours"))])
     same("they name no limit", [None, 0],
          [row["limit_key"], row["limit_count"]])
+    c.call("DELETE", f"{API}/groups/main/limits?limit=shop", None, 200)
     for name, limits in (("e3", ["shop", "shop/a"]),
                          ("e4", ["shop", "shop/b", "shop/b"]),
                          ("e5", ["shop", "shop/b"])):

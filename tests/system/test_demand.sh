@@ -25,7 +25,7 @@ equal "and they ask for its two slots" 2 "$(metric demand_slots one)"
 equal "doctor does not blame it" "no_workers group_unserved" "$(troubles one)"
 S limit customer --rate 10/3600 --group one
 until_true 10 "a rate bounds the demand" is demand_tasks one 10
-S limit customer --rate 0 --group one
+S limit customer --rate none --group one
 S group one --pause
 until_true 10 "a paused group has none" is demand_slots one 0
 equal "and pages nobody" 0 "$(metric unstarted_seconds one)"

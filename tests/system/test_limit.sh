@@ -6,7 +6,7 @@
 . "$(dirname "$0")/calls.sh"
 
 cat >"$tmp/worker.json" <<END
-{"concurrency": 8,
+{"concurrency": 8, "limits": {"declared": {"running": 2}},
  "tasks": {"work": {"exec": ["sh", "-c",
     "echo + >>$tmp/log; sleep 0.05; echo - >>$tmp/log"]},
            "nap": {"exec": ["sleep", "{args.0}"]},
@@ -19,7 +19,7 @@ most() {
 "$STINT" limit api --running 3 >"$tmp/out" || fail "stint limit"
 contains "what is set" "api" "$(cat "$tmp/out")"
 "$STINT" limit api --running -1 2>"$tmp/out" && fail "-1 was accepted"
-contains "-1 is refused" "0 means no restriction" "$(cat "$tmp/out")"
+contains "-1 is refused" "must be 0 or more, or none" "$(cat "$tmp/out")"
 contains "an empty unique key" "the value is empty" \
     "$("$STINT" queue-task other --group other --unique= 2>&1)"
 "$STINT" limit one --running 1 >/dev/null || fail "stint limit one"
@@ -56,9 +56,17 @@ equal "also a task that finds idle workers" QUEUED "$(field status alone)"
 "$STINT" limit api --resume >/dev/null
 exits "all run after the pause" 0 "$STINT" wait passed later alone --timeout 120
 contains "the settings have stayed" '"running":3' "$("$STINT" limit api --json)"
+contains "a worker declares its limits" '"running":2' "$("$STINT" limit declared --json)"
 exits "--pause goes alone" 2 "$STINT" limit api --pause --running 1
-exits "--running 0" 0 "$STINT" limit free --running 0
-contains "says what it means" "means no limit" "$errout"
+exits "--running 0" 0 "$STINT" limit free --running 0 --rate 5000/600 --weight 4 --hold 600
+"$STINT" queue-task nap --args '[0]' --limit free --cost free=1800 --id costly >/dev/null
+contains "a hold is shown" '"held":' "$("$STINT" limit free --json)"
+"$STINT" limit free --hold 0 >/dev/null
+contains "0 lets nothing run" "it is set to 0" "$("$STINT" why costly)"
+contains "none is shown" '"running":"none"' "$("$STINT" limit free --running none --json)"
+exits "and lifts it" 0 "$STINT" wait costly --timeout 120
+contains "the cost is spent" "1800 4" "$("$STINT" limit free | tr -s ' ')"
+exits "a wrong cost" 2 "$STINT" queue-task nap --limit free --cost free
 "$STINT" limit free --delete >/dev/null
 
 # A worker that lacks the function changes no order.
@@ -93,7 +101,7 @@ equal "nothing is set" "" "$("$STINT" limit one --delete --json |
 exits "a limit that is none" 2 "$STINT" limit 'a b' --running 1
 exits "a rate that is none" 2 "$STINT" limit api --rate 5
 
-# A limit that is set in one group does nothing in another.
+# A limit that is set in one group lets nothing start in another.
 exits "nothing is stray" 0 "$STINT" limits
 equal "no warning" "" "$errout"
 "$STINT" queue-task none --group far --limit api/k --id stray >/dev/null
@@ -102,7 +110,7 @@ contains "why" "Its limit api/k has no settings in group far" "$("$STINT" why st
 stray="limit api is set in group main, but not in group far"
 for group in main far; do
     exits "limits of $group" 0 "$STINT" limits --group $group
-    equal "limits warns" "stint: $stray, whose tasks name it: it does not restrict them" "$errout"
+    equal "limits warns" "stint: $stray, whose tasks name it: they wait until it is set there" "$errout"
 done
 contains "doctor warns" "$stray" "$("$STINT" doctor)"
 contains "also of a limit that no group has" "limit nowhere is not in group far" "$("$STINT" doctor)"

@@ -186,9 +186,9 @@ static int key_is_known(const char *key)
         ":settings",   ":batch*", ":after:*",  ":schedules"};
     /* Starts of the last moments count for the rate; a breaker closes slowly. */
     static const char *const of_rounds[] = {
-        ":events", ":limits", ":spent:pace", ":gates",
-        ":ready",  ":timers", ":breakers",   ":failures",
-        ":step:*", ":unset",  ":journal:*"};
+        ":events", ":limits",   ":spent:pace", ":gates",  ":ready",
+        ":timers", ":breakers", ":failures",   ":step:*", ":unset",
+        ":known",  ":unknown",  ":journal:*"};
     static const char rounds[] = "{stint:" ROUNDS_GROUP "}";
     if (strncmp(key, "{stint}", 7) == 0)
         return 1;

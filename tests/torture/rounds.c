@@ -208,6 +208,7 @@ static int round_change(stint *s, struct control *c, uint64_t *dice)
                            "one/0", "pool", "pace"};
     int is_mended = atomic_load(&c->is_mended), rc;
     o.running = kind == 4 ? 1 : kind == 5 ? 1 + n % POOL_RUNNING : n % 4;
+    o.running = o.running > 0 ? o.running : STINT_LIMIT_NONE;
     o.rate = kind == 6 ? 2 + n % (PACE_RATE - 1) : -1;
     if (kind < 7)
         rc = stint_set_limit(s, ROUNDS_GROUP, names[kind],

@@ -365,7 +365,7 @@ TEST(test_options_come_back)
     const struct field *d;
     assert_non_null(given);
     for (size_t i = 0; (d = task_field_at(i)) != NULL; i++) {
-        if (!d->is_shown || d->kind == FIELD_LIMITS)
+        if (!d->is_shown || d->kind == FIELD_LIMITS || d->kind == FIELD_COSTS)
             continue; /* a member of the status by itself; see below */
         if (json_object_get(given, d->name) == NULL)
             fail_msg("%s is not in this test", d->name);
@@ -375,7 +375,11 @@ TEST(test_options_come_back)
     }
     json_decref(given);
     json_decref(back);
-    back = options_back("{\"function\":\"f\",\"limits\":[\"api/a\"]}");
+    back = options_back("{\"function\":\"f\",\"limits\":[\"api/a\"],"
+                        "\"costs\":{\"api\":7}}");
+    assert_int_equal(json_integer_value(json_object_get(
+                         json_object_get(back, "costs"), "api")),
+                     7);
     assert_string_equal(/* a broadcast has none */
                         json_string_value(
                             json_array_get(json_object_get(back, "limits"), 0)),
@@ -397,7 +401,7 @@ TEST(test_options_come_back)
         "\"on_failure\":\"end\",\"limits\":[],\"unique\":false,"
         "\"unique_for\":0,"
         "\"on_duplicate\":\"keep\",\"caller\":null,\"detached\":false,"
-        "\"failed_ttl\":1209600}");
+        "\"failed_ttl\":1209600,\"costs\":null}");
     free(usual);
     json_decref(back);
 }

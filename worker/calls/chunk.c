@@ -127,7 +127,8 @@ static void labels_init(struct labels *l, const struct chunk *b)
     size_t cap = 1;
     for (int i = 0; i < b->n; i++)
         cap += strlen(chunk_word(b, b->held[i])) +
-               strlen(b->held[i]->type->name) + sizeof(ZONE_LABEL);
+               strlen(b->held[i]->type->name) + sizeof(ZONE_LABEL) +
+               (b->held[i]->limit_words ? strlen(b->held[i]->limit_words) : 0);
     *l = (struct labels){.room = malloc(cap)};
     check(l->room != NULL);
     l->at = l->room;
@@ -148,6 +149,16 @@ static const char *labels_add(struct labels *l, const char *word,
     memcpy(l->at + len + 2, type->name, name_len + 1);
     l->at += len + 2 + name_len + 1;
     return l->last;
+}
+
+static const char *labels_add_ending(struct labels *l, const struct held *h)
+{
+    if (h->limit_words == NULL)
+        return labels_add(l, h->status, h->type);
+    const char *text = l->at;
+    char *end = stpcpy(stpcpy(l->at, h->status), h->limit_words);
+    l->at = stpcpy(stpcpy(end, " @"), h->type->name) + 1;
+    return text;
 }
 
 /* Adds the label "TICKET !zone", which tells the verb release that the worker
@@ -189,7 +200,7 @@ static void chunk_call(struct chunk *b)
         args_add_str(&a, h->run.id);
         args_add_str(&a, labels_add_ticket(&l, b, h));
         if (b->script == SCRIPT_REPORT) {
-            args_add_str(&a, labels_add(&l, h->status, h->type));
+            args_add_str(&a, labels_add_ending(&l, h));
             args_add(&a, h->payload != NULL ? h->payload : "", h->payload_len);
         }
     }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Declares the options of our functions to a group: features/functions.lua. We
+/* Declares our limits and the options of our functions to a group. We
  * take no task of the group until Redis has them, because a task that was queued
  * earlier gets its limits and retries only when a worker takes it. */
 #include "calls/calls.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 
 #include "err.h"
@@ -43,10 +44,28 @@ static void functions_send(struct worker_group *g,
         free(rules[--n]);
 }
 
+/* Each limit has its own call, because a change may move many lines. */
+static void limits_send(struct worker_group *g, json_t *limits)
+{
+    const char *limit;
+    json_t *settings;
+    json_object_foreach (limits, limit, settings) {
+        struct args a;
+        args_init(&a);
+        args_add_str(&a, limit);
+        args_add_str(&a, json_string_value(settings));
+        g->functions.n_calls++;
+        script_call(g->worker->redis.caller, SCRIPT_DECLARE_LIMITS, g->name, &a,
+                    on_declared, g);
+        args_close(&a);
+    }
+}
+
 void call_declare_functions(struct worker *w, struct worker_group *g)
 {
     const struct config *c = w->config;
     g->functions.are_sent = 1;
+    limits_send(g, c->limits);
     for (int i = 0; i < c->n_types; i += CALL_MAX)
         functions_send(g, c->types + i,
                        c->n_types - i < CALL_MAX ? c->n_types - i : CALL_MAX);

@@ -76,6 +76,16 @@ static void due_hear(struct worker_group *g, const char *words)
         wait != NULL && !wait->is_waiting && strstr(words, "due") != NULL;
 }
 
+static void unset_hear(struct worker_group *g, const char *words)
+{
+    int has_unset = strstr(words, "unset") != NULL;
+    if (has_unset && !g->has_unset_limits)
+        log_warn(g->worker->log, log_event("limit"), log_text("group", g->name),
+                 log_text("text", "tasks wait for a limit that has no settings "
+                                  "in this group: stint doctor names it"));
+    g->has_unset_limits = has_unset;
+}
+
 static void on_heartbeat(const struct redisReply *reply,
                          const struct stint_err *err, void *arg)
 {
@@ -104,6 +114,7 @@ static void on_heartbeat(const struct redisReply *reply,
         reaper_look(&w->reaper, g->name);
     unwoken_hear(g, reply_str(reply, 2, &len));
     due_hear(g, reply_str(reply, 2, &len));
+    unset_hear(g, reply_str(reply, 2, &len));
     g->has_others = strstr(reply_str(reply, 2, &len), "others") != NULL;
     g->has_idle = strstr(reply_str(reply, 2, &len), "idle") != NULL;
     if (reply_i64(reply, 3) == 1 && !worker_rests(w))

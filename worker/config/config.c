@@ -13,8 +13,10 @@
 #include <unistd.h>
 
 #include "err.h"
+#include "names/key_text.h"
 #include "run/base/string_list.h"
 #include "sized.h"
+#include "task/limit_settings.h"
 #include "task/task.h"
 #include "text/json_text.h"
 #include "text/text_file.h"
@@ -257,6 +259,42 @@ static int config_read_groups(struct config *c, const json_t *groups,
     return 0;
 }
 
+int config_add_limits(struct config *c, const struct json_t *limits,
+                      struct stint_err *err)
+{
+    const char *name, *why;
+    json_t *settings;
+    if (!json_is_object(limits))
+        return err_set(err, STINT_INVALID, "limits must be an object");
+    json_object_foreach ((json_t *)(uintptr_t)limits, name, settings) {
+        struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
+        struct limit_word words[LIMIT_WORDS_MAX];
+        char text[LIMIT_WORDS_MAX * 40] = "", *end = text;
+        const char *wrong = limit_settings_read(settings, &o, &why);
+        int n = wrong == NULL ? limit_settings_write(&o, words) : 0;
+        if (!key_limit_is_valid(name, strlen(name)))
+            return err_set(err, STINT_INVALID, "a limit is " LIMIT_TEXT_RULE);
+        if (wrong != NULL)
+            return err_set(err, STINT_INVALID, "limits: %.60s: %s %s", name,
+                           wrong, why);
+        if (!json_is_object(settings) || o.hold_s >= 0 ||
+            json_object_size(settings) != (size_t)n ||
+            (o.rate > 0 && o.per_s < 0))
+            return err_set(err, STINT_INVALID,
+                           "limits: %.60s: the settings are running, rate with "
+                           "per, burst, waiting and weight",
+                           name);
+        for (int i = 0; i < n; i++) {
+            end = stpcpy(stpcpy(end, words[i].name), " ");
+            end = stpcpy(stpcpy(end, words[i].value), " ");
+        }
+        if ((c->limits == NULL && (c->limits = json_object()) == NULL) ||
+            json_object_set_new(c->limits, name, json_string(text)))
+            return err_set(err, STINT_NOMEM, "out of memory");
+    }
+    return 0;
+}
+
 static int config_read(struct config *c, const json_t *root,
                        struct stint_err *err)
 {
@@ -270,6 +308,8 @@ static int config_read(struct config *c, const json_t *root,
             rv = config_read_groups(c, v, err);
         } else if (strcmp(key, "tasks") == 0) {
             rv = config_read_types(c, v, err);
+        } else if (strcmp(key, "limits") == 0) {
+            rv = config_add_limits(c, v, err);
         } else if (strcmp(key, "concurrency") == 0) {
             json_int_t n = json_integer_value(v);
             if (n < 1 || n > CONCURRENCY_MAX)
@@ -331,6 +371,7 @@ void config_close(struct config *c)
     }
     free(c->types);
     json_decref(c->any.options);
+    json_decref(c->limits);
     for (int i = 0; i < c->n_pools; i++) {
         string_list_free(c->pools[i]->argv);
         confine_close(&c->pools[i]->confine);

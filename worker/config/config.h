@@ -51,6 +51,9 @@ struct task_type {
 };
 
 struct config {
+    /* Each limit that it declares, with its settings as the verb declare_limits
+     * takes them. It is owned, or NULL. */
+    struct json_t *limits;
     char groups[GROUPS_MAX][STINT_NAME_LEN + 1]; /* as given, with repeats */
     int n_groups;
     int concurrency;
@@ -119,5 +122,9 @@ int config_read_task(struct config *c, struct task_type *t,
  * Errors: INVALID. */
 int config_read_reported(struct task_type *t, const struct json_t *settings,
                          struct stint_err *err);
+
+/* Adds limits, each with an object of its settings. Errors: INVALID, NOMEM. */
+int config_add_limits(struct config *c, const struct json_t *limits,
+                      struct stint_err *err);
 
 #endif

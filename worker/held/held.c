@@ -262,6 +262,7 @@ void held_free(struct worker *w, struct held *h)
     free(h->json);
     free(h->locked);
     free(h->payload);
+    free(h->limit_words);
     free(h->doubt);
     held_put_away(&w->held, h);
 }

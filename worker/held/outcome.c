@@ -12,6 +12,7 @@
 
 #include "err.h"
 #include "held/held.h"
+#include "names/key_text.h"
 #include "task/keyed_digest.h"
 #include "text/error_digest.h"
 #include "text/json_plain.h"
@@ -153,11 +154,29 @@ static void status_add_digest(const struct worker *w, struct held *h,
              ERROR_DIGEST_LEN, digest);
 }
 
+/* Writes what the run has cost, and the limit that it holds. */
+static void limit_words_write(struct held *h, const struct run_result *r)
+{
+    char stored[KEY_STORED_CAP];
+    struct buf words = {0};
+    const char *limit, *held = r->held_limit;
+    json_t *cost;
+    json_object_foreach (r->spent, limit, cost)
+        check(buf_printf(&words, " $%s=%d", key_limit_encode(stored, limit),
+                         (int)json_integer_value(cost)) == 0);
+    if (held != NULL && r->outcome == RUN_FAILED && r->retry == RETRY_AFTER &&
+        key_limit_is_valid(held, strlen(held)))
+        check(buf_printf(&words, " &%s", key_limit_encode(stored, held)) == 0);
+    free(h->limit_words);
+    h->limit_words = words.len > 0 ? buf_take(&words) : NULL;
+}
+
 static void held_set_status(struct worker *w, struct held *h,
                             const struct run_result *r)
 {
     struct stint_err err = {0};
     status_write(h, r);
+    limit_words_write(h, r);
     if (r->outcome == RUN_FAILED || r->outcome == RUN_TIMEOUT)
         status_add_digest(w, h, r);
     status_add_date(w, h, &err);

@@ -76,6 +76,10 @@ struct run_result {
     int is_step_timeout;
     /* With RETRY_AFTER, how long after the end of the run. */
     int64_t retry_ms;
+    /* With RETRY_AFTER, a limit that is to be held for that long, or NULL. */
+    const char *held_limit;
+    /* What the run has cost at its limits: see result_spend. It may be NULL. */
+    struct json_t *spent;
     /* Its function goes on, and uses the run until on_return comes. */
     int overstays;
     /* What has disturbed its process, if the task must be released for that.
@@ -384,6 +388,8 @@ struct child_news {
     struct json_t *functions;
     /* The settings of its hello, or NULL. */
     struct json_t *settings;
+    /* The limits that its hello declares, or NULL. */
+    struct json_t *limits;
     /* The URL of its hello, or NULL. */
     const char *url;
     /* Why it did not start. It is NULL after a hello. */

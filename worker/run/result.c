@@ -8,6 +8,7 @@
 
 #include "bounds.h"
 #include "frame.h"
+#include "names/key_text.h"
 #include "text/json_plain.h"
 #include "text/json_text.h"
 #include "text/last_line.h"
@@ -82,6 +83,7 @@ struct run_result result_of_failed(const struct json_t *frame,
     if (json_string_length(cause) <= CAUSE_BYTES_MAX)
         result.cause = json_string_value(cause);
     retry_read(json_object_get(frame, "retry"), &result);
+    result.held_limit = json_string_value(json_object_get(frame, "limit"));
     result.is_step_timeout = json_is_true(json_object_get(frame, "timeout"));
     result.is_unrun = json_is_true(json_object_get(frame, "unrun"));
     if (json_is_true(json_object_get(frame, "skipped"))) {
@@ -91,6 +93,22 @@ struct run_result result_of_failed(const struct json_t *frame,
     double number = json_number_value(json_object_get(frame, "signal"));
     result.signal = number > 0 && number < NSIG ? (int)number : 0;
     return result;
+}
+
+int result_spend(struct json_t **spent, const char *limit, double cost)
+{
+    if (limit == NULL || !key_limit_is_valid(limit, strlen(limit)) ||
+        !(cost >= 0))
+        return -1;
+    const json_t *before = json_object_get(*spent, limit);
+    if (before == NULL && json_object_size(*spent) == TASK_LIMITS_MAX)
+        return -1;
+    if (*spent == NULL)
+        *spent = json_object();
+    cost += json_number_value(before);
+    return json_object_set_new(
+        *spent, limit,
+        json_integer(cost < COST_MAX ? (json_int_t)cost : COST_MAX));
 }
 
 const char *result_unrun_public(const char *error,

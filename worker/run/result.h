@@ -24,4 +24,9 @@ enum { RESULT_UNRUN_CAP = 96 };
 const char *result_unrun_public(const char *error,
                                 char text[static RESULT_UNRUN_CAP]);
 
+/* Adds to what a run has cost at a limit. *spent is NULL, or an object that the
+ * caller frees. Returns -1 if the limit or the cost is wrong, or if the run has
+ * named more limits than a task can have. */
+int result_spend(struct json_t **spent, const char *limit, double cost);
+
 #endif

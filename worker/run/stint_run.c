@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "again.h"
+#include "names/key_text.h"
 #include "result.h"
 #include "task/step_value.h"
 #include "task/task.h"
@@ -204,6 +205,25 @@ void stint_run_set_retry(stint_run *r, double delay_s)
                                         : INT64_C(1000) * RETRY_S_MAX;
 }
 
+int stint_run_hold_limit(stint_run *r, const char *limit, double delay_s)
+{
+    if (r == NULL || r->is_answered || limit == NULL || !(delay_s >= 0) ||
+        !key_limit_is_valid(limit, strlen(limit)))
+        return -1;
+    stint_run_set_retry(r, delay_s);
+    free(r->held_limit);
+    r->held_limit = strdup(limit);
+    return r->held_limit != NULL ? 0 : -1;
+}
+
+int stint_run_spend(stint_run *r, const char *limit, int64_t cost)
+{
+    return r == NULL || r->is_answered || r->n_members > 0 ||
+                   r->on_answer != NULL
+               ? -1
+               : result_spend(&r->spent, limit, (double)cost);
+}
+
 void stint_run_progress(stint_run *r, double percent, const char *text)
 {
     if (r == NULL)
@@ -380,7 +400,10 @@ void stint_run_clear(struct stint_run *r)
     free(r->state);
     free(r->signal);
     free(r->next_state);
-    r->state = r->signal = r->next_state = NULL;
+    free(r->held_limit);
+    json_decref(r->spent);
+    r->spent = NULL;
+    r->state = r->signal = r->next_state = r->held_limit = NULL;
     r->n_saves = r->goes_on = r->has_bad_result = 0;
     free(r->result);
     r->error[0] = '\0';
@@ -413,8 +436,10 @@ void stint_run_judge(struct stint_run *r, int status, struct run_result *result)
     if (result->outcome == RUN_COMPLETED && r->goes_on)
         *result =
             (struct run_result){.outcome = RUN_CONTINUED, .again = r->again};
+    result->spent = r->spent;
     if (result->outcome != RUN_FAILED)
         return;
+    result->held_limit = r->held_limit;
     result->error = r->error;
     result->retry = r->has_bad_result && r->retry == RETRY_AS_ASKED
                         ? RETRY_NEVER

@@ -44,6 +44,8 @@ struct stint_run {
     char refused[64];   /* why it fails whatever it returns; "": it does not */
     enum retry_advice retry;
     int64_t retry_ms;
+    char *held_limit; /* owned, or NULL */
+    json_t *spent;    /* owned, or NULL: see result_spend */
     int64_t n_saves;
     int goes_on; /* as `again` says */
     struct run_again again;

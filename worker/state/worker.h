@@ -137,6 +137,7 @@ struct held {
     int is_missed;  /* The run of its schedule is left out. */
     /* The words for the verb report. If this is "", the task is released. */
     char status[STATUS_LEN];
+    char *limit_words; /* what follows the status about limits, or NULL */
     /* The ticket and the reason for the verb release, or "" without a
      * reason. */
     char release[64];
@@ -282,6 +283,7 @@ struct worker_group {
         int64_t ended;   /* how many have ended, ever */
         int64_t unknown; /* tasks of functions that no worker knows */
     } count;
+    int has_unset_limits; /* The last heartbeat has said so. */
 };
 
 struct served_groups {

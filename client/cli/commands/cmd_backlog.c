@@ -22,6 +22,7 @@ const char cmd_backlog_usage[] =
 
 struct showing {
     struct table table;
+    stint *s;
     const char *name; /* the limit whose keys are shown, or NULL */
     int64_t age_ms;   /* the age of the oldest count */
     bool lacks_some;
@@ -70,6 +71,12 @@ static int row_print(const struct stint_late *l, void *arg)
     return ferror(stdout);
 }
 
+static int spent_keep(const struct stint_limit *t, void *arg)
+{
+    *(int64_t *)arg = t->n_started;
+    return 0;
+}
+
 static int key_add(const struct stint_late *l, void *arg)
 {
     struct showing *g = arg;
@@ -80,8 +87,14 @@ static int key_add(const struct stint_late *l, void *arg)
     if (l->name[len] == '/' &&
         (!g->name ||
          (strlen(g->name) == len && strncmp(g->name, l->name, len) == 0))) {
+        int64_t spent = 0;
         table_add(&g->table, l->name);
         numbers_add(g, l);
+        if (stint_limits(g->s, l->group_name, l->name, spent_keep, &spent,
+                         NULL))
+            table_add_right(&g->table, "?", PAINT_NONE);
+        else
+            table_add_count(&g->table, spent, PAINT_NONE);
     }
     return 0;
 }
@@ -89,8 +102,9 @@ static int key_add(const struct stint_late *l, void *arg)
 int backlog_keys_print(stint *s, const char *group, const char *name,
                        bool colour, struct stint_err *err)
 {
-    static const char *const heads[] = {"BUSIEST KEYS", "DUE", "LONGEST WAIT"};
-    struct showing g = {.table.colour = colour, .name = name};
+    static const char *const heads[] = {"BUSIEST KEYS", "DUE", "LONGEST WAIT",
+                                        "SPENT"};
+    struct showing g = {.table.colour = colour, .s = s, .name = name};
     table_heads(&g.table, heads, sizeof heads / sizeof *heads);
     int rc = stint_backlog(s, group, key_add, &g, err);
     if (g.table.n > g.table.columns) {

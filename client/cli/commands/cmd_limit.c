@@ -16,11 +16,15 @@ const char cmd_limit_usage[] =
     "\n"
     "  --running N       Let at most N tasks run at once. With 1, they run\n"
     "                    strictly in order.\n"
-    "  --rate N/SECONDS  Let at most N tasks start within any such time.\n"
+    "  --rate N/SECONDS  Let at most N tasks start within any such time. A\n"
+    "                    task with a --cost counts that many times.\n"
     "  --burst N         Of those, let at most N start at once, and spread\n"
     "                    the others.\n"
     "  --waiting N       Let at most N tasks wait, and refuse to queue\n"
     "                    more.\n"
+    "  --weight N        Give a key N turns for one turn of another key.\n"
+    "  --hold SECONDS    Let none of its tasks start for this long. 0 ends\n"
+    "                    a hold.\n"
     "  --pause           Let none of its tasks start. Runs that are under\n"
     "                    way go on.\n"
     "  --resume          End that pause.\n"
@@ -28,9 +32,9 @@ const char cmd_limit_usage[] =
     "  --group G         The group to which the limit belongs. Default:\n"
     "                    main.\n"
     "\n"
-    "0 means no restriction. A task names a limit with stint queue-task\n"
-    "--limit NAME/KEY. The settings of NAME apply to each KEY separately,\n"
-    "and those of NAME/KEY override them.\n";
+    "0 allows nothing, and the word none lifts a restriction. A task names\n"
+    "a limit with stint queue-task --limit NAME/KEY. The settings of NAME\n"
+    "apply to each KEY separately, and those of NAME/KEY override them.\n";
 const char cmd_limits_usage[] =
     "usage: stint limits [options]\n"
     "\n"
@@ -69,7 +73,7 @@ static void cell_show(struct table *table, int64_t n)
     if (n >= 0)
         table_add_count(table, n, PAINT_NONE);
     else
-        table_add_right(table, "-", PAINT_NONE);
+        table_add_right(table, n == -1 ? "-" : "none", PAINT_NONE);
 }
 
 static int limit_keep(const struct stint_limit *t, void *arg)
@@ -91,11 +95,12 @@ static int limit_inherit(struct showing *g, struct stint_limit *t)
                          &g->err))
             return -1;
     }
-    t->running = t->running >= 0 ? t->running : from->running;
-    t->per_s = t->rate >= 0 ? t->per_s : from->per_s;
-    t->rate = t->rate >= 0 ? t->rate : from->rate;
-    t->burst = t->burst >= 0 ? t->burst : from->burst;
-    t->waiting = t->waiting >= 0 ? t->waiting : from->waiting;
+    t->running = t->running != -1 ? t->running : from->running;
+    t->per_s = t->rate != -1 ? t->per_s : from->per_s;
+    t->rate = t->rate != -1 ? t->rate : from->rate;
+    t->burst = t->burst != -1 ? t->burst : from->burst;
+    t->waiting = t->waiting != -1 ? t->waiting : from->waiting;
+    t->weight = t->weight != -1 ? t->weight : from->weight;
     t->is_paused |= from->is_paused;
     return 0;
 }
@@ -105,26 +110,31 @@ static int limit_show(const struct stint_limit *set, void *arg)
 {
     struct showing *g = arg;
     struct stint_limit in_force = *set, *t = &in_force;
-    char rate[64] = "-", per[SECONDS_CAP];
+    char rate[64], per[SECONDS_CAP];
     if (g->common->json) {
         json_print(limit_json(set));
         return ferror(stdout);
     }
     if (limit_inherit(g, t))
         return 1;
-    if (t->rate >= 0)
+    if (t->rate > 0)
         snprintf(rate, sizeof rate, "%" PRId64 "/%s", t->rate,
                  seconds(t->per_s, per));
     table_add(&g->table, t->name);
-    if (t->is_paused)
-        table_add_right(&g->table, "paused", PAINT_BAD);
+    if (t->is_paused || t->held_s > 0)
+        table_add_right(&g->table, t->is_paused ? "paused" : "held", PAINT_BAD);
     else
         cell_show(&g->table, t->running);
-    table_add_right(&g->table, rate, PAINT_NONE);
+    if (t->rate > 0)
+        table_add_right(&g->table, rate, PAINT_NONE);
+    else
+        cell_show(&g->table, t->rate);
     cell_show(&g->table, t->burst);
     cell_show(&g->table, t->waiting);
     table_add_count(&g->table, t->n_running, PAINT_BUSY);
     table_add_count(&g->table, t->n_waiting, PAINT_NONE);
+    cell_show(&g->table, t->rate > 0 ? t->n_started : -1);
+    cell_show(&g->table, t->weight);
     return 0;
 }
 
@@ -141,7 +151,7 @@ static int stray_show(const struct stint_stray_limit *t, void *arg)
         fprintf(
             stderr,
             "stint: limit %s is set in group %s, but not in group %s, whose "
-            "tasks name it: it does not restrict them\n",
+            "tasks name it: they wait until it is set there\n",
             t->name, t->set_in, t->group);
     return 0;
 }
@@ -173,8 +183,9 @@ static int limit_change(stint *s, const struct limit_options *l,
 
 static int limit_run(const struct common *common, const struct limit_options *l)
 {
-    static const char *const heads[] = {
-        "LIMIT", "RUNNING", "RATE", "BURST", "WAITING", "NOW RUN", "NOW WAIT"};
+    static const char *const heads[] = {"LIMIT",    "RUNNING", "RATE",
+                                        "BURST",    "WAITING", "NOW RUN",
+                                        "NOW WAIT", "SPENT",   "WEIGHT"};
     struct showing g = {.common = common, .group = l->group};
     int status = EXIT_DONE;
     struct stint_err err = {0};
@@ -196,10 +207,6 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     table_free(&g.table);
     if (!rc && !common->json && !l->is_change)
         rc = backlog_keys_print(s, l->group, l->name, colour_on(common), &err);
-    if (!rc && l->is_change && l->o.running == 0)
-        message("--running 0 means no limit: any number of tasks of %s may run "
-                "at once now. To let none start, use --pause",
-                l->name);
     if (!rc && l->is_change)
         unused_group_warn(s, l->group, 0);
     if (!rc && !l->name)
@@ -210,37 +217,51 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     return status;
 }
 
-#define NOT_GIVEN INT64_MIN
+/* The values of the options as they were typed, or NULL. */
+struct limit_texts {
+    const char *running, *rate, *burst, *waiting, *weight, *hold;
+};
 
-static int limit_status(const struct command *c, struct common *common,
-                        struct limit_options *l)
+/* Returns -1, or the exit status if a value is wrong. */
+static int settings_parse(const struct command *c, const struct limit_texts *t,
+                          struct stint_limit_options *o)
 {
     const struct {
-        const char *name;
-        int64_t *n;
-    } counts[] = {{"running", &l->o.running},
-                  {"burst", &l->o.burst},
-                  {"waiting", &l->o.waiting}};
-    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
-        if (*counts[i].n == NOT_GIVEN)
-            *counts[i].n = -1; /* The library leaves such a setting as it is. */
-        else if (*counts[i].n < 0)
-            return usage_fail(c,
-                              "--%s: must be 0 or more; 0 means no restriction",
-                              counts[i].name);
-    return limit_run(common, l);
+        const char *name, *text;
+        int64_t *n, least;
+    } counts[] = {{"running", t->running, &o->running, 0},
+                  {"burst", t->burst, &o->burst, 0},
+                  {"waiting", t->waiting, &o->waiting, 0},
+                  {"weight", t->weight, &o->weight, 1}};
+    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+        const char *text = counts[i].text;
+        if (text && !strcmp(text, "none"))
+            *counts[i].n = STINT_LIMIT_NONE;
+        else if (text && !(count_parse(text, counts[i].n) &&
+                           *counts[i].n >= counts[i].least))
+            return usage_fail(c, "--%s: must be %" PRId64 " or more, or none",
+                              counts[i].name, counts[i].least);
+    }
+    if (t->rate && !strcmp(t->rate, "none"))
+        o->rate = STINT_LIMIT_NONE;
+    else if (t->rate && !rate_parse(t->rate, &o->rate, &o->per_s))
+        return usage_fail(c, "--rate: must be N/SECONDS, such as 100/60");
+    if (t->hold && !(number_parse(t->hold, &o->hold_s) && o->hold_s >= 0))
+        return usage_fail(c, "--hold: must be a number of seconds");
+    return -1;
 }
 
 int cmd_limit_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
     struct limit_options l = {.group = "main", .o = STINT_LIMIT_OPTIONS_INIT};
-    const char *rate = NULL;
-    l.o.running = l.o.burst = l.o.waiting = NOT_GIVEN;
-    const struct option_row rows[] = {{"running", OPTION_COUNT, &l.o.running},
-                                      {"rate", OPTION_TEXT, &rate},
-                                      {"burst", OPTION_COUNT, &l.o.burst},
-                                      {"waiting", OPTION_COUNT, &l.o.waiting},
+    struct limit_texts t = {0};
+    const struct option_row rows[] = {{"running", OPTION_TEXT, &t.running},
+                                      {"rate", OPTION_TEXT, &t.rate},
+                                      {"burst", OPTION_TEXT, &t.burst},
+                                      {"waiting", OPTION_TEXT, &t.waiting},
+                                      {"weight", OPTION_TEXT, &t.weight},
+                                      {"hold", OPTION_TEXT, &t.hold},
                                       {"delete", OPTION_FLAG, &l.is_delete},
                                       {"pause", OPTION_FLAG, &l.is_pause},
                                       {"resume", OPTION_FLAG, &l.is_resume},
@@ -249,10 +270,10 @@ int cmd_limit_run(const struct command *c, int argc, char **argv)
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     if (status < 0 && common.words.n != 1)
         status = usage_fail(c, "name one limit");
-    if (status < 0 && rate && !rate_parse(rate, &l.o.rate, &l.o.per_s))
-        status = usage_fail(c, "--rate: must be N/SECONDS, such as 100/60");
-    bool is_set = rate || l.o.running != NOT_GIVEN || l.o.burst != NOT_GIVEN ||
-                  l.o.waiting != NOT_GIVEN;
+    if (status < 0)
+        status = settings_parse(c, &t, &l.o);
+    bool is_set =
+        t.running || t.rate || t.burst || t.waiting || t.weight || t.hold;
     int n_changes = is_set + l.is_delete + l.is_pause + l.is_resume;
     if (status < 0 && n_changes > 1)
         status = usage_fail(c, "--%s goes alone",
@@ -262,7 +283,7 @@ int cmd_limit_run(const struct command *c, int argc, char **argv)
     l.is_change = n_changes > 0;
     l.name = common.words.n ? common.words.at[0] : NULL;
     if (status < 0)
-        status = limit_status(c, &common, &l);
+        status = limit_run(&common, &l);
     words_free(&common.words);
     return status;
 }

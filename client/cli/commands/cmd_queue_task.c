@@ -132,6 +132,24 @@ static void text_check(const char **text, const struct field *d,
     json_decref(is_utf8);
 }
 
+/* Writes "a=1" and "b=2" as {"a":1,"b":2}, which the caller frees. A wrong cost
+ * becomes null, which the library refuses. */
+static char *costs_write(const struct words *words)
+{
+    json_t *costs = json_object();
+    for (size_t i = 0; i < words->n; i++) {
+        const char *word = words->at[i], *sign = strrchr(word, '=');
+        int64_t n;
+        if (!sign || !count_parse(sign + 1, &n) ||
+            json_object_setn_new(costs, word, (size_t)(sign - word),
+                                 json_integer(n)))
+            json_object_set_new(costs, "", json_null());
+    }
+    char *text = json_dumps(costs, JSON_COMPACT);
+    json_decref(costs);
+    return text;
+}
+
 /* Writes "a,b" and "c" as ["a","b","c"], which the caller frees. Returns NULL
  * if there are no words. */
 static char *list_write(const char *name, const struct words *words,
@@ -139,6 +157,8 @@ static char *list_write(const char *name, const struct words *words,
 {
     if (!words->n)
         return NULL;
+    if (!strcmp(name, "costs"))
+        return costs_write(words);
     json_t *list = json_array();
     for (size_t i = 0; i < words->n; i++) {
         /* A JSON array can have any key of a limit. */
@@ -214,7 +234,7 @@ static stint_task *options_task(struct queue_options *q,
     for (size_t i = 0; i < FIELDS_N; i++) {
         const struct field *d = &option_table[i];
         void *at = member_of(q, d);
-        if (d->form == FORM_LIST)
+        if (d->form == FORM_LIST || d->kind == FIELD_COSTS)
             *(const char **)at = lists[i] =
                 list_write(d->name, &q->lists[i], &own);
         else if (d->form == FORM_TEXT || d->form == FORM_KEY)
@@ -262,7 +282,7 @@ static void option_add(json_t *members, const struct field *d, const char *text,
                                          JSON_REJECT_DUPLICATES,
                                      NULL)
                         : option_value(d, text);
-    bool is_object = d->kind == FIELD_OBJECT;
+    bool is_object = d->kind == FIELD_OBJECT || d->kind == FIELD_COSTS;
     if (!is_json && value) {
         member_set(members, d->name, value);
         return;
@@ -287,7 +307,8 @@ static json_t *options_members(struct queue_options *q,
         const struct field *d = &option_table[i];
         char *list = list_write(d->name, &q->lists[i], errors);
         const char *text = list ? list : q->numbers[i];
-        if (d->form == FORM_TEXT || d->form == FORM_JSON || d->form == FORM_KEY)
+        if (!list && (d->form == FORM_TEXT || d->form == FORM_JSON ||
+                      d->form == FORM_KEY))
             text = *(const char **)member_of(q, d);
         if (d->form == FORM_FLAG && *(int *)member_of(q, d) > 0)
             member_set(members, d->name, json_true());
@@ -480,7 +501,7 @@ static bool batch_is_valid(const char *name)
 static struct option_row task_row(struct queue_options *q, size_t i)
 {
     const struct field *d = &option_table[i];
-    switch (d->form) {
+    switch (d->kind == FIELD_COSTS ? FORM_LIST : d->form) {
     case FORM_LIST:
         return (struct option_row){d->flag, OPTION_WORDS, &q->lists[i]};
     case FORM_NUMBER:

@@ -38,9 +38,10 @@
     "                        from -100 to 100. Default: 0.\n" \
     "  --disabled            The task does not start until it is enabled.\n" \
     "  --limit NAME[/KEY]    The task waits until each of these limits has room for\n" \
-    "                        it. A task can name up to three; see stint limit\n" \
-    "                        --help. Repeat the option, or use commas, to give\n" \
-    "                        several.\n" \
+    "                        it. A task can name up to four; see stint limit --help.\n" \
+    "                        Repeat the option, or use commas, to give several.\n" \
+    "  --cost LIMIT=N        What the task costs at the rates of its limits, such as\n" \
+    "                        the tokens of a request. Default: 1 at each limit.\n" \
     "\n" \
     "Repeating:\n" \
     "  --repeats N           How many successful runs the task has. With 0, it\n" \

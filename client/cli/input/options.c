@@ -130,6 +130,7 @@ static const struct {
     {"group", "group-name", false}, {"group-name", "group", false},
     {"since", "from", false},       {"groups", "group", true},
     {"limits", "limit", true},      {"tags", "tag", true},
+    {"costs", "cost", true},
 };
 
 /* Compares a name with the first len bytes of `given`, which may spell it as

@@ -137,7 +137,7 @@ struct stint_task_options {
      * to its next run, and "end" ends the task. Default: "next" with a
      * cronline, otherwise "end". */
     const char *on_failure;
-    /* Up to three limits, each NAME or NAME/KEY, as a JSON array. See
+    /* Up to four limits, each NAME or NAME/KEY, as a JSON array. See
      * stint_set_limit. */
     const char *limits;
     /* A unique key of any text, of up to 512 bytes. No other task with this key
@@ -169,6 +169,9 @@ struct stint_task_options {
     /* How long the task is kept if it has failed. Default: 14 days, or
      * result_ttl_s if that is longer. */
     double failed_ttl_s;
+    /* What the task costs at the rates of its limits, as a JSON object such as
+     * {"llm": 1800}. Default: 1 at each. */
+    const char *costs;
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
@@ -176,7 +179,7 @@ struct stint_task_options {
      STINT_UNSET, STINT_UNSET, 0, STINT_UNSET, STINT_UNSET, STINT_UNSET, \
      STINT_UNSET, 0, 0, 0, STINT_UNSET, STINT_UNSET, 0, 0, STINT_UNSET, 0, 0, \
      0, STINT_UNSET, 0, 0, 0, 0, 0, 0, STINT_UNSET, 0, 0, 0, 0, 0, 0, 0, \
-     STINT_UNSET}
+     STINT_UNSET, 0}
 /* clang-format on */
 
 /* A task whose options are checked, and which is ready to be queued. */
@@ -1225,27 +1228,37 @@ STINT_API STINT_CHECKED int stint_resume_group(stint *s, const char *group,
 
 /* ---- Limits -------------------------------------------------------------- */
 
+/* The value of a limit's setting that restricts nothing. */
+#define STINT_LIMIT_NONE (-2)
+
 /* The settings of a limit. Initialize it with STINT_LIMIT_OPTIONS_INIT. In each
- * member, -1 keeps the present setting, and 0 means no restriction. */
+ * member, -1 keeps the present setting, and STINT_LIMIT_NONE lifts it. With 0
+ * as `running`, `rate` or `waiting`, no task may do that. */
 struct stint_limit_options {
     size_t size;
     /* How many tasks may run at once, up to 1,000,000. With 1, they run
      * strictly in order. */
     int64_t running;
-    /* How many tasks may start within any per_s seconds, up to 100,000. */
+    /* What the tasks that start within any per_s seconds may cost together, up
+     * to a billion. A task costs 1, unless it has `costs`. */
     int64_t rate;
     /* The window of `rate`, up to 31 days. */
     double per_s;
-    /* How many of the `rate` tasks may start at once. The others are spread
-     * over the window. */
+    /* How much of the `rate` may start at once. The rest is spread over the
+     * window. */
     int64_t burst;
     /* How many tasks may wait. Queueing more fails with STATE. */
     int64_t waiting;
+    /* How many turns a key gets for one turn of another, up to 1,000. */
+    int64_t weight;
+    /* No task starts for this many seconds from now on. 0 ends a hold. */
+    double hold_s;
 };
 #define STINT_LIMIT_OPTIONS_INIT                                               \
-    {sizeof(struct stint_limit_options), -1, -1, -1, -1, -1}
+    {sizeof(struct stint_limit_options), -1, -1, -1, -1, -1, -1, -1}
 
-/* Sets a limit of a group, or removes its settings if `o` is NULL. `limit` is
+/* Sets a limit of a group, or removes its settings if `o` is NULL. Tasks that
+ * name a limit wait until it has been set or removed. `limit` is
  * NAME or NAME/KEY. The settings of NAME apply to each of its keys separately,
  * and those of NAME/KEY override them.
  *
@@ -1271,7 +1284,7 @@ STINT_API STINT_CHECKED int stint_resume_limit(stint *s, const char *group,
                                                struct stint_err *err);
 
 /* A limit, with its settings and its present counts. A setting is -1 if it is
- * not set. */
+ * not set, and STINT_LIMIT_NONE if it restricts nothing. */
 struct stint_limit {
     const char *name;
     int64_t running, rate;
@@ -1283,10 +1296,13 @@ struct stint_limit {
     /* The tasks that have a slot, and wait for a worker. This count and the next
      * cover only the tasks that name exactly this limit. */
     int64_t n_ready;
-    /* The tasks that have started within per_s. */
+    /* What the tasks that have started within per_s have cost together. */
     int64_t n_started;
     /* 1 if stint_pause_limit has paused exactly this limit. */
     int is_paused;
+    int64_t weight;
+    /* How long the limit is still held, or 0. */
+    double held_s;
 };
 
 /* Receives one limit, which is valid during the call. Return non-zero to
@@ -1301,7 +1317,7 @@ STINT_API STINT_CHECKED int stint_limits(stint *s, const char *group,
                                          const char *limit, stint_limit_fn fn,
                                          void *arg, struct stint_err *err);
 
-/* A limit that restricts nothing because it is set in the wrong group. Tasks of
+/* A limit that lets no task start because it is set in the wrong group. Tasks of
  * `group` have named it within the last day, but it has settings only in the
  * group `set_in`. */
 struct stint_stray_limit {

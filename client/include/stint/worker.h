@@ -111,6 +111,16 @@ STINT_API void stint_run_set_error(stint_run *r, const char *text);
  * allows. Any other task is retried up to 20 times in a row for this call. */
 STINT_API void stint_run_set_retry(stint_run *r, double delay_s);
 
+/* If this run fails, no task of the limit starts for delay_s seconds, and the
+ * run costs no attempt. Returns -1 if the limit or the delay is wrong. */
+STINT_API int stint_run_hold_limit(stint_run *r, const char *limit,
+                                   double delay_s);
+
+/* Says what the run has really cost at the rate of one of its limits. The calls
+ * of one run add up, and their sum replaces the task's cost when the run ends.
+ * Returns -1 if an argument is wrong, or if the function collects. */
+STINT_API int stint_run_spend(stint_run *r, const char *limit, int64_t cost);
+
 /* Returns how many tasks this call of the handler has. It can be more than 1
  * only if the function has "collect" in its settings. */
 STINT_API size_t stint_run_count(const stint_run *call);

@@ -156,7 +156,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_LIMIT_STRAY] = {"limit_stray", WARNING, "limits",
         "tasks name a limit that is not set in their group",
         "limit {subject} is [set in group {detail}, but ]not in group {group}, whose tasks name it",
-        "it does not restrict them. Look for a typing error in its name, or set it with `stint limit {subject} --group {group}`"},
+        "they wait until it is set. Look for a typing error in its name, or set it with `stint limit {subject} --group {group}`"},
 
     /* ---- Tasks that fail ---- */
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",

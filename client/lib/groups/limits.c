@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Limits by key: lua/features/limits.lua has the rules. */
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +12,7 @@
 #include "names/key_text.h"
 #include "names/task_name.h"
 #include "sized.h"
+#include "task/limit_settings.h"
 
 static int limit_check(const char *group, const char *limit,
                        struct stint_err *err)
@@ -20,14 +23,6 @@ static int limit_check(const char *group, const char *limit,
     if (limit != NULL && !key_limit_is_valid(limit, strlen(limit)))
         return err_set(err, STINT_INVALID, "a limit is " LIMIT_TEXT_RULE);
     return 0;
-}
-
-static void value_add(struct args *a, const char *name, int64_t n)
-{
-    if (n < 0)
-        return;
-    args_add_str(a, name);
-    args_add_i64(a, n);
 }
 
 /* Calls set_limit, and closes `a`. */
@@ -54,16 +49,22 @@ int stint_set_limit(stint *s, const char *group, const char *limit,
         return -1;
     if (limit_check(group, limit, err))
         return -1;
-    if (!(full.per_s <= 1e9))
-        return err_set(err, STINT_INVALID, "per_s must be at most 31 days");
+    if (!(full.per_s <= 1e9 && full.hold_s <= 1e9))
+        return err_set(err, STINT_INVALID,
+                       "per_s and hold_s must be at most 31 days");
+    /* In the struct of 0.3.0, which ends before `weight`, 0 lifts a setting. */
+    bool is_old =
+        o != NULL && o->size <= offsetof(struct stint_limit_options, weight);
+    struct limit_word words[LIMIT_WORDS_MAX];
+    int n = limit_settings_write(&full, words);
     args_init(&a);
     args_add_str(&a, limit);
-    value_add(&a, "running", full.running);
-    value_add(&a, "rate", full.rate);
-    value_add(&a, "per",
-              full.per_s < 0 ? -1 : (int64_t)(full.per_s * 1000 + 0.5));
-    value_add(&a, "burst", full.burst);
-    value_add(&a, "waiting", full.waiting);
+    for (int i = 0; i < n; i++) {
+        args_add_str(&a, words[i].name);
+        args_add_str(&a, is_old && strcmp(words[i].value, "zero") == 0
+                             ? "none"
+                             : words[i].value);
+    }
     return settings_send(s, group, &a, err);
 }
 
@@ -77,7 +78,8 @@ static int pause_set(stint *s, const char *group, const char *limit,
         return -1;
     args_init(&a);
     args_add_str(&a, limit);
-    value_add(&a, "paused", is_paused);
+    args_add_str(&a, "paused");
+    args_add_i64(&a, is_paused);
     return settings_send(s, group, &a, err);
 }
 
@@ -98,13 +100,14 @@ int stint_resume_limit(stint *s, const char *group, const char *limit,
 /* ---- What is set, and who waits ------------------------------------------- */
 
 /* Returns the named value from a text such as "running=5 rate=100 per=60000",
- * or -1 if it is missing. */
+ * or -1 if it is missing. A stored 0 means no restriction. */
 static int64_t value_of(const char *text, const char *name)
 {
     size_t len = strlen(name);
     for (; *text != '\0'; text += strcspn(text, " "), text += *text == ' ')
         if (strncmp(text, name, len) == 0 && text[len] == '=')
-            return strtoll(text + len + 1, NULL, 10);
+            return text[len + 1] == '0' ? STINT_LIMIT_NONE
+                                        : strtoll(text + len + 1, NULL, 10);
     return -1;
 }
 
@@ -116,20 +119,22 @@ static int limits_tell(const struct redisReply *r, stint_limit_fn fn, void *arg)
     int rc = 0;
     for (size_t i = 2; rc == 0 && i + 5 < reply_n(r); i += 6) {
         const char *set = reply_str(r, i + 1, &len);
-        int64_t per_ms = value_of(set, "per");
+        int64_t per_ms = value_of(set, "per"), held_ms = value_of(set, "held");
         int64_t n_running = reply_i64(r, i + 3);
-        struct stint_limit t = {.name = reply_str(r, i, &len),
-                                .running = value_of(set, "running"),
-                                .rate = value_of(set, "rate"),
-                                .per_s =
-                                    per_ms < 0 ? -1 : (double)per_ms / 1000,
-                                .burst = value_of(set, "burst"),
-                                .waiting = value_of(set, "waiting"),
-                                .n_running = n_running,
-                                .n_waiting = reply_i64(r, i + 4),
-                                .n_ready = reply_i64(r, i + 2) - n_running,
-                                .n_started = reply_i64(r, i + 5),
-                                .is_paused = value_of(set, "paused") > 0};
+        struct stint_limit t = {
+            .name = reply_str(r, i, &len),
+            .running = value_of(set, "running"),
+            .rate = value_of(set, "rate"),
+            .per_s = per_ms < 0 ? -1 : (double)per_ms / 1000,
+            .burst = value_of(set, "burst"),
+            .waiting = value_of(set, "waiting"),
+            .n_running = n_running,
+            .n_waiting = reply_i64(r, i + 4),
+            .n_ready = reply_i64(r, i + 2) - n_running,
+            .n_started = reply_i64(r, i + 5),
+            .is_paused = value_of(set, "paused") > 0,
+            .weight = value_of(set, "weight"),
+            .held_s = held_ms < 0 ? 0 : (double)held_ms / 1000};
         rc = fn(&t, arg);
     }
     return rc;

@@ -157,11 +157,11 @@ test(`with ${name}`, async (t) => {
         const ids = await client.queueTasks(
             Array(2).fill({function: 'f', limits: ['gpu']}));
         const row = {limit: 'gpu', running: 1, rate: 10, per: 1.5, burst: null,
-                     waiting: 1, tasks_running: 0, tasks_ready: 1,
-                     tasks_waiting: 1, tasks_started: 0};
+                     waiting: 1, tasks_running: 0, tasks_ready: 0,
+                     tasks_waiting: 2, tasks_started: 0, weight: null};
         assert.deepEqual(JSON.parse(await server.stint('limits', '--json')), row);
         for (const wrong of [{}, {runing: 1}, {running: -1}, {running: 1.5},
-                             {rate: 1e8}, {running: 1, group_name: 'a b'}])
+                             {rate: 1e10}, {running: 1, group_name: 'a b'}])
             await assert.rejects(client.setLimit('gpu', wrong), {code: 'INVALID'});
         assert.deepEqual(await client.limits(), [row]);
         await client.pauseLimit('gpu');
@@ -170,7 +170,7 @@ test(`with ${name}`, async (t) => {
         assert.deepEqual(await client.limits(), [row]);
         await client.deleteLimit('gpu');
         assert.deepEqual(await client.limits(), []);
-        assert.equal((await client.limits({limit: 'gpu'}))[0].tasks_ready, 2);
+        assert.equal((await client.limits({limit: 'gpu'}))[0].tasks_waiting, 2);
         for (const id of ids)
             await client.deleteTask(id);
     });

@@ -210,7 +210,7 @@ test('why at a limit', async () => {
 test('a key keeps its order', async () => {
     await server.stint('limit', 'turn', '--running', '1', '--group', 'turns');
     await client.queueTasks(['o1', 'o2', 'o3'].map((id, n) =>
-        ({id, function: 'f', group: 'turns', limits: ['turn', id], start_time: 1700000000 + n})));
+        ({id, function: 'f', group: 'turns', limits: ['turn', `turn/${id}`], start_time: 1700000000 + n})));
     await client.stopTask('o1');
     await client.requeueTask('o1');
     await client.act('disable', {group: 'turns'});

@@ -10,6 +10,7 @@ from ._client.default_client import default_client, set_default_client
 from ._base.errors import (ChildFailed, Error, NotFound, Refused, StateError,
                            StepFailed, TaskFailed, Unreachable, WaitTimeout)
 from ._runs.hooks import NewTask, around, on_queue, on_start, on_stop
+from ._tasks.limit import limit
 from ._client.job import Job
 from ._outbox.outbox import Outbox, outbox
 from ._queueing.option_types import Options
@@ -26,6 +27,6 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "current_run", "default_client", "run", "set_default_client", "task",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
            "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
-           "check_result", "NewTask", "Outbox", "outbox"]
+           "check_result", "NewTask", "limit", "Outbox", "outbox"]
 
 _name_errors()

@@ -218,6 +218,7 @@ class Options(Case):
         self.assertEqual(self.get(app.AsyncResult(third.id)), "ran")
 
     def test_options_of_stint(self):
+        client.set_limit("api", running=5, group="celery")
         with Paused():
             first, second, other = map(shop.once.delay, "aab")
             limited = shop.add.apply_async([1], stint={"limits": ["api/acme"]})

@@ -251,10 +251,11 @@ class Queueing(WithServer):
         self.client.queue_tasks([{"function": "f", "limits": ["api"]}] * 2)
         row = {"limit": "api", "running": 1, "rate": 10, "per": 1.5,
                "burst": None, "waiting": 1, "tasks_running": 0,
-               "tasks_ready": 1, "tasks_waiting": 1, "tasks_started": 0}
+               "tasks_ready": 0, "tasks_waiting": 2, "tasks_started": 0,
+               "weight": None}
         self.assertEqual(json.loads(self.server.stint("limits", "--json")), row)
         for wrong in ({}, {"running": -1}, {"running": 1.5}, {"per": "1"},
-                      {"rate": 10**8}, {"running": 1, "group": "a b"}):
+                      {"rate": 10**10}, {"running": 1, "group": "a b"}):
             with self.assertRaises(stint.Error) as caught:
                 self.client.set_limit("api", **wrong)
             self.assertEqual(caught.exception.code, "INVALID")
@@ -266,7 +267,7 @@ class Queueing(WithServer):
         self.assertRaises(stint.Error, self.client.limits, "/")
         self.client.delete_limit("api")
         self.assertEqual(self.client.limits(), [])
-        self.assertEqual(self.client.limits("api")[0]["tasks_ready"], 2)
+        self.assertEqual(self.client.limits("api")[0]["tasks_waiting"], 2)
         for i in range(600):  # several pages
             self.client.set_limit("api/%d" % i, running=2, group="other")
         self.assertEqual(len(self.client.limits(group="other")), 600)

@@ -18,62 +18,17 @@
 -- Refuses: INVALID, STATE
 -- end generated: call
 local keys = require 'base.keys'
-local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
-local put = require('base.writer').put
 local line_fence = require 'task.line_fence'
-local costs = require 'features.costs'
 local hooks = require 'features.hooks'
 local limit_holds = require 'features.limit_holds'
+local limit_settings = require 'features.limit_settings'
 local limits = require 'features.limits'
 
-local find, match = string.find, string.match
-
 local LIMITS_MAX = 100000 -- in one group
-local LINES_TOUCHED = 20  -- With more lines at a key, a change of that key reconsiders all lines.
-
--- The settings, each with its highest value. `rate` counts the costs within `per` ms.
-local MOST = {running = 1000000, rate = costs.MAX, per = 31 * DAY, burst = costs.MAX,
-              waiting = 10 ^ 9, weight = 1000, paused = 1, hold = limit_holds.MS_MAX}
-local MAY_BE_ZERO = {running = true, rate = true, waiting = true}
-
--- Returns `values` with the settings of the call applied, or nil and an error reply.
-local function apply_settings(values, argv)
-    if #argv == 3 then
-        return {}
-    end
-    for i = 4, #argv, 2 do
-        local setting, value = argv[i], argv[i + 1] == 'none' and '0' or argv[i + 1]
-        local n = tonumber(value or nil)
-        if not MOST[setting] then
-            return nil, redis.error_reply('INVALID the settings of a limit are running, rate, per, '
-                                          .. 'burst, waiting, weight, paused and hold')
-        elseif value == limits.ZERO and MAY_BE_ZERO[setting] then
-            n = value
-        elseif value ~= '' and not (find(value or '', '^%d+$') and n <= MOST[setting]) then
-            return nil, redis.error_reply(
-                (setting == 'per' or setting == 'hold')
-                    and string.format('INVALID %s must be from 0 to 31 days', setting)
-                or string.format('INVALID %s must be from 0 to %d', setting, MOST[setting]))
-        end
-        values[setting] = n
-    end
-    values.paused = values.paused == 1 and 1 or nil -- A key cannot override the pause of its NAME.
-    return values
-end
-
--- Has the lines reconsidered that wait at a key, or have claims on it.
-local function touch_lines_of(w, name)
-    for _, set in ipairs({keys.TURNS_OF, keys.CLAIMS_OF}) do
-        local found = redis.call('ZRANGE', w.base .. set .. name, '0', num(LINES_TOUCHED))
-        for _, line in ipairs(found) do
-            limits.touch(w, found[LINES_TOUCHED + 1] and '*' or '=' .. line)
-        end
-    end
-end
 
 return function(KEYS, ARGV)
     local base, name = KEYS[1], texts.limit_stored(ARGV[3])
@@ -86,33 +41,19 @@ return function(KEYS, ARGV)
     end
     local key = base .. keys.LIMITS
     local stored = redis.call('HGET', key, name)
-    local values, refusal = apply_settings(limits.read_values(stored), ARGV)
+    local values, refusal = limit_settings.apply(limits.read_values(ARGV[4] and stored), {unpack(ARGV, 4)})
     if not values then
         return refusal
-    elseif (tonumber(values.rate) or 0) > 0 and (values.per or 0) == 0 then
-        return redis.error_reply('INVALID a rate needs its period: set per, too')
     elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
         return redis.error_reply('STATE the group has 100000 limits already')
     end
 
-    local w, text = hooks.writer(base, 'set_limit'), limits.write_values(values)
-    if text == '' then
-        put(w, 'HDEL', key, name)
-    else
-        put(w, 'HSET', key, name, text)
-    end
-    local plain_name = match(name, '^[^/]+')
-    put(w, 'ZREM', base .. keys.UNSET, plain_name)
+    local w = hooks.writer(base, 'set_limit')
+    local has_settings = limit_settings.store(w, name, values)
     if values.hold then
         limit_holds.set(w, name, now + values.hold)
     end
-    limits.touch(w, '+' .. name)
-    if name == plain_name then -- It may concern any line.
-        limits.touch(w, '*')
-    else
-        touch_lines_of(w, name)
-    end
     writer.flush(w, now)
     line_fence.put_up(w)
-    return {num(now_us), text == '' and 'NONE' or 'OK'}
+    return {num(now_us), has_settings and 'OK' or 'NONE'}
 end

@@ -61,7 +61,7 @@ return function(KEYS, ARGV)
     if ARGV[4] and not name then
         return redis.error_reply('INVALID a limit is NAME or NAME/KEY')
     elseif cursor == 'unset' then
-        return {num(now_us), '0', unpack(redis.call('ZRANGEBYSCORE', base .. keys.UNSET,
+        return {num(now_us), '0', unpack(redis.call('ZRANGEBYSCORE', base .. keys.UNKNOWN,
                                                     num(now - DAY), '+inf', 'LIMIT', '0', '100'))}
     end
     local reply = {num(now_us), '0'}

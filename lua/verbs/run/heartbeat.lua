@@ -25,9 +25,10 @@
 --               and otherwise 0. With the argument `waits`, the worker asks whether its blocking
 --               calls have missed a wake-up. Then the word `marker` follows if a wake-up for any
 --               idle worker is waiting, and `signal` if one for this worker is. The word `due`
---               follows if the group may have due tasks. The word `others` follows if the worker
---               has ASSIGNED tasks and the group has other workers. The word `idle` follows it if
---               one of these takes tasks, and runs none of this group.
+--               follows if the group may have due tasks. The word `unset` follows if a task has
+--               named a limit without settings within a minute. The word `others` follows if the
+--               worker has ASSIGNED tasks and the group has other workers. The word `idle`
+--               follows it if one of these takes tasks, and runs none of this group.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
 --   lost        How many of the listed runs the worker must end, because their tasks were stopped
@@ -54,6 +55,7 @@ local offers = require 'features.offers'
 local byte, find, format, match = string.byte, string.find, string.format, string.match
 
 local HELD_MAX = 5000 -- how many tasks a worker may hold
+local UNKNOWN_MS = 60000 -- how long workers hear that a task has named a limit without settings
 local WORKERS_READ = 50 -- by idle_worker()
 local GIVEN_UP = {FAILED = true, EXPIRED = true, LOST = true}
 local BLANK, R, A = byte(' RA', 1, 3)
@@ -156,7 +158,8 @@ local function due_tasks(base, now)
     local may_be_due = redis.call('EXISTS', base .. keys.LEVELS, base .. keys.SUSPECTS) > 0
         or tonumber(ranges.first_score(base .. keys.QUEUED) or now + 1) <= now
         or (line_fence.next_work(base, now) or now + 1) <= now
-    return may_be_due and ' due' or ''
+    local has_unknown = redis.call('ZCOUNT', base .. keys.UNKNOWN, num(now - UNKNOWN_MS), '+inf') > 0
+    return (may_be_due and ' due' or '') .. (has_unknown and ' unset' or '')
 end
 
 -- Returns " idle" if another worker takes tasks of the group and runs none, and otherwise ''.

@@ -13,12 +13,14 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
---   ARGV[6] detail  `MS[ never][ unseen][ retry=RETRIES,DELAY,BACKOFF,MAX_DELAY]`:
+--   ARGV[6] detail  `MS[ never][ unseen][ holds][ retry=RETRIES,DELAY,BACKOFF,MAX_DELAY]`:
 --                   - MS is how long the step took.
 --                   - `never` says that it must not be tried again.
 --                   - `unseen` says that the run has timed out or crashed in the step. If the
 --                     step has ended, the run's failure then costs no attempt, and the workflow
 --                     replays at once.
+--                   - `holds` says that the run will hold a limit for DELAY. The failure then
+--                     costs no try, up to 100 times in a row.
 --                   - `retry=` has the step's own `retry_failed`, `retry_delay` in ms,
 --                     `retry_backoff` and `retry_max_delay` in ms. For an empty one, the task's
 --                     counts. UNTIL then says when the step is tried again, and a run that fails
@@ -41,6 +43,7 @@ local protocol = require 'base.protocol'
 local series = require 'task.series'
 local breaker = require 'features.breaker'
 local journal = require 'features.journal'
+local limit_holds = require 'features.limit_holds'
 local step_verbs = require 'features.step_verbs'
 local workflows = require 'features.workflows'
 
@@ -68,9 +71,12 @@ function verb.read(detail)
     local after_never = match(rest, '^ never(.*)$')
     local after_unseen = match(after_never or rest, '^ unseen(.*)$')
     rest = after_unseen or after_never or rest
+    local after_holds = match(rest, '^ holds( .*)$')
+    rest = after_holds or rest
     local own = read_own(rest)
     return #ms <= DIGITS_MAX and (rest == '' or own)
-        and {ms = tonumber(ms) or 0, is_final = after_never, is_unseen = after_unseen, own = own}
+        and {ms = tonumber(ms) or 0, is_final = after_never, is_unseen = after_unseen, own = own,
+             holds = after_holds}
         or nil
 end
 
@@ -118,6 +124,8 @@ local function fail(c)
     -- A stop may itself have caused the error, and an open breaker decides when to try again.
     if r.stopping or not c.detail.is_final and breaker.would_spare(c.w, c.id, r, c.now) then
         retry(c, tries, 0)
+    elseif c.detail.holds and tonumber(r.times_held or 0) < limit_holds.FREE_MAX then
+        retry(c, tries, series.next_try(r, c.now, tries + 1, own)) -- The run's report holds the limit.
     elseif not c.detail.is_final and has_retry(r, tries + 1, own) then
         retry(c, tries + 1, own and series.next_try(r, c.now, tries + 1, own) or 0)
     else

@@ -452,6 +452,7 @@ static const struct heard {
     {"save", 0, 1, pool_run_on_save},
     {"step", 0, 1, pool_run_on_step},
     {"progress", 0, 0, pool_run_on_progress},
+    {"spend", 0, 0, pool_run_on_spend},
     {"output", 0, 0, pool_run_on_output},
 };
 

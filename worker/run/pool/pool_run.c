@@ -203,6 +203,17 @@ void pool_run_cancel(struct pool_run *e, enum run_outcome why)
 
 /* ---- Frames about it ----------------------------------------------------- */
 
+void pool_run_on_spend(struct pool_run *e, const struct json_t *frame,
+                       const char *json)
+{
+    (void)json;
+    const json_t *cost = json_object_get(frame, "cost");
+    if (json_is_number(cost) && !e->is_given_up)
+        (void)result_spend(&e->spent,
+                           json_string_value(json_object_get(frame, "limit")),
+                           json_number_value(cost));
+}
+
 void pool_run_on_progress(struct pool_run *e, const struct json_t *frame,
                           const char *json)
 {
@@ -371,8 +382,11 @@ static void pool_run_deliver(struct pool_run *e, struct run_result *result)
     result->output = output.len > 0 ? output.data : NULL;
     result->output_len = output.len;
     result->error = e->error[0] != '\0' ? e->error : NULL;
+    result->spent = e->spent;
     run->slot = NULL;
     ps->o.on_done(run, result, ps->o.arg);
+    json_decref(e->spent);
+    e->spent = NULL;
     buf_close(&output);
     if (r != NULL && !e->is_concurrent)
         resident_ignore(r);

@@ -189,10 +189,11 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
     p->is_stalled = p->was_stalled = 0;
     if (pool->how->reports)
         place_report(p, NULL,
-                     json_pack("{s:O*, s:o*, s:O*}", "functions",
+                     json_pack("{s:O*, s:o*, s:O*, s:O*}", "functions",
                                p->hello.functions, "settings",
                                settings_read(json), "url",
-                               json_object_get(frame, "url")));
+                               json_object_get(frame, "url"), "limits",
+                               json_object_get(frame, "limits")));
     pool->n_warned = 0;
     pool->noted_ms = 0;
     place_tell_terminating(p);

@@ -244,6 +244,7 @@ int children_executor_news(struct executor *e, struct child_news *news)
     ps->news.is_new = 0;
     news->functions = json_object_get(ps->news.hello, "functions");
     news->settings = json_object_get(ps->news.hello, "settings");
+    news->limits = json_object_get(ps->news.hello, "limits");
     news->url = json_string_value(json_object_get(ps->news.hello, "url"));
     news->error = ps->news.error[0] != '\0' ? ps->news.error : NULL;
     for (int i = 0; i < ps->n_pools; i++)

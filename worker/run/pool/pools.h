@@ -71,6 +71,7 @@ struct pool_run {
     char *answer;
     /* The answer that counts if its process ends without another. Owned. */
     char *draft;
+    struct json_t *spent;  /* See result_spend. It is owned. */
     struct capture output; /* used if it is concurrent */
     struct echo_line line; /* the unfinished line of its frames "output" */
     struct run_progress progress;
@@ -394,6 +395,7 @@ void pool_run_say_wait(struct pool_run *e, const char *word, const char *text);
 typedef void pool_run_hear_fn(struct pool_run *e, const struct json_t *frame,
                               const char *json);
 pool_run_hear_fn pool_run_on_progress, pool_run_on_output, pool_run_on_save;
+pool_run_hear_fn pool_run_on_spend;
 /* These take its answer, and call on_done. */
 pool_run_hear_fn pool_run_on_done, pool_run_on_failed, pool_run_on_again;
 /* Takes any frame about one task of a call. */

@@ -259,14 +259,19 @@ static void again_send(struct server *s, const struct run_again *again)
 static void answer_send(struct server *s, const char *run,
                         const struct run_result *r)
 {
+    const char *limit;
+    json_t *cost;
+    json_object_foreach (r->spent, limit, cost)
+        frame_send(s, json_pack("{s:s, s:s, s:s, s:O}", "type", "spend", "run",
+                                run, "limit", limit, "cost", cost));
     if (r->outcome == RUN_COMPLETED)
         done_send(s, run, r);
     else if (r->outcome == RUN_CONTINUED)
         again_send(s, &r->again);
     else
-        frame_send(s,
-                   json_pack("{s:s, s:s, s:s, s:o*}", "type", "failed", "run",
-                             run, "error", r->error, "retry", retry_json(r)));
+        frame_send(s, json_pack("{s:s, s:s, s:s, s:o*, s:s*}", "type", "failed",
+                                "run", run, "error", r->error, "retry",
+                                retry_json(r), "limit", r->held_limit));
 }
 
 /* ---- The tasks of a call ------------------------------------------------- */

@@ -11,14 +11,18 @@ class Retry extends Error {
     name = 'Retry';
 
     constructor(options = {}) {
-        const {after = 0, reason, cause} = options;
+        const {after = 0, limit, reason, cause} = options;
         super(reason ?? (after > 0 ? `to be tried again in ${after} s`
                                    : 'to be tried again'), {cause});
         if (typeof after !== 'number' || !(after >= 0) ||
             after === Infinity)
             throw new RangeError('Retry: after must be a number of ' +
                                  'seconds >= 0');
+        if (limit !== undefined && !(typeof limit === 'string' && /^[\w.-]+(\/.+)?$/s.test(limit)))
+            throw new RangeError('Retry: limit must be NAME or NAME/KEY');
         this.after = after;
+        if (limit !== undefined)
+            this.limit = limit;
     }
 
     get [ADVICE]() {

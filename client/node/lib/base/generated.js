@@ -8,7 +8,8 @@ const JSON_DEPTH_MAX = 64;
 const CRON_TEXT_LEN = 500;
 const DEPENDS_MAX = 1000;
 const TAGS_MAX = 16;
-const TASK_LIMITS_MAX = 3;
+const TASK_LIMITS_MAX = 4;
+const COST_MAX = 1000000000;
 const RESULT_BYTES_MAX = 262144;
 const OUTPUT_BYTES_MAX = 65536;
 const ERROR_BYTES_MAX = 1000;
@@ -88,7 +89,7 @@ const FIELDS = {
     batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
     after_batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
     on_failure: {kind: "CHOICE", error: "must be next or end", least: 0, most: 0, usual: "end", choices: ["end", "next"], rule: "onward", isAsGiven: false},
-    limits: {kind: "LIMITS", error: "must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes", least: 0, most: 0, usual: [], choices: [], rule: "", isAsGiven: false},
+    limits: {kind: "LIMITS", error: "must be an array of up to four limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes", least: 0, most: 0, usual: [], choices: [], rule: "", isAsGiven: false},
     unique: {kind: "UNIQUE", error: "must be true, or 1 to 512 bytes of text", least: 0, most: 0, usual: false, choices: [], rule: "unique", isAsGiven: false},
     unique_for: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 0, choices: [], rule: "hold", isAsGiven: false},
     on_duplicate: {kind: "CHOICE", error: "must be keep, refuse or replace", least: 0, most: 0, usual: "keep", choices: ["keep", "refuse", "replace"], rule: "dup", isAsGiven: false},
@@ -96,21 +97,22 @@ const FIELDS = {
     detached: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "detached", isAsGiven: false},
     context: {kind: "OBJECT", error: "must be a JSON object", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
     failed_ttl: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 1209600, choices: [], rule: "fttl", isAsGiven: true},
+    costs: {kind: "COSTS", error: "must give up to four limits each a whole number from 0 to 1000000000", least: 0, most: 0, usual: null, choices: [], rule: "", isAsGiven: false},
 };
 // The defaults that differ for a task with a cronline.
 const CRONLINE_DEFAULTS = {"repeats": 0, "on_failure": "next"};
 // Options that need one of some others, and the message if all are missing.
 const NEEDS = [{"name": "timezone", "others": ["cronline"], "error": "has no meaning without a cronline"}, {"name": "on_dependency", "others": ["depends_on", "after_batch"], "error": "has no meaning without depends_on or after_batch"}];
 // The options that the stored JSON has after the arguments, in their order.
-const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "caller", "after_batch", "batch"];
+const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "caller", "costs", "after_batch", "batch"];
 // Those of them that the script queue_task is told, and under which key.
-const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
+const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["costs", "cost"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
 // The options that a task has from its function, unless it names them.
-const INHERITED = ["period", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "result_ttl", "discard_results", "max_crashes", "limits", "unique", "unique_for", "on_duplicate", "failed_ttl"];
+const INHERITED = ["period", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "result_ttl", "discard_results", "max_crashes", "limits", "unique", "unique_for", "on_duplicate", "failed_ttl", "costs"];
 // The rules by which a task says that it names a default that is not stored.
 const DECLINED = [["discard_results", "retain"], ["limits", "unbound"], ["unique", "plural"], ["unique_for", "plural"]];
 // The options that a status shows after its own fields.
-const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached", "failed_ttl"];
+const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached", "failed_ttl", "costs"];
 // The counts of a status, and their keys in a state record.
 const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];
 // Pairs of schema/synonyms.toml: " other=own ", without underscores.
@@ -139,7 +141,7 @@ const SYNONYMS =
 
 module.exports = {ANNOUNCED, ARGS_BYTES_MAX, ASKED_RETRIES_MAX, CALL_DEADLINE_MS, CAUSE_BYTES_MAX,
                   CHUNK_BYTES_MAX, CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX,
-                  CHUNK_TIED_MAX, CONTEXT_BYTES_MAX, COUNTS, COUNT_MAX, CRONLINE_DEFAULTS,
+                  CHUNK_TIED_MAX, CONTEXT_BYTES_MAX, COST_MAX, COUNTS, COUNT_MAX, CRONLINE_DEFAULTS,
                   CRON_TEXT_LEN, CYCLE_NODES_MAX, DECLINED, DEPENDS_MAX, ERROR_BYTES_MAX, FIELDS,
                   FRAME_BYTES_MAX, INHERITED, JOURNAL_BYTES_MAX, JOURNAL_STEPS_MAX, JSON_DEPTH_MAX,
                   KEYRING_MAX, KEY_BYTES_MAX, LONG_S, MAP_CHILDREN_MAX, NEEDS, OUTPUT_BYTES_MAX,

@@ -7,17 +7,22 @@ const {timeWrite} = require('../base/time.js');
 // ---- Limits -----------------------------------------------------------------
 // Limits of a group, as set_limit.lua takes them and limits.lua returns them.
 
-const VALUES = ['running', 'rate', 'per', 'burst', 'waiting'];
+const VALUES = ['running', 'rate', 'per', 'burst', 'waiting', 'weight'];
 
-/** @param {Record<string, number>} values */
+/** @param {Record<string, any>} values */
 function limitWords(values) {
     const words = [];
     for (const [name, value] of Object.entries(values)) {
-        const isTime = name === 'per';
+        const isTime = name === 'per' || name === 'hold';
+        if (value === 'none' && !isTime) {
+            words.push(name, '0');
+            continue;
+        }
         if (!(isTime ? Number.isFinite : Number.isInteger)(value) || value < 0)
             throw new StintError('INVALID', `${name} must be a ${
                 isTime ? '' : 'whole '}number >= 0`);
-        words.push(name, String(isTime ? Math.round(value * 1000) : value));
+        const isZero = value === 0 && !isTime && name !== 'burst'; // To the script, 0 is none.
+        words.push(name, isZero ? 'zero' : String(isTime ? Math.round(value * 1000) : value));
     }
     if (words.length === 0)
         throw new StintError('INVALID',
@@ -28,12 +33,13 @@ function limitWords(values) {
 /** @param {string[]} six */
 function limitRow([limit, text, ...counts]) {
     const set = Object.fromEntries(text.split(' ').map((one) => one.split('=')));
-    const values = VALUES.map((name) => [name,
-        name in set ? Number(set[name]) / (name === 'per' ? 1000 : 1) : null]);
+    const values = VALUES.map((name) => [name, !(name in set) ? null
+        : name === 'per' ? set.per / 1000 : set[name] === 'zero' ? 0 : Number(set[name]) || 'none']);
     const [slots, running, waiting, started] = counts.map(Number);
     return {limit, ...Object.fromEntries(values), tasks_running: running,
             tasks_ready: slots - running, tasks_waiting: waiting,
-            tasks_started: started, ...('paused' in set && {paused: true})};
+            tasks_started: started, ...('paused' in set && {paused: true}),
+            ...('held' in set && {held: set.held / 1000})};
 }
 
 /**
@@ -76,4 +82,4 @@ function breakersRead(replies) {
             functions: [...rows.values()]};
 }
 
-module.exports = {breakersRead, limitWords, limitsList};
+module.exports = {breakersRead, limitWords, limitsList, VALUES};

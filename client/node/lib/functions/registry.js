@@ -15,6 +15,8 @@ const registry = globalThis[Symbol.for('stint.registry.1')] ??= {
     clashes: new Map(),
     /** @type {Record<string, Function[]>} */
     hooks: {onStart: [], onStop: [], around: [], onQueue: []},
+    /** @type {Record<string, {settings: object, words: string[]}> | undefined} the declared limits */
+    limits: undefined,
     names: 'bare',
     /** @type {Set<string>} the files that have defined a task */
     files: new Set(),

@@ -2,7 +2,7 @@
 // Checks the options of a task. base/generated.js has their table; core/task does
 // the same in C (tests/vectors).
 'use strict';
-const {ARGS_BYTES_MAX, DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
+const {ARGS_BYTES_MAX, COST_MAX, DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
        WORD_BYTES_MAX} = require('../base/generated.js');
 const {GROUP, isKey, isLimit} = require('../base/ids.js');
 const {JsonError, TooLarge, jsonWrite, lossRefuse} = require('../base/json.js');
@@ -136,6 +136,12 @@ function timeout(v, least, most) {
     return s === undefined || Number(v) === 0 ? undefined : v;
 }
 
+function costs(v) {
+    const all = isObject(v) ? Object.entries(v) : null;
+    return all && all.length <= TASK_LIMITS_MAX && all.every(([limit, n]) =>
+        isLimit(limit) && Number.isInteger(n) && n >= 0 && n <= COST_MAX) ? {...v} : undefined;
+}
+
 const READERS = {
     FUNCTION: matching('[A-Za-z0-9_.:/-]{1,128}'), ID: id(ID),
     LABEL: label, GROUP: matching(GROUP), ARRAY: tree(Array.isArray),
@@ -145,7 +151,7 @@ const READERS = {
     IDS: list(id(`(${GROUP}/)?${ID}`), DEPENDS_MAX), CRON: cronline,
     ZONE: (v) => typeof v === 'string' && zoneIsKnown(v) ? v : undefined,
     DURABILITY: durability, TAGS: list(matching('[A-Za-z0-9_.:/-]{1,64}'), TAGS_MAX),
-    LIMITS: list((v) => isLimit(v) ? v : undefined, TASK_LIMITS_MAX),
+    LIMITS: list((v) => isLimit(v) ? v : undefined, TASK_LIMITS_MAX), COSTS: costs,
     BATCH: matching('[A-Za-z0-9_.:-]{1,64}'),
     CALLER: matching('[A-Za-z0-9_.-]{1,128}(~[0-9]{1,3})?/' +
                      '[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}([.][0-9]{1,7})?'),

@@ -89,7 +89,9 @@ function rulesWrite(given) {
     }
     for (const [name, key] of ANNOUNCED)
         if (f[name] !== undefined)
-            rules.push(...(name === 'limits' ? f.limits.map(limitStored) : [f[name]])
+            rules.push(...(name === 'limits' ? f.limits.map(limitStored)
+                : name === 'costs' ? Object.entries(f.costs).map(([one, n]) => `${limitStored(one)}:${n}`)
+                : [f[name]])
                 .map((value) => `${key}=${value}`));
     for (const [name, key] of DECLINED)
         if (f[name] === false || f[name] === 0 || f[name]?.length === 0)
@@ -121,7 +123,8 @@ function membersWrite(f) {
             continue;
         const value = f[name], {kind, usual} = FIELDS[name];
         const isUsual = value === usual ||
-            value.length === 0 || (name === 'task_name' && value === f.function);
+            value.length === 0 || (kind === 'COSTS' && Object.keys(value).length === 0) ||
+            (name === 'task_name' && value === f.function);
         if (!isUsual)
             members = joined(
                 members, `"${name}":${kind === 'SECONDS' ? realWrite(value) : jsonWrite(value)}`);

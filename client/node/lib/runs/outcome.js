@@ -108,6 +108,8 @@ function failureFrame(thrown, isLastTry = false) {
         frame.error = cut(errorText(thrown), ERROR_BYTES_MAX);
         if (thrown?.[ADVICE] !== undefined) {
             frame.retry = thrown[ADVICE];
+            if (frame.retry !== 'never' && typeof thrown.limit === 'string')
+                [frame.limit, isLastTry] = [thrown.limit, false];
             if (frame.retry === 'never' && thrown.constructor.name !== 'NoRetry')
                 frame.error_class = cut(String(thrown.constructor.name), ERROR_BYTES_MAX);
             if (isLastTry && frame.retry !== 'never')

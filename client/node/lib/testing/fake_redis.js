@@ -43,6 +43,8 @@ async function serverMake() {
     let isClosed = false;
     /** @type {import('../tasks/settings.js').Definition[]} */
     let declared = [];
+    /** @type {typeof registry.limits} */
+    let limits;
     /** @type {Call} */
     const call = (...words) => {
         if (isClosed)
@@ -51,6 +53,10 @@ async function serverMake() {
         if (all.length !== declared.length || all.some((one, i) => one !== declared[i])) {
             declared = all;
             call('DECLARE', ...all.flatMap(({name, defaults}) => [name, rulesOf(defaults)]));
+        }
+        if (limits !== registry.limits) {
+            limits = registry.limits;
+            call('LIMITS', ...Object.entries(limits).flatMap(([name, {words}]) => [name, words.join(' ')]));
         }
         const [why, reply] = JSON.parse(serve(words.map((word) =>
             `${String(word).replace(/[%\0\n]/g, encodeURIComponent)}\n`).join('')));

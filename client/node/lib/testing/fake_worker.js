@@ -3,7 +3,7 @@
 // and its frames become commands of testing/lua/worker.lua.
 'use strict';
 const {CAUSE_BYTES_MAX, OUTPUT_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
-const {idTime} = require('../base/ids.js');
+const {idTime, limitStored} = require('../base/ids.js');
 const {jsonRead, jsonWrite} = require('../base/json.js');
 const {timeWrite} = require('../base/time.js');
 const {warnOnce} = require('../base/warn.js');
@@ -188,6 +188,8 @@ class Held {
                 this.check();
         } else if (type === 'output') {
             this.#log(text);
+        } else if (type === 'spend') {
+            this.#call('SPEND', this.#name, limitStored(frame.limit), frame.cost);
         } else if (type === 'progress') {
             this.#call('PROGRESS', this.#name, this.#encode({progress: {percent, text}}));
         } else {
@@ -236,7 +238,8 @@ class Held {
                    given ? 'over' : frame.left ? 'next' : frame.workflow ? 'flow' : signal ? 'signal' : '',
                    type === 'timeout' ? this.#encode({error: frame.error, timeout: true})
                    : given ? this.#payloadWith(given)
-                   : state === undefined ? '' : this.#encode({state}));
+                   : state === undefined ? '' : this.#encode({state}),
+                   frame.limit ? limitStored(frame.limit) : '');
     }
 }
 

@@ -73,6 +73,8 @@ function helloFrame(isGuest) {
     return {type: 'hello', protocol: PROTOCOL, collect: true, functions,
             concurrent: concurrent.length === functions.length || concurrent,
             settings: Object.fromEntries(settings),
+            ...registry.limits && {limits: Object.fromEntries(
+                Object.entries(registry.limits).map(([name, one]) => [name, one.settings]))},
             ...!isGuest && process.env.STINT_URL && {url: process.env.STINT_URL},
             name: `node ${process.versions.node}`};
 }

@@ -4,6 +4,8 @@
 const {setMaxListeners} = require('node:events');
 
 const {Cancelled} = require('../base/errors.js');
+const {COST_MAX} = require('../base/generated.js');
+const {isLimit} = require('../base/ids.js');
 const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
@@ -163,6 +165,13 @@ class Run {
         this.#progress = progressFrame(percent, text);
         if (this.#timer === null)
             this.#progressSend();
+    }
+
+    spend(limit, cost) {
+        if (!isLimit(limit) || !Number.isInteger(cost) || cost < 0)
+            throw new RangeError('spend takes a limit and a whole number >= 0');
+        if (!this.#isOver)
+            this.#send({type: 'spend', limit, cost: Math.min(cost, COST_MAX)});
     }
 
     // Adds text to the run's output.

@@ -743,13 +743,13 @@ class Workflow {
     async #fail(name, took, err, rules, outlasted) {
         this.journal.check(); // the cancel may have caused the error
         const its = this.#tryOf(name, rules) ?? {number: 0, isLast: this.run.isLastAttempt};
-        const {error, error_class, retry} = failureFrame(err, rules.retries === undefined
+        const {error, error_class, retry, limit} = failureFrame(err, rules.retries === undefined
             ? isLastAsk(this.run.task, its.number, its.isLast) : its.isLast);
         const value = {error, error_class, cause: causeStored(err), ...outlasted && {outlasted}};
         const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
         const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';
         const detail = isLast ? ' never'
-            : this.journal.restartClock ? detailOf(this.run.task, rules, retry) : '';
+            : this.journal.restartClock ? (limit ? ' holds' : '') + detailOf(this.run.task, rules, retry) : '';
         const step = await this.journal.ask('fail', name, took + detail, jsonWrite(value));
         if (step.status === 'RETRYING')
             throw this.#retryOf(name, step, {error: err});

@@ -11,7 +11,8 @@ JSON_DEPTH_MAX = 64
 CRON_TEXT_LEN = 500
 DEPENDS_MAX = 1000
 TAGS_MAX = 16
-TASK_LIMITS_MAX = 3
+TASK_LIMITS_MAX = 4
+COST_MAX = 1000000000
 RESULT_BYTES_MAX = 262144
 OUTPUT_BYTES_MAX = 65536
 ERROR_BYTES_MAX = 1000
@@ -93,7 +94,7 @@ FIELDS = {
     'batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
     'after_batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
     'on_failure': Field('CHOICE', 'must be next or end', default='end', choices=('end', 'next'), rule='onward'),
-    'limits': Field('LIMITS', 'must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes', default=[]),
+    'limits': Field('LIMITS', 'must be an array of up to four limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes', default=[]),
     'unique': Field('UNIQUE', 'must be true, or 1 to 512 bytes of text', default=False, rule='unique'),
     'unique_for': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=0, rule='hold'),
     'on_duplicate': Field('CHOICE', 'must be keep, refuse or replace', default='keep', choices=('keep', 'refuse', 'replace'), rule='dup'),
@@ -101,21 +102,22 @@ FIELDS = {
     'detached': Field('FLAG', 'must be true or false', default=False, rule='detached'),
     'context': Field('OBJECT', 'must be a JSON object'),
     'failed_ttl': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=1209600, rule='fttl', is_as_given=True),
+    'costs': Field('COSTS', 'must give up to four limits each a whole number from 0 to 1000000000'),
 }
 # The defaults that differ for a task with a cronline.
 CRONLINE_DEFAULTS = {'repeats': 0, 'on_failure': 'next'}
 # Options that need one of some others, and the message if all are missing.
 NEEDS = {'timezone': (('cronline',), 'has no meaning without a cronline'), 'on_dependency': (('depends_on', 'after_batch'), 'has no meaning without depends_on or after_batch')}
 # The options that the stored JSON has after the arguments, in their order.
-STORED = ('task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 'limits', 'traceparent', 'durability', 'sync_output', 'caller', 'after_batch', 'batch')
+STORED = ('task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 'limits', 'traceparent', 'durability', 'sync_output', 'caller', 'costs', 'after_batch', 'batch')
 # Those of them that the script queue_task is told, and under which key.
-ANNOUNCED = {'cronline': 'cron', 'caller': 'caller', 'limits': 'limit', 'after_batch': 'behind', 'batch': 'batch'}
+ANNOUNCED = {'cronline': 'cron', 'caller': 'caller', 'costs': 'cost', 'limits': 'limit', 'after_batch': 'behind', 'batch': 'batch'}
 # The options that a task has from its function, unless it names them.
-INHERITED = ('period', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'result_ttl', 'discard_results', 'max_crashes', 'limits', 'unique', 'unique_for', 'on_duplicate', 'failed_ttl')
+INHERITED = ('period', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'result_ttl', 'discard_results', 'max_crashes', 'limits', 'unique', 'unique_for', 'on_duplicate', 'failed_ttl', 'costs')
 # The rules by which a task says that it names a default that is not stored.
 DECLINED = {'discard_results': 'retain', 'limits': 'unbound', 'unique': 'plural', 'unique_for': 'plural'}
 # The options that a status shows after its own fields.
-SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl')
+SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl', 'costs')
 # The counts of a status, and their keys in a state record.
 COUNTS = {'times_run': 'run', 'times_failed': 'failed'}
 # Pairs of schema/synonyms.toml: " other=own ", without underscores.

@@ -24,8 +24,8 @@ from .._control.declaring import Declared
 from .._control.events import Events
 from .._control.fleet import backlog_read
 from .._control.graph import graph_read
-from .._control.limits import (Limits, breakers_read, call_parts, limit_set,
-                               limit_words, limits_list)
+from .._control.limits import (Limits, Setting, breakers_read, call_parts,
+                               limit_set, limit_words, limits_list)
 from .._control.schedules import schedules_read
 from .._control.state_and_signals import signal_encode
 from .._control.status import steps_read
@@ -509,17 +509,19 @@ class Client:
 
     # ---- Limits -------------------------------------------------------------
 
-    def set_limit(self, limit: str, *, running: int | None = None,
-                  rate: int | None = None, per: float | None = None,
-                  burst: int | None = None, waiting: int | None = None,
+    def set_limit(self, limit: str, *, running: Setting = None,
+                  rate: Setting = None, per: float | None = None,
+                  burst: Setting = None, waiting: Setting = None,
+                  weight: Setting = None, hold: float | None = None,
                   group: str = "main") -> None:
         """Sets the limit NAME or NAME/KEY, as `stint limit` does. At most
-        `running` tasks run at once, `rate` start within `per` seconds, `burst`
-        of those start at once, and `waiting` wait. None keeps a setting, and 0
-        means no restriction."""
+        `running` tasks run at once, and `waiting` wait. Those that start within
+        `per` seconds cost at most `rate`, and `burst` of that starts at once. A
+        key gets `weight` turns for one. No task starts in the next `hold`
+        seconds. None keeps a setting, "none" lifts it, and 0 allows nothing."""
         limit_set(self._link, group, limit, limit_words(
             {"running": running, "rate": rate, "per": per, "burst": burst,
-             "waiting": waiting}))
+             "waiting": waiting, "weight": weight, "hold": hold}))
 
     def delete_limit(self, limit: str, *, group: str = "main") -> None:
         """Removes all settings of the limit, which then lets all tasks

@@ -39,7 +39,7 @@ CALLS: dict[str, dict[str, str]] = {
     "keep_events": {"keep": "value", "group": "value"},
     "set_limit": {"limit": "value", "running": "value", "rate": "value",
         "per": "seconds", "burst": "value", "waiting": "value",
-        "group": "value"},
+        "weight": "value", "hold": "seconds", "group": "value"},
     "delete_limit": {"limit": "value", "group": "value"},
     "pause_limit": {"limit": "value", "group": "value"},
     "resume_limit": {"limit": "value", "group": "value"},

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Literal, Union
 
 from .._base.errors import Error
 from .._base.ids import part_name
@@ -15,21 +15,29 @@ from .._connection.verbs import Verb
 
 Limits = list[dict[str, Any]]
 
-VALUES = ("running", "rate", "per", "burst", "waiting")
+VALUES = ("running", "rate", "per", "burst", "waiting", "weight")
+#: A number, or "none" to lift the restriction.
+Setting = Union[int, Literal["none"], None]
 
 
-def limit_words(values: Mapping[str, float | None]) -> list[str]:
+def limit_words(values: Mapping[str, Any]) -> list[str]:
     """Returns the values that are given, as set_limit.lua takes them."""
     words = []
     for name, value in values.items():
         if value is None:
             continue
-        is_time = name == "per"
+        is_time = name in ("per", "hold")
+        if value == "none" and not is_time:
+            words += [name, "0"]
+            continue
         if type(value) not in (int, float) or not 0 <= value < math.inf or (
                 value % 1 and not is_time):
             raise Error("%s must be a %snumber >= 0"
                         % (name, "" if is_time else "whole "), "INVALID")
-        words += [name, "%d" % (value * 1000 + 0.5 if is_time else value)]
+        # To the script, 0 means no restriction.
+        is_zero = value == 0 and name in ("running", "rate", "waiting", "weight")
+        words += [name, "zero" if is_zero
+                  else "%d" % (value * 1000 + 0.5 if is_time else value)]
     if not words:
         raise Error("pass at least one of " + ", ".join(VALUES), "INVALID")
     return words
@@ -46,7 +54,8 @@ def limit_set(link: Link, group: str, limit: str, words: list[str]) -> None:
 def _row(limit: str, text: str, *counts: str) -> dict[str, Any]:
     row: dict[str, Any] = {"limit": limit, **dict.fromkeys(VALUES)}
     for name, value in (pair.split("=") for pair in text.split()):
-        row[name] = int(value) / 1000 if name == "per" else int(value)
+        row[name] = (int(value) / 1000 if name in ("per", "held")
+                     else 0 if value == "zero" else int(value) or "none")
     if "paused" in row:
         row["paused"] = True
     slots, running, waiting, started = map(int, counts)

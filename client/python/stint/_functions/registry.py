@@ -81,6 +81,8 @@ class Registry:
     def __init__(self) -> None:
         #: By the function's name, as it is queued.
         self.handlers: dict[str, Handler] = {}
+        #: The settings of each limit that the application declares.
+        self.limits: dict[str, dict[str, Any]] = {}
         #: None until the application has chosen.
         self.names: Names | None = None
         #: What each module has chosen while it was imported.

@@ -112,7 +112,7 @@ class Options(TypedDict, total=False):
     `end`, or `next` with a cronline."""
     limits: list[str] | tuple[str, ...] | None
     """The task waits until each of these limits has room for it. A task can
-    name up to three; see `stint limit --help`."""
+    name up to four; see `stint limit --help`."""
     unique: bool | str | int | UUID | None
     """While the task owns this key, no other task with the same key is queued
     in its group. If you name no key, Stint makes one of the function and its
@@ -136,3 +136,6 @@ class Options(TypedDict, total=False):
     """How many seconds the task is kept after it has failed. Without this
     option, it is kept for 14 days, or for its `result_ttl` if that is longer.
     Default: 1209600."""
+    costs: dict[str, int] | None
+    """What the task costs at the rates of its limits, such as the tokens of a
+    request. Default: 1 at each limit."""

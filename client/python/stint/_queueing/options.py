@@ -15,7 +15,7 @@ from typing import Any
 from .._base import json as _json
 from .._base.errors import Refused, cut, unknown_name
 from .._base.generated import (DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX,
-                               TASK_LIMITS_MAX, WORD_BYTES_MAX)
+                               COST_MAX, TASK_LIMITS_MAX, WORD_BYTES_MAX)
 from .._base.ids import FUNCTION, GROUP, id_text, is_key, is_limit
 from .._base.time import (EPOCH, TIME_MS_MAX, date_read, time_is_out, time_read,
                           time_write)
@@ -233,6 +233,13 @@ def _unique(v: Any, *_: float) -> bool | str:
     return v if isinstance(v, bool) else str(v)
 
 
+def _costs(v: Any, *_: float) -> dict[str, int] | None:
+    if not isinstance(v, dict) or len(v) > TASK_LIMITS_MAX or not all(
+            type(n) is int and 0 <= n <= COST_MAX for n in v.values()):
+        raise Wrong
+    return {_limit(name, 0, 0): n for name, n in v.items()} or None
+
+
 def _durability(v: Any, *_: float) -> int | str:
     """Returns 1 to 3, or replicas=N."""
     text = str(v) if type(v) is int else v
@@ -248,7 +255,7 @@ _READERS: dict[str, _Reader] = {
     "IDS": _list(_id("(%s/)?%s" % (GROUP.pattern, _ID)), DEPENDS_MAX),
     "CRON": _cronline, "ZONE": _zone, "DURABILITY": _durability,
     "TAGS": _list(_matching("[A-Za-z0-9_.:/-]{1,64}"), TAGS_MAX),
-    "LIMITS": _list(_limit, TASK_LIMITS_MAX),
+    "LIMITS": _list(_limit, TASK_LIMITS_MAX), "COSTS": _costs,
     "BATCH": _matching("[A-Za-z0-9_.:-]{1,64}"),
     "CALLER": _matching("[A-Za-z0-9_.-]{1,128}(~[0-9]{1,3})?/"
                         "[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}([.][0-9]{1,7})?"),

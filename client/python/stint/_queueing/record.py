@@ -33,7 +33,8 @@ _SIMPLE = frozenset((
     "result_ttl", "failed_ttl", "discard_results", "max_crashes", "sync_output",
     "tags", "on_failure"))
 # With these, it still takes one call, which it may share with other tasks.
-_SHARED = _SIMPLE | {"id", "limits", "unique", "unique_for", "on_duplicate"}
+_SHARED = _SIMPLE | {"id", "limits", "costs", "unique", "unique_for",
+                     "on_duplicate"}
 _OWN = ("args", "vars", "traceparent", "context")  # differ from task to task
 # A batch has to stay the last member: see batch_of in lua/base/payloads.lua.
 _BATCH_AT = STORED.index("batch")
@@ -93,8 +94,10 @@ def rules_write(f: Options) -> str:
         if field.rule and (value != field.default or field.is_as_given):
             rules.append("%s=%s" % (field.rule, _rule_value(field, value)))
     for name in ANNOUNCED:
-        if name in f:
+        if f.get(name):
             values = (map(ids.limit_stored, f[name]) if name == "limits"
+                      else ["%s:%d" % (ids.limit_stored(limit), n)
+                            for limit, n in f[name].items()] if name == "costs"
                       else [f[name]])
             rules += ["%s=%s" % (ANNOUNCED[name], value) for value in values]
     rules += [rule + "=1" for name, rule in DECLINED.items()

@@ -121,6 +121,8 @@ def failed(e: BaseException, retry_on: Errors | None = None,
         out["timeout"] = True
     if isinstance(e, Retry):
         out["retry"] = e.after or "now"
+        if e.limit:
+            out["limit"], is_last_try = e.limit, False
         if is_last_try:
             out["error"] = clean("retry_failed leaves no try for this Retry: "
                                  + out["error"], ERROR_BYTES_MAX)

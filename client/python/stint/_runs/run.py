@@ -18,6 +18,8 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, NoReturn, SupportsFloat, overload
 
 from .._base.errors import Error
+from .._base.generated import COST_MAX
+from .._base.ids import is_limit
 from .._base.own_threads import to_own_thread
 from .._control.state_and_signals import state_copy
 from .._functions.untyped_values import without_models
@@ -46,11 +48,17 @@ class Retry(Exception):
     seconds, or at once. A task that has retry_failed gets no more retries than
     that allows. Any other task is retried up to 20 times in a row."""
 
-    def __init__(self, text: str = "", *, after: float = 0) -> None:
+    def __init__(self, text: str = "", *, after: float = 0,
+                 limit: str | None = None) -> None:
+        if limit is not None and not is_limit(limit):
+            raise ValueError("limit must be NAME or NAME/KEY")
         if not (after >= 0 and math.isfinite(after)):
             raise ValueError("after must be a number of seconds >= 0")
         super().__init__(text or "asked for another try")
         self.after = after
+        #: No task of this limit starts for `after` seconds, and the run costs
+        #: no attempt.
+        self.limit = limit
 
 
 class NoRetry(Exception):
@@ -343,6 +351,15 @@ class Run:
             return not (self.is_cancelled() or self._is_over)
         with self._flow.turn_kept() if self._flow else contextlib.nullcontext():
             return await to_own_thread(self._save, frame)
+
+    def spend(self, limit: str, cost: int) -> None:
+        """Says what the run has really cost at the rate of one of its limits.
+        The calls of one run add up, and their sum replaces the task's `costs`
+        when the run ends."""
+        if not is_limit(limit) or type(cost) is not int or cost < 0:
+            raise ValueError("spend takes a limit and a whole number >= 0")
+        self._send(self, {"type": "spend", "limit": limit,
+                          "cost": min(cost, COST_MAX)})
 
     def log(self, text: str) -> None:
         """Adds a line to the run's output. If the task has `sync_output`,

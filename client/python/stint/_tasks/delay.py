@@ -95,7 +95,7 @@ class Call(Generic[P, R]):
                               watch := Watch(link) if is_awaited else None)
         if form is None and not (self._has_default_key or t.has_additions):
             self._prepared = t.form, {
-                name: value.copy() if isinstance(value, list) else value
+                name: value.copy() if isinstance(value, (list, dict)) else value
                 for name, value in options.items()}, named
         return t.duplicate[1] if t.duplicate else t.id, (
             watch if t.watch else None)

@@ -11,7 +11,8 @@ from typing import Any
 
 from .._base.errors import Error
 from .._connection.scripts import Library
-from .._functions.registry import Handler, handlers
+from .._control.limits import limit_words
+from .._functions.registry import Handler, handlers, registry
 from .._queueing import cron, inheritance
 
 
@@ -47,6 +48,7 @@ class Server:
         path = Path(library.path)
         self._lock = threading.Lock()
         self._declared: dict[str, Handler] = {}
+        self._limits: dict[str, dict[str, Any]] = {}
         self._serve = lupa.LuaRuntime(encoding=None).execute(
             path.with_name("testing.lua").read_bytes(), path.read_bytes(),
             _sha1hex, _cron_next)
@@ -57,6 +59,11 @@ class Server:
             self.call("DECLARE", *(
                 word for name, handler in self._declared.items()
                 for word in (name, inheritance.rules_of(handler.defaults))))
+        if self._limits != registry.limits:
+            self._limits = dict(registry.limits)
+            self.call("LIMITS", *(
+                word for name, given in self._limits.items() for word in (
+                    name, " ".join(limit_words(given)) if given else "")))
         with self._lock:
             text = self._serve(b"".join(map(_line, words)))
         why, reply = json.loads(text.decode("utf-8", "replace"))

@@ -11,7 +11,7 @@ from typing import Any
 
 from .._base import json as _json
 from .._base.generated import CAUSE_BYTES_MAX, OUTPUT_BYTES_MAX, TEN_YEARS_S
-from .._base.ids import id_time
+from .._base.ids import id_time, limit_stored
 from .._base.time import time_write
 from .._control.status import State, _object
 from .._functions.registry import handlers
@@ -131,6 +131,9 @@ class Held:
             self._server.call("PROGRESS", self._name, self._encode(progress={
                 "percent": frame.get("percent"),
                 "text": frame.get("text", "")}))
+        elif frame["type"] == "spend":
+            self._server.call("SPEND", self._name, limit_stored(frame["limit"]),
+                              frame["cost"])
         elif frame["type"] == "save":
             self._server.call("SAVE", self._name,
                               self._encode(state=frame["state"]))
@@ -268,4 +271,5 @@ class Held:
             frame.get("error", ""), frame.get("retry", frame.get("after", "")),
             "over" if "start_over" in frame else "next" if frame.get("left")
             else "flow" if frame.get("workflow")
-            else "signal" if frame.get("signal") else "", state)
+            else "signal" if frame.get("signal") else "", state,
+            limit_stored(frame["limit"]) if "limit" in frame else "")

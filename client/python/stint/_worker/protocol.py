@@ -640,6 +640,7 @@ class Session:
             "threaded": [name for name in self._overlapping
                          if not handlers[name].is_async],
             **({"url": url} if url else {}),
+            **({"limits": registry.limits} if registry.limits else {}),
             "settings": {name: dict(h.settings, source=_checksum(h.origin.file))
                          for name, h in handlers.items()}}))
 

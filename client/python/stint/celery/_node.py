@@ -264,12 +264,13 @@ class Node:
                                                 group=group)
 
     def _declare_rates(self) -> None:
-        """A rate that has left the code must not hold the tasks that wait."""
+        """A rate that has left the code, or that this worker has disabled, must
+        not hold the tasks that wait."""
         existing = {row["limit"] for group in self.groups[:-1]
                     for row in self.broker.client.limits(group=group)}
         for name, one in self.app.tasks.items():
             rate_limit = _sending.rate_limit_of(one)
-            if rate_limit or _names.limit_of(name) in existing:
+            if one.rate_limit or _names.limit_of(name) in existing:
                 self.set_rate(name, rate_limit or 0)
 
     def declare(self) -> None:

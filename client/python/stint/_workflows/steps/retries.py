@@ -72,6 +72,7 @@ def detail_of(run: Run, rules: Rules, error: Exception) -> str:
     """Returns the detail of a failure. A Retry chooses the delay."""
     if isinstance(error, Retry):
         has_none = rules.retries is None and "retry_failed" not in run.task
-        return _detail(ASKED_RETRIES_MAX if has_none else rules.retries,
-                       _ms(min(error.after, TEN_YEARS_S)), 1, 0)
+        return (" holds" if error.limit else "") + _detail(
+            ASKED_RETRIES_MAX if has_none else rules.retries,
+            _ms(min(error.after, TEN_YEARS_S)), 1, 0)
     return rules.detail

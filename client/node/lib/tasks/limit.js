@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: MIT
+// Notes the limits that an application declares beside its tasks.
+'use strict';
+const {StintError} = require('../base/errors.js');
+const {isLimit} = require('../base/ids.js');
+const {limitWords, VALUES} = require('../control/limits.js');
+const {registry} = require('../functions/registry.js');
+
+/** @param {string} name @param {Record<string, any>} given */
+function limit(name, given = {}) {
+    const settings = Object.fromEntries(Object.entries(given).filter(([, value]) => value != null));
+    if (!isLimit(name))
+        throw new StintError('INVALID', 'a limit is NAME or NAME/KEY');
+    if (Object.keys(given).some((key) => !VALUES.includes(key)))
+        throw new StintError('INVALID', `the settings of a limit are ${VALUES.join(', ')}`);
+    if (settings.rate > 0 && !settings.per)
+        throw new StintError('INVALID', 'a rate needs its period: set per, too');
+    const words = Object.keys(settings).length > 0 ? limitWords(settings) : [];
+    registry.limits = {...registry.limits, [name]: {settings, words}};
+}
+
+module.exports = {limit};

@@ -1,0 +1,60 @@
+-- declare_limits: sets the limits that stand in a worker's code or configuration. The hash
+-- :declared_limits has the last declaration of each. The same declaration changes nothing, so what
+-- an operator has set outlasts a restart. Another one replaces all settings but the pause.
+--
+-- begin generated: call
+-- FLAGS: allow-oom
+-- Arguments: [<limit> <settings>]...
+--   ARGV[3] limit     `NAME` or `NAME/KEY`. A call has up to 20. After `*`, limits without
+--                     settings restrict nothing, as in the testing mode.
+--   ARGV[4] settings  Settings and their values as `set_limit` takes them, with blanks between
+--                     them.
+-- Reply: <now_us>
+-- Refuses: INVALID
+-- end generated: call
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local texts = require 'base.texts'
+local writer = require 'base.writer'
+local line_fence = require 'task.line_fence'
+local hooks = require 'features.hooks'
+local limit_settings = require 'features.limit_settings'
+local limits = require 'features.limits'
+
+local CALL_MAX = 20 -- limits in one call
+
+return function(KEYS, ARGV)
+    local base = KEYS[1]
+    local now, now_us = protocol.enter(ARGV, base)
+    if #ARGV % 2 ~= 0 or #ARGV > 2 + 2 * CALL_MAX then
+        return redis.error_reply('INVALID pass up to ' .. num(CALL_MAX) .. ' limits and settings')
+    elseif (redis.call('GET', base .. keys.PARTS) or '1') ~= '1' then
+        return {num(now_us)} -- No task of such a group has a limit.
+    end
+    local w, has_changed = hooks.writer(base, 'declare_limits'), false
+    for i = 3, #ARGV, 2 do
+        local name, words = texts.limit_stored(ARGV[i]), {}
+        for word in string.gmatch(ARGV[i + 1], '%S+') do
+            words[#words + 1] = word
+        end
+        local values, refusal = limit_settings.apply({}, words)
+        if not (name or ARGV[i] == '*') or not values then
+            return refusal or redis.error_reply('INVALID a limit is NAME or NAME/KEY')
+        end
+        local text = limits.write_values(values)
+        if not name then
+            limits.make_known(w, '*')
+        elseif text ~= redis.call('HGET', base .. keys.DECLARED_LIMITS, name) then
+            values.paused = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name)).paused
+            writer.put(w, 'HSET', base .. keys.DECLARED_LIMITS, name, text)
+            limit_settings.store(w, name, values)
+            has_changed = true
+        end
+    end
+    writer.flush(w, now)
+    if has_changed then
+        line_fence.put_up(w)
+    end
+    return {num(now_us)}
+end
