@@ -10,14 +10,18 @@
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
+local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local failures = require 'task.failures'
+local outcomes = require 'task.outcomes'
 local retention = require 'task.retention'
 local walk = require 'task.walk'
+local tags = require 'features.tags'
 local filter = require 'finding.filter'
+local shortcuts = require 'finding.shortcuts'
 
 local find, format, gmatch, match, sub = string.find, string.format, string.gmatch, string.match, string.sub
 
@@ -29,7 +33,9 @@ local SCAN_STEP = 100 -- entries
 
 -- The kinds of sets, in the order in which they are searched. A row has the name of the set and the
 -- statuses of its tasks. If there is one such set for each worker, level or line (task/walk.lua), a
--- third value says which of the three.
+-- third value says which of the three. Two sets hold all tasks that wait for one limit
+-- (features/limits.lua). They stand in for all lines if the filter names a limit with its key, so the
+-- search need not go through the lines of a million other keys.
 local KINDS = {
     {keys.RUNNING_OF, 'RUNNING', 'worker'},
     {keys.CASTING, 'RUNNING'},
@@ -41,21 +47,25 @@ local KINDS = {
     {keys.BROADCAST, 'QUEUED'},
     {keys.HELD, 'QUEUED'},
     {keys.LINE_OF, 'QUEUED', 'line'},
+    {keys.NAMING_OF, 'QUEUED', of_limit = true},
+    {keys.LINE_OF, 'QUEUED', of_limit = true},
     {keys.FINISHED, 'COMPLETED FAILED TIMEOUT STOPPED EXPIRED'},
 }
 
 -- For the values of the filter waits_for, the sets that hold such tasks.
 local WAITS_IN = {
-    limit = {[keys.LINE_OF] = true}, parent = {[keys.WAITING] = true, [keys.HELD] = true},
+    limit = {[keys.LINE_OF] = true, [keys.NAMING_OF] = true},
+    parent = {[keys.WAITING] = true, [keys.HELD] = true},
     breaker = {[keys.QUEUED_OF] = true}, ['function'] = {[keys.QUEUED_OF] = true},
     worker = {[keys.QUEUED_OF] = true, [keys.SUSPECTS] = true, [keys.QUEUED] = true,
               [keys.BROADCAST] = true},
 }
 
--- A cursor is "KIND,WORD,AT,ID". KIND is an index into KINDS, or RECORDED for the scan of all
--- records. WORD is the worker, level or line. AT is a score, or the cursor of a scan.
+-- A cursor is "KIND,WORD,AT,ID". KIND is an index into KINDS, RECORDED for the scan of all
+-- records, or TAGGED for the index of tags. WORD is the worker, level or line, or `any` for the tasks
+-- with the tag ANY. AT is a score, or the cursor of a scan.
 local CURSOR = '^(%d+),([^,]*),([^,]*),([^,]*)$'
-local FIRST_QUEUED, FINISHED, RECORDED = 4, 11, 12
+local FIRST_QUEUED, NAMING, FINISHED, RECORDED, TAGGED = 4, 11, 13, 14, 15
 
 local candidates = {}
 
@@ -96,14 +106,18 @@ local function row_of(call, id, record, task, score)
     local row = {id = id, record = record, task = task, score = score, after = '',
                  outcome = read_outcome(call.base, call.f, id, record)}
     call.bytes = call.bytes + #row.outcome
+    if call.f.failing then -- The caller groups tasks by their errors, and shows no traceback.
+        row.outcome = outcomes.brief(row.outcome)
+    end
     return (not call.f.is_doubtful or filter.may_fit_texts(call.f, row)) and row or nil
 end
 
 -- Returns the ids whose records fit, their records, and the index of each in `ids`.
-local function sift(call, ids, scores, texts)
+local function sift(call, s, ids, scores, texts)
     local f, fitting, states, indexes = call.f, {}, {}, {}
     for i, record in ipairs(texts or reads.fetch(call.base .. keys.STATE, ids)) do
-        if not (record and call.pass == 'fresh')
+        -- A task that has got its slots may still be named at a limit, but stands in another set.
+        if not (record and (call.pass == 'fresh' or s.kind == NAMING and find(record, ' slot=', 1, true)))
             and filter.fits_record(f, ids[i], record, scores[i], call.now) then
             local n = #fitting + 1
             fitting[n], states[n], indexes[n] = ids[i], record, i
@@ -116,7 +130,7 @@ end
 -- are done. Pass the `scores` of a sorted set, or else the cursor `at` of the scan that found them.
 -- Pass their records as `texts` if you have them.
 local function look_at_tasks(call, s, ids, scores, at, texts)
-    local fitting, states, indexes = sift(call, ids, scores, texts)
+    local fitting, states, indexes = sift(call, s, ids, scores, texts)
     local key, n = call.base .. keys.TASK, #fitting
     if call.has_large and n > 0 then
         n = reads.fitting(key, fitting, 1, bounds.ROOM)
@@ -142,7 +156,7 @@ end
 
 -- Returns true if the scores of the set are the times at which its tasks are due.
 local function is_by_due_time(s)
-    return s.kind >= FIRST_QUEUED and s.kind < FINISHED
+    return s.kind >= FIRST_QUEUED and s.kind < FINISHED and s.kind ~= NAMING
 end
 
 -- Returns the rank at which the search of a sorted set goes on. The cursor says that the last task
@@ -150,7 +164,7 @@ end
 -- tasks come in reverse order.
 local function first_rank(f, s, at, id)
     if s.kind == FINISHED then
-        return at ~= '' and redis.call('ZCARD', s.key) - ranges.rank_of(s.key, at, id) or 0
+        return at ~= '' and redis.call('ZCARD', s.key) - ranges.rank_of(s.key, s.is_index and format('%.17g', at - DAY) or at, id) or 0
     elseif at ~= '' then
         local rank, is_there = ranges.rank_of(s.key, at, id)
         return rank + (is_there and 1 or 0)
@@ -164,6 +178,9 @@ end
 local function is_past_times(f, s, score)
     if s.kind ~= FINISHED then
         return f['until'] and is_by_due_time(s) and math.floor(score) > f['until']
+    end
+    if s.is_index then
+        return f.from and score < f.from
     end
     return f.from and score >= tonumber(retention.HELD_BORDER) and retention.usual(score) < f.from
         and (score >= tonumber(retention.BORDER) and retention.BORDER or retention.HELD_BORDER)
@@ -181,7 +198,7 @@ local function entries(f, s, at, id, n)
             return ids, scores, past ~= true and redis.call('ZCOUNT', s.key, '-inf', format('(%s', past)) > 0
                 and format('%s%s,', s.head, past) or nil
         end
-        ids[#ids + 1], scores[#scores + 1] = found[i], found[i + 1]
+        ids[#ids + 1], scores[#scores + 1] = found[i], s.is_index and num(found[i + 1] + DAY) or found[i + 1]
     end
     return ids, scores, #ids == n and format('%s%s,%s', s.head, scores[n], ids[n]) or nil
 end
@@ -241,9 +258,31 @@ local function search_records(call, step_end, at, last_id)
     return next_at == '0' and '' or format('%d,,%s,', RECORDED, next_at)
 end
 
--- Returns the key of the sorted set in which a search finds the ended tasks.
-local function ended_key(base)
-    return base .. keys.FINISHED
+-- Searches one page of the index of tags, and returns the next cursor.
+local function search_tagged(call, word, last)
+    local ids, has_more = shortcuts.tagged(call.base, word == 'any' and tags.ANY or call.f.tag or '', last, call.left)
+    local texts, scores = reads.fetch(call.base .. keys.STATE, ids), {}
+    for i, id in ipairs(ids) do
+        scores[i] = not texts[i] and redis.call('ZSCORE', call.base .. keys.QUEUED, id) or '0'
+    end
+    local s = {kind = TAGGED, head = format('%d,%s,', TAGGED, word)}
+    local n = look_at_tasks(call, s, ids, scores, '', texts)
+    call.left = call.left - n
+    if n < #ids or has_more then
+        return format('%s,%s', s.head, ids[n])
+    elseif word == 'any' then
+        return ''
+    end
+    return call.left > 0 and search_tagged(call, 'any', '') or format('%d,any,,', TAGGED)
+end
+
+-- Returns the sorted set in which a search finds the ended tasks. The index of failed tasks has the
+-- times of their ends. Cursors add a day to these, as the usual scores of keys.FINISHED do. So a cursor
+-- holds in both sets, and parts that use different ones can be merged.
+local function ended_set(base, f, is_index)
+    is_index = is_index or shortcuts.by_failures(base, f)
+    return {kind = FINISHED, key = base .. (is_index and keys.FAILED or keys.FINISHED), is_index = is_index,
+            head = format('%d,,', FINISHED)}
 end
 
 -- Returns true if the sets of that row of KINDS may hold tasks that fit.
@@ -260,21 +299,18 @@ local function is_wanted(call, row)
     return false
 end
 
--- Returns the plan (task/walk.lua) of the sets that remain to be searched. Two sets hold all tasks
--- that wait for one limit (features/limits.lua). They stand in for the first two kinds, so the
--- search need not go through the lines of a million other keys.
+-- Returns the plan (task/walk.lua) of the sets that remain to be searched.
 local function plan_places(call, first_kind)
     local f, places = call.f, {base = call.base, n = 0}
-    local limit = f.waits_for == 'limit' and find(f.limit_key or '', '/', 1, true) and f.limit_key
+    local limit = find(f.limit_key or '', '/', 1, true) and f.limit_key
     if f.retries then
         walk.add_places(places, keys.RETRIES)
         places[1].kind = FIRST_QUEUED
         return places
     end
-    local kinds = limit and {{keys.NAMING_OF .. limit}, {keys.LINE_OF .. limit}} or KINDS
-    for kind, row in ipairs(kinds) do
-        if kind >= first_kind and (limit or is_wanted(call, row)) then
-            walk.add_places(places, row[1], row[3])
+    for kind, row in ipairs(KINDS) do
+        if kind >= first_kind and is_wanted(call, row) and (limit and row[3] ~= 'line' or not (limit or row.of_limit)) then
+            walk.add_places(places, row.of_limit and format('%s%s', row[1], limit) or row[1], row[3])
             places[#places].kind = kind
         end
     end
@@ -291,8 +327,8 @@ local function search_sets(call, first_kind, word, at, id)
     end
     for number = first, places.n do
         local name, row = walk.place_name(places, number)
-        local s = {kind = row.kind, key = row.kind == FINISHED and ended_key(call.base) or call.base .. name,
-                   head = format('%d,%s,', row.kind, sub(name, #row.name + 1))}
+        local s = row.kind == FINISHED and ended_set(call.base, call.f, call.pass == 'failed')
+            or {kind = row.kind, key = call.base .. name, head = format('%d,%s,', row.kind, sub(name, #row.name + 1))}
         if call.left <= 0 or number - first == PROBES or call.bytes > bounds.ROOM then
             return format('%s,', s.head)
         end
@@ -321,13 +357,22 @@ function candidates.page(base, f, now, cursor, count, pass)
     local call = {base = base, f = f, now = now, pass = pass, rows = {}, left = count, bytes = 0,
                   has_large = reads.has_large(base)}
     local kind, word, at, id = match(cursor, CURSOR)
-    local after = pass == 'records' and search_records(call, word, at or '0', id)
+    local is_tagged = pass == 'tagged' or tonumber(kind or 0) == TAGGED
+        or not pass and cursor == '' and shortcuts.by_tag(base, f)
+    local after = is_tagged and search_tagged(call, word or '', id or '')
+        or pass == 'records' and search_records(call, word, at or '0', id)
         or search_sets(call, tonumber(kind or '0'), word, at, id)
     return call.rows, after, count - call.left, call.bytes
 end
 
 -- Returns the passes that together miss no task that fits all the time. A task may come twice.
-function candidates.passes(_, f)
+function candidates.passes(base, f)
+    if shortcuts.by_tag(base, f) then
+        return {'tagged'}
+    elseif f.status and not (f.status.QUEUED or f.status.ASSIGNED or f.status.RUNNING)
+        and shortcuts.by_failures(base, f) then
+        return {'failed'} -- A task keeps its place in that index for as long as it has failed.
+    end
     local may_be_fresh = (not f.status or f.status.QUEUED) and not (f.scheduled or f.limit_key or f.error)
     return may_be_fresh and {'fresh', 'records'} or {'records'}
 end
@@ -368,15 +413,14 @@ end
 
 -- Returns how many ended tasks come before such a cursor.
 function candidates.ended_before(base, f, cursor)
-    return first_rank(f, {kind = FINISHED, key = ended_key(base)}, candidates.ended_place(cursor))
+    return first_rank(f, ended_set(base, f), candidates.ended_place(cursor))
 end
 
 -- Looks ahead from such a cursor. Returns the score of the next ended task or nil, and the cursor
 -- after up to n of them. That cursor is nil if no more follow.
 function candidates.ended_ahead(base, f, cursor, n)
-    local s = {kind = FINISHED, key = ended_key(base), head = format('%d,,', FINISHED)}
     local at, id = candidates.ended_place(cursor)
-    local _, scores, after = entries(f, s, at, id, n)
+    local _, scores, after = entries(f, ended_set(base, f), at, id, n)
     return scores[1] or after and candidates.ended_place(after), after
 end
 

@@ -1,5 +1,6 @@
 -- The procedure (base/procedure.lua) that lists the tasks that fit a filter. The tasks that have not
--- ended come first, part by part. The ended tasks of all parts follow, the newest first.
+-- ended come first, part by part. The ended tasks of all parts follow, the newest first. With a
+-- tag, each part gives all of its tasks in turn, because the index of tags sorts them by id.
 --
 -- A *position* is "PART,CURSOR". A search can go on from any position, so users get it as their
 -- cursor. The filter `id` means the tasks with that id, or if there is none, the beginning of ids.
@@ -42,7 +43,7 @@ end
 
 local function walk_step(p, f, parts)
     local s, rows, scanned = p.state, {}, 0
-    local merges = #parts > 1 and not f.by_part and filter.narrow({status = f.status}, ENDED)
+    local merges = #parts > 1 and not (f.by_part or f.tag) and filter.narrow({status = f.status}, ENDED)
     local part = not (merges and candidates.ended_place(s.cursor)) and scope.from(parts, s.part)
     if part and merges and not filter.narrow(f, LIVE) then
         part = nil

@@ -1,0 +1,59 @@
+-- Decides whether an index spares a search or an action the walk through all tasks of a part.
+-- finding/candidates.lua then takes its candidates from that index.
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local ranges = require 'base.ranges'
+local indexes = require 'features.indexes'
+local tags = require 'features.tags'
+
+local FEW = 1000 -- So many tasks are quickly searched without an index.
+
+local shortcuts = {}
+
+-- Returns true if the index of failed tasks has all ended tasks that fit the filter.
+function shortcuts.by_failures(base, f)
+    local status = f.status
+    return (f.failed or status and not (status.COMPLETED or status.STOPPED or status.EXPIRED))
+        and indexes.is_complete(base) or false
+end
+
+local function count_tagged(base, tag)
+    local score = tags.score_of(tag)
+    return redis.call('ZCOUNT', base .. keys.TAGS, score, score)
+end
+
+-- Returns true if the index of tags has all tasks that fit the filter, and has fewer candidates than
+-- the sets of the filter's statuses.
+function shortcuts.by_tag(base, f)
+    local total = f.tag and not f.retries and redis.call('HLEN', base .. keys.TASK) or 0
+    if total <= FEW or not indexes.is_complete(base) then
+        return false
+    end
+    local status, ended = f.status, redis.call('ZCARD', base .. keys.FINISHED)
+    local others = (not status or status.QUEUED) and total - ended or 0
+    if not status or status.COMPLETED or status.STOPPED or status.EXPIRED and not f.failed then
+        others = others + ended
+    elseif status.FAILED or status.TIMEOUT or status.EXPIRED then
+        others = others + redis.call('ZCARD', base .. keys.FAILED)
+    end
+    return count_tagged(base, f.tag) + count_tagged(base, tags.ANY) <= math.max(others, FEW)
+end
+
+-- Returns up to n ids that the index has under this tag, in falling order, and whether more may
+-- follow. They come after the id `last`, unless that is ''.
+function shortcuts.tagged(base, tag, last, n)
+    local key, score = base .. keys.TAGS, tags.score_of(tag)
+    local first = redis.call('ZCOUNT', key, '-inf', '(' .. score)
+    local stop = last ~= '' and ranges.rank_of(key, score, string.format('%s %s', last, tag))
+        or first + count_tagged(base, tag)
+    local ids = {}
+    if stop > first then
+        local members = redis.call('ZRANGE', key, num(math.max(first, stop - n)), num(stop - 1))
+        for i = 1, #members do
+            ids[i] = string.match(members[#members + 1 - i], '^%S*')
+        end
+    end
+    return ids, stop - n > first
+end
+
+return shortcuts
