@@ -209,8 +209,8 @@ equal "the group knows that wait" 1 \
     $(($("$STINT" stats --group many --json | json_field oldest_due_ms) >= 86400000))
 zebra=(list --group many --waits-for limit --limit-key customer/zebra --page --json)
 equal "the list of a key" 31 "$("$STINT" "${zebra[@]}" | grep -o '"flood-[0-9]*"' | wc -l)"
-equal "looks at no other key" 31 "$(R FCALL stint_search 1 '{stint:many}' 1 0 150 '' \
-    'QUEUED LIMIT /customer/zebra' '' '' '' '' '' '' '' | sed -n 3p)"
+equal "looks at no other key" 31 "$(R FCALL stint_find_tasks 1 '{stint:many}' 1 0 '' \
+    6 parts many waits_for limit limit_key customer/zebra | sed -n 6p)"
 S delete-task flood-2
 equal "the keys themselves are read anew" "limit customer/zebra 30" "$(late many | grep -m 1 /)"
 fsck_clean

@@ -127,7 +127,7 @@ for language in python node; do
         "$STINT" queue-task sleep_ms --id "$language-child" --group "$group" \
             --on-dependency run --depends-on "main/$language-${group/main/near}"
     done >/dev/null 2>&1
-    equal "$language leaves needed tasks" "2 0 1 1 1 2" "$("delete_in_$language")"
+    equal "$language leaves needed tasks" "1 0 2 1 1 2" "$("delete_in_$language")"
     for group in main far; do
         "$STINT" delete-task "$language-child" --group "$group" >/dev/null
     done
