@@ -217,7 +217,8 @@ def bad_tasks():
             ({"function": "echo", "durability": 9}, "durability"),
             ({"function": "echo", "periood": 1}, "periood")]:
         c.refused("POST", f"{API}/tasks", task, field)
-    a = c.call("POST", f"{API}/tasks", {"function": "echo", "start_time": 99999999999,
+    a = c.call("POST", f"{API}/tasks", {"function": "echo",
+                                        "start_time": 99999999999,
                                         "group_name": "early"}, 201)
     same("a number as a start", True, "since 1970" in a["warning"])
     early = f"{API}/tasks/{a['id']}?group_name=early"

@@ -79,7 +79,8 @@ def of_a_module():
 
 class Running(unittest.TestCase):
     def test_the_guide(self):
-        client.pause_group("mail", new=True)  # a list may show a task that moves twice
+        # A list may show a task that moves twice.
+        client.pause_group("mail", new=True)
         importlib.import_module("example")
         (receipt,) = client.list(group="mail")
         client.resume_group("mail")

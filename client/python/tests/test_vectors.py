@@ -110,7 +110,7 @@ class Vectors(unittest.TestCase):
     def test_urls(self):
         for v in load("urls.json"):
             if "socket_timeout" in v["url"]:
-                continue  # only C refuses a harmless parameter of another client
+                continue  # only C refuses a harmless foreign parameter
             with self.subTest(v["url"]), \
                     mock.patch.dict(os.environ, v.get("env", {})):
                 if "error" in v:

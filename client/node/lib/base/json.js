@@ -70,7 +70,7 @@ function stringWrite(s) {
 // Returns what JSON.stringify would write.
 function plain(v, key) {
     if (ArrayBuffer.isView(v)) // toJSON would make an array of all its elements
-        lengthCheck(2 * v.length);
+        lengthCheck(2 * Object(v).length);
     if (v !== null && (typeof v === 'object' || typeof v === 'bigint') &&
         typeof v.toJSON === 'function')
         v = v.toJSON(key);

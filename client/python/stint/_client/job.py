@@ -150,7 +150,7 @@ class Job(Generic[R]):
             raise Error("task %s: %s" % (self.id, task["locked"]), "NOAUTH")
         result, handler = task["result"], handlers.get(task["function"])
         tag = result.get(TAG) if isinstance(result, dict) else None
-        if isinstance(tag, list) and tag[:1] == ["lost"]:  # of a task in Node.js
+        if isinstance(tag, list) and tag[:1] == ["lost"]:  # from Node.js
             raise Error("task %s has completed, but its result could not be "
                         "kept: it %s" % (self.id, tag[-1]), "INVALID")
         try:
