@@ -148,6 +148,9 @@ function declarations.replace(base, id, task, new, now, now_us)
     if new.declared_disabled == r.declared_disabled or r.arrives_from then
         new.disabled = r.disabled
     end
+    if r.status == 'COMPLETED' then -- No run is left that could fail, so this is no change.
+        r.continue_after_failure = new.continue_after_failure
+    end
     -- Two payloads can differ in their bytes and still mean the same, for example if they are
     -- encrypted. The client then compares them itself, and passes the rule same=MARK. MARK is the
     -- edit_mark of the record that the client has read. If the task has another edit_mark by now,

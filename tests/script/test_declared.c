@@ -66,6 +66,17 @@ TEST(test_naming_a_default_is_no_change)
     assert_string_equal(declare_json("ttl=5", "{\"vars\":{}}"), CHANGED);
 }
 
+TEST(test_on_failure_alone_runs_no_completed_task_again)
+{
+    assert_string_equal(declare_json("repeats=2 period=1", "{}"), CREATED);
+    for (int i = 0; i < 2; i++, rules_now += 1000)
+        assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
+    assert_string_equal(declare_json("repeats=2 period=1 onward=1", "{}"),
+                        UNCHANGED);
+    assert_string_equal(declare_json("repeats=3 period=1 onward=1", "{}"),
+                        CHANGED);
+}
+
 TEST(test_a_declaration_enables_what_it_has_disabled)
 {
     declare("+0", "disabled=1", 1);
