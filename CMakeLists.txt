@@ -231,7 +231,6 @@ add_custom_command(
 
 # libstint does not need the files of core/ in this list.
 add_library(stinthttp OBJECT
-  core/task/limit_settings.c
   core/task/public_json.c
   core/task/settings_json.c
   core/text/json_build.c
@@ -261,6 +260,7 @@ add_executable(stint-cli
   core/task/changes.c
   core/task/keyed_digest.c
   core/task/keyring.c
+  core/task/limit_settings.c
   core/task/option_table.c
   core/task/seal.c
   core/task/task_kind.c
