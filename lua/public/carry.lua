@@ -58,10 +58,11 @@ local function step(run, job, base)
             job.task = row
         end
     end
+    local marks = run.budget.spent -- A mark takes about 1 us.
     for i, ask in ipairs(reply[6]) do
         job.answers[i] = answer(run, ask)
     end
-    return nil, spent + (run.has_tested and CALL_US or STEP_US)
+    return nil, spent + STEP_US + run.budget.spent - marks
 end
 
 -- Writes an entry into the audit log for the first change, and one for all others at the end.
