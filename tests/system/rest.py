@@ -121,8 +121,8 @@ def every_option():
     known = c.doc["components"]["schemas"]["NewTask"]["properties"]
     # Times come as RFC 3339; durability needs a Redis that is set up for it;
     # a broadcast has no limits.
-    same("all are here", set(known) - {"start_time", "stop_time",
-                                       "durability", "limits", "costs"}, set(options))
+    same("all are here", set(known) - {"start_time", "stop_time", "durability",
+                                       "limits", "costs"}, set(options))
     queue(**options)
     t = c.get(f"{API}/tasks/every")
     for name, value in options.items():
@@ -876,7 +876,7 @@ def limits():
     c.post(f"{API}/tasks/l1/stop")
     same("it runs", "COMPLETED", ended("l2")["status"])
     c.call("PUT", path, {"limit": "api", "waiting": 1}, 200)
-    for name, value in (("running", -1), ("per", 0), ("rate", 100001),
+    for name, value in (("running", -1), ("per", 0), ("rate", 10**9 + 1),
                         ("limit", None)):
         c.refused("PUT", path, {"limit": "api", name: value}, name)
     c.call("PUT", path, {"limit": "a b"}, None, 400)

@@ -330,6 +330,40 @@ TEST(test_many_tasks_in_one_call)
     EXPECT_STATUS("c", "TIMEOUT");
 }
 
+static int run_costly(stint_run *r, void *arg)
+{
+    int *n_runs = arg;
+    note(stint_run_id(r));
+    OK(stint_run_spend(r, "llm", 10));
+    OK(stint_run_hold_limit(r, "llm", 30));
+    return ++*n_runs == 1;
+}
+
+static int spent_keep(const struct stint_limit *t, void *arg)
+{
+    *(int64_t *)arg = t->n_started;
+    return 0;
+}
+
+TEST(test_a_run_corrects_its_cost_and_holds_its_limit)
+{
+    static int n_runs;
+    int64_t spent = 0;
+    struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
+    o.rate = 1000;
+    o.per_s = 3600;
+    OK(stint_set_limit(s, "main", "llm", &o, &err));
+    OK(stint_worker_register(worker, "costly", run_costly, &n_runs, NULL,
+                             &err));
+    queue("{\"function\":\"costly\",\"id\":\"a\",\"retry_failed\":0,"
+          "\"limits\":[\"llm\",\"unset\"],\"costs\":{\"llm\":900}}");
+    assert_int_equal(run_until_s(29), 1);
+    assert_int_equal(run_until_s(31), 1);
+    EXPECT_STATUS("a", "COMPLETED");
+    OK(stint_limits(s, "main", "llm", spent_keep, &spent, &err));
+    assert_int_equal(spent, 20);
+}
+
 static int run_many_again(stint_run *call, void *arg)
 {
     (void)arg;

@@ -44,17 +44,16 @@ class Limits(Case):
         self.assertEqual(self.client.limits("llm")[0]["tasks_started"], 450)
 
     def test_a_hold_stops_the_others_and_costs_no_attempt(self):
-        for in_step in False, True:
-            left = [stint.Retry(after=30, limit="llm")] * 2
+        left = []
 
-            def work(run):
-                if left:
-                    raise left.pop()
+        def work(run):
+            if left:
+                raise left.pop()
 
-            times = self.starts(
-                lambda run: run.step("s", work, run) if in_step else work(run),
-                2, limits=["llm"], retry_failed=0)
-            self.assertEqual(times, [0, 30, 60, 60])
+        for body in work, lambda run: run.step("s", work, run):
+            left[:] = [stint.Retry(after=30, limit="llm")] * 2
+            self.assertEqual(self.starts(body, 2, limits=["llm"],
+                                         retry_failed=0), [0, 30, 60, 60])
 
     def test_zero_allows_nothing_and_none_everything(self):
         self.client.set_limit("t", running=0, weight=4, hold=5)

@@ -35,7 +35,7 @@ def limit_words(values: Mapping[str, Any]) -> list[str]:
             raise Error("%s must be a %snumber >= 0"
                         % (name, "" if is_time else "whole "), "INVALID")
         # To the script, 0 means no restriction.
-        is_zero = value == 0 and name in ("running", "rate", "waiting", "weight")
+        is_zero = value == 0 and not is_time and name != "burst"
         words += [name, "zero" if is_zero
                   else "%d" % (value * 1000 + 0.5 if is_time else value)]
     if not words:
