@@ -158,9 +158,10 @@ static void status_add_digest(const struct worker *w, struct held *h,
 static void limit_words_write(struct held *h, const struct run_result *r)
 {
     char stored[KEY_STORED_CAP];
-    struct buf words = {0};
+    struct buf words;
     const char *limit, *held = r->held_limit;
     json_t *cost;
+    buf_init(&words, (size_t)(TASK_LIMITS_MAX + 1) * (KEY_STORED_CAP + 16));
     json_object_foreach (r->spent, limit, cost)
         check(buf_printf(&words, " $%s=%d", key_limit_encode(stored, limit),
                          (int)json_integer_value(cost)) == 0);
