@@ -55,7 +55,7 @@ endforeach()
 python_test(extras WITH python-extras PYTHON ${python}
   MODULES test_aio test_calling test_trace)
 python_test(extras_gather WITH python-extras PYTHON ${python} MODULES test_gather)
-python_test(test_outbox WITH outbox-python python-testing django-5.2
+python_test(test_outbox WITH outbox-python outbox-orm python-testing django-5.2
   PYTHON ${databases} ${python})
 python_test(test_gevent WITH gevent PYTHON ${python})
 foreach(version 5.3 5.7)
@@ -101,7 +101,8 @@ foreach(name IN LISTS of_testing)
   node_test(${name} ${name} WITH node-testing)
 endforeach()
 node_test(trace trace WITH opentelemetry-node outbox-node)
-node_test(outbox outbox WITH outbox-node node-testing UNDER ${databases})
+node_test(outbox outbox WITH outbox-node outbox-orm-node node-testing
+  UNDER ${databases})
 node_test(seal_zstd seal WITH node-zstd)
 foreach(age old new)
   foreach(name client cluster)

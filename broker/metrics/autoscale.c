@@ -127,11 +127,10 @@ static struct scale_input input_of(const struct snapshot_group *g)
 {
     const struct stint_stats *t = &g->stats;
     int64_t due = t->paused != 0 ? 0 : t->due;
-    /* The relay of an outbox is due every second. It asks for a worker only if
-     * there is none. */
-    int64_t relay = t->workers > 0 && due > 0 ? t->relay_due : 0;
-    return (struct scale_input){.due = due - relay,
-                                .running = t->running - t->relay_taken,
+    /* Without a worker, nobody knows whether an outbox has rows. */
+    int64_t relay = t->workers == 0 ? t->relay_due : 0;
+    return (struct scale_input){.due = due + relay,
+                                .running = t->running,
                                 .assigned = t->assigned,
                                 .workers = t->workers,
                                 .arrivals_per_s = arrivals_per_s(g),

@@ -15,6 +15,7 @@ const {around, onQueue, onStop} = require('./lib/runs/hooks.js');
 const {configure} = require('./lib/functions/registry.js');
 const {useSentry} = require('./lib/integrations/sentry.js');
 const {outbox} = require('./lib/outbox/outbox.js');
+const {outboxTable} = require('./lib/outbox/table.js');
 const {serve} = require('./lib/worker/process.js');
 const {testing} = require('./lib/testing/testing.js');
 
@@ -25,5 +26,5 @@ function defaultClient() {
 // Node.js finds the names for `import` in this text, so it has to stay a plain list.
 module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
                   TaskFailed, around, configure, currentRun, defaultClient, limit, logFields, onQueue,
-                  onStart, onStop, outbox, serve, setDefaultClient, startWorker, syncSchedules,
-                  task, testing, useSentry};
+                  onStart, onStop, outbox, outboxTable, serve, setDefaultClient, startWorker,
+                  syncSchedules, task, testing, useSentry};

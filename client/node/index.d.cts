@@ -301,24 +301,32 @@ export function configure(options: {names?: 'bare' | 'module'}): void;
 
 // ---- The outbox ------------------------------------------------------------
 
-/** Runs one statement, which has a ? for each parameter, and returns its rows as objects. */
+/** Runs one statement, which has a ? for each parameter, and returns its rows as objects or
+ * as arrays. */
 export type Adapter = (sql: string, params: string[]) => unknown;
 
-/** A pool, client or transaction of pg, mysql2, Knex, Drizzle or Prisma, or an adapter. */
+/** A pool, client or transaction of pg, postgres.js, mysql2, Knex, Kysely, Drizzle, Sequelize or
+ * Prisma, or an adapter. */
 export type Database = Adapter | {query: Function} | {raw: Function} | {select: Function}
-    | {$queryRaw: Function};
+    | {$queryRaw: Function} | {selectFrom: Function} | {afterCommit: Function} | {unsafe: Function};
 
 /** A database that workers relay. */
 export interface Outbox {
-    /** Tries to run the relay at once, without waiting for Redis. Call it after a commit.
-     * With Knex, delayIn() does that for you. */
+    /** Has the relay look for rows at once, without waiting for Redis. Call it after a commit.
+     * With Knex and Sequelize, delayIn() does that for you. */
     wake(): Promise<void>;
 }
 
 /** Lets workers queue the tasks that delayIn() inserts into a database. Call it in the
- * module of the tasks. The workers of `group`, by default main, then relay the table every
- * `period` seconds, by default 1. A group has one outbox. */
+ * module of the tasks, once for each database. One of the workers that load it relays the table
+ * every `period` seconds, by default 1. `doctor` and the metrics show the outbox under `group`,
+ * by default main. */
 export function outbox(db: Database, options?: {group?: string; period?: number}): Outbox;
+
+/** Returns the table of the outbox for a schema of Drizzle. Pass the module drizzle-orm/pg-core,
+ * mysql-core or sqlite-core, and export the result like your own tables. */
+export function outboxTable(core: {pgTable: Function} | {mysqlTable: Function}
+    | {sqliteTable: Function}): any;
 
 // ---- Hooks -----------------------------------------------------------------
 

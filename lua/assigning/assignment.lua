@@ -137,7 +137,7 @@ function assignment.take(a, id, task, r, tally, is_copy)
     end
     local status = (is_copy or a.taken < a.n_run) and 'RUNNING' or 'ASSIGNED'
     local record = next_record(a, status, id, r, tally)
-    local event = a.w.events ~= false and id ~= records.RELAY
+    local event = a.w.events ~= false
         and events.id_list(a.w, status, a.worker, r.fence, tally.fn)
     if event then
         event[#event + 1] = id

@@ -57,6 +57,7 @@ keys.ENDED = ':ended'               -- hash: end state -> how many tasks have re
 keys.LARGE = ':large'               -- string: exists once the group has had a large task
 keys.WRITTEN = ':written'           -- string: clients write it before they wait for replicas
 keys.CHANGED = ':changed'           -- string: the caller that last changed the number of parts
+keys.ABSORBED_OF = ':absorbed:'     -- ID, string: the task that does the work of an outbox's row
 keys.KEPT_OF = ':kept:'             -- HOUR:BUCKET, zset: the ids of deleted tasks
 keys.EVENTS = ':events'             -- stream: what happened to tasks
 keys.MEASURES = ':measures'         -- hash: how long tasks waited and ran

@@ -15,7 +15,6 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local ENDED = require('base.records').ENDED
-local RELAY = require('base.records').RELAY
 local retention = require 'task.retention'
 
 local events = {}
@@ -80,11 +79,8 @@ function events.id_list(w, status, worker, fence, fn)
 end
 
 -- Adds an event that says that a task has got the status in `r`. Pass its function as `fn` if
--- you have it. The relay of an outbox runs every second, so only its end is an event.
+-- you have it.
 function events.tell(w, id, r, fn)
-    if id == RELAY and not ENDED[r.status] then
-        return
-    end
     local ids = events.id_list(w, r.status, r.worker, r.fence, fn)
     if not ids then
         return

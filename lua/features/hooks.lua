@@ -10,7 +10,6 @@
 -- grow a table even to store nil in a field that the table does not have.
 local keys = require 'base.keys'
 local payloads = require 'base.payloads'
-local RELAY = require('base.records').RELAY
 local writer = require 'base.writer'
 local outcomes = require 'task.outcomes'
 local recent = require 'task.recent'
@@ -97,7 +96,7 @@ end
 -- Called when a new or an existing task becomes QUEUED. `r` still has the status that it had
 -- before. Returns when the task is due, and its turn. A feature may have changed both.
 function hooks.on_requeue(w, id, r, due, task, turn)
-    if w.events ~= false and id ~= RELAY then
+    if w.events ~= false then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
         local ids = events.id_list(w, 'QUEUED', has_worker and r.worker or '-', r.fence,
                                 task and payloads.function_of(task))

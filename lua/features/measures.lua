@@ -24,13 +24,11 @@
 --               how many runs of the function had completed by then, and how many have failed
 --               since. Only a failed run writes the field. It begins a span after SPAN_MS
 --
--- The relay of an outbox runs every second, so only those of its runs count that do not complete.
 --
 -- A call adds to each field about once, however many tasks it moves. Measures must never
 -- make a call fail, so they are written last and with pcall.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local RELAY = require('base.records').RELAY
 
 local match = string.match
 
@@ -109,9 +107,7 @@ end
 
 -- Counts a run after which its task is queued again. No count of ended tasks has such a run.
 function measures.tally_requeued(w, r, fn, status)
-    if fn == RELAY and status == 'COMPLETED' then
-        return
-    elseif r.settled_as and r.settled_as ~= 'STOPPED' then -- series.judge sets it for schedules.
+    if r.settled_as and r.settled_as ~= 'STOPPED' then -- series.judge sets it for schedules.
         tally_untimed(w, 'g' .. measures.ENDS[r.settled_as], fn)
     elseif status == 'FAILED' or status == 'TIMEOUT' then
         tally_untimed(w, 'a' .. measures.ENDS[status], fn)
@@ -221,9 +217,6 @@ end
 
 local function count_tally(key, t, now, totals)
     local kind, n = t.kind, t.n
-    if t.fn == RELAY and (kind == 'q' or kind == 'C') then
-        return
-    end
     local fn = n > 0 and count(key, kind .. NUMBERS[t.bucket], t.fn, n, totals)
     for i = 1, fn and t.earlier and #UPPER or 0 do
         if t.earlier[i] then

@@ -1,19 +1,15 @@
 -- What Redis knows of an outbox, which is a table of tasks in an application's database. The
--- packages for Python and Node.js send its rows to queue_task, in a schedule: the *relay*.
+-- packages for Python and Node.js send its rows to queue_task (features/relays.lua).
 --
 -- The relay sends each row more than once. So a row leaves a *receipt*, which is ID@TOKEN among the
 -- kept ids (features/kept_ids.lua), and queue_task skips a task whose receipt is there. The id
 -- alone would not do: another task may have it, and a task that a unique key absorbs leaves no id.
 --
--- Fields of the relay's record, which the verb note_outbox sets:
---   unsent_since  when the oldest row that is still unsent was inserted
---   refused_rows  how many rows have an error
+-- If a unique key absorbs the task, :absorbed:ID names the task that does its work, for an hour.
 local keys = require 'base.keys'
+local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
-local records = require 'base.records'
-local RELAY = require('base.records').RELAY
 local request = require 'task.request'
-local series = require 'task.series'
 local kept_ids = require 'features.kept_ids'
 
 local outbox = {}
@@ -55,22 +51,12 @@ function outbox.keep_receipts(w, q)
         new[#new + 1] = not q.repeats[i] and receipt or nil
     end
     kept_ids.keep_names(w, new, q.now)
-end
-
--- Appends what the reply of stats says about the relay, if the group has one. A relay that is
--- behind its time cannot know its rows, so their wait then counts from when it should have run.
-function outbox.add_stats(reply, base, now)
-    local text = redis.call('HMGET', base .. keys.STATE, RELAY)[1]
-    if not text then
-        return
+    for at = 1, q.duplicates and #q.duplicates or 0, 4 do
+        local id, owner = q.ids[q.duplicates[at] + 1], q.duplicates[at + 3]
+        if owner ~= id then
+            redis.call('SET', q.base .. keys.ABSORBED_OF .. id, owner, 'PX', num(HOUR))
+        end
     end
-    local r, n = records.decode(text), #reply
-    local since = r.unsent_since
-        or (r.succeeded_at or r.start_time or r.next) + (r.period or series.PERIOD)
-    local is_due = r.status == 'QUEUED' and r.next <= now and not r.disabled and not r.parked
-    reply[n + 1], reply[n + 2] = num(math.max(now - since, 0)), r.refused_rows or '0'
-    reply[n + 3] = is_due and '1' or '0'
-    reply[n + 4] = (r.status == 'ASSIGNED' or r.status == 'RUNNING') and '1' or '0'
 end
 
 return outbox

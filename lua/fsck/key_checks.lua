@@ -120,7 +120,7 @@ local function check_group_key(f, name, key)
             faults.orphan(f, key, 'belongs to a worker that no longer exists')
         end
     elseif kind == 'wake' or kind == 'history' or kind == 'kept'
-        or kind == 'inbox' or kind == 'watchers' or kind == 'spent' or kind == 'starts' then
+        or kind == 'absorbed' or kind == 'inbox' or kind == 'watchers' or kind == 'spent' or kind == 'starts' then
         return -- These hold only hints or samples, or expire by themselves.
     elseif kind == 'batch' or kind == 'after' or kind == 'children' and find(rest, '^@') then
         batch_checks.check_batch_key(f, key, match(rest, '^@?(.*)'))

@@ -46,7 +46,7 @@ known_keys.KINDS = {
     journal = {type = 'hash'}, called = {type = 'zset'}, after = {type = 'zset'},
     inbox = {type = 'zset'}, watchers = {type = 'zset'},
     signal = {type = 'zset'}, wake = {type = 'zset'},
-    history = {type = 'list'}, kept = {type = 'zset'},
+    history = {type = 'list'}, kept = {type = 'zset'}, absorbed = {type = 'string'},
     action = {type = 'hash'}, todo = {type = 'zset'}, hold = {type = 'string'},
 }
 

@@ -157,8 +157,9 @@ local function count_against(w, q, i, name, counts)
 end
 
 -- Refuses the tasks that would exceed the setting `waiting` of one of their limits.
+-- The row of an outbox is committed, so its task is owed.
 function admission.check_limits(w, q)
-    if not next(q.lines) then
+    if q.receipts or not next(q.lines) then
         return
     end
     local all, counts = limits.survey(w, q.lines), {}

@@ -187,10 +187,7 @@ equal "the orders, and no row that is not sent" "rice|f|t| tea|t|t|0.10 0" "$(sq
     select item, is_confirmed, is_shipped, paid from shop_order order by id;
     select count(*) from stint_outbox where sent_ms is null" | xargs)"
 
-# What follows counts the runs of a process, so it goes without the relay.
 terminate "$worker_pid"
-sed -i '/^outbox(/d' shop/tasks.py
-exits "the relay is deleted" 0 "$STINT" delete-task stint.outbox
 options=(--django --concurrency 1 --max-tasks 25)
 worker_up "${options[@]}"
 

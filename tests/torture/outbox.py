@@ -7,6 +7,8 @@ senders, workers and Redis in turn. Run it under tests/system/databases.sh.
 
 Redis syncs every second. A killed process would still leave all its writes in
 the page cache, so the campaign cuts the last ones off, as a power failure does.
+Before that, it fills the workers, pauses the group, and silences the relay's
+connection. A snapshot stays open throughout, as that of pg_dump does.
 Every committed task must run, no other may, and the table must end empty. The
 faults follow the progress of the work, not the clock. The application is
 outbox_shop.py and outbox_shop.mjs, which send, relay and run side by side."""
@@ -14,6 +16,7 @@ import argparse
 import contextlib
 import os
 import random
+import signal
 import subprocess
 import sys
 import tempfile
@@ -25,6 +28,7 @@ import redis
 from workflows import HERE, PATIENCE_S, Site, expect
 
 NOW = "extract(epoch from clock_timestamp()) * 1000"
+SLOTS = 4  # of each worker
 SENDERS = [sys.executable, "outbox_shop.py"], ["node", "outbox_shop.mjs"]
 WORKERS = ["--python", "outbox_shop"], ["--node", "outbox_shop.mjs"]
 
@@ -70,9 +74,10 @@ class Shop(Site):
     def worker(self, i):
         self.n_started += 1
         worker = self.start(
-            self.program, "worker", *WORKERS[i], "--concurrency", "4",
+            self.program, "worker", *WORKERS[i], "--concurrency", str(SLOTS),
             "--processes", "1", "--heartbeat", "0.5", "--name",
-            "w%04d" % self.n_started, cwd=HERE, env=self.env)
+            "w%04d" % self.n_started, cwd=HERE,
+            env=dict(self.env, PGAPPNAME="worker"))
         self.wait_for_start(worker)
         return worker
 
@@ -105,6 +110,42 @@ class Shop(Site):
         self.start_redis()
         self.n_lost += self.redis.hmget("{stint:main}:task", ids).count(None)
 
+    def stint(self, *words):
+        return subprocess.check_output([self.program, *words], env=self.env,
+                                       text=True).strip()
+
+    def is_relayed_while(self, what):
+        """Commits a row, and waits until the relay has sent it."""
+        id = self.ask("""insert into stint_outbox (task) values ('{"function":
+            "none", "group_name": "unserved"}') returning id""")
+        until("a row is sent while " + what, lambda: not self.ask(
+            "select count(*) from stint_outbox where sent_ms is null and id = %d"
+            % id))
+
+    def fill_workers(self):
+        naps = [self.stint("queue-task", "nap") for _ in range(SLOTS * 2)]
+        until("the workers are full", lambda: all(
+            "RUNNING" in self.stint("task-status", id) for id in naps))
+        self.is_relayed_while("the workers are full")
+        for id in naps:
+            self.stint("stop-task", id)
+
+    def pause_group(self):
+        self.stint("group", "main", "--pause")
+        self.is_relayed_while("the group is paused")
+        self.stint("group", "main", "--resume")
+
+    def silence_relay(self):
+        """Stops the servers of the workers' connections."""
+        pids = self.ask("select array_agg(pid) from pg_stat_activity where "
+                        "application_name = 'worker'")
+        with contextlib.ExitStack() as stack:
+            for pid in pids:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGSTOP)
+                    stack.callback(os.kill, pid, signal.SIGCONT)
+            self.is_relayed_while("the relay's connection is silent")
+
     def close(self):
         self.leaving += self.senders
         super().close()
@@ -113,6 +154,12 @@ class Shop(Site):
 def campaign(shop, n_transactions, n_faults):
     shop.start_redis()
     shop.workers += map(shop.worker, range(2))
+    snapshot = psycopg.connect()
+    snapshot.execute("set transaction isolation level repeatable read")
+    snapshot.execute("select from stint_outbox")
+    shop.fill_workers()
+    shop.pause_group()
+    shop.silence_relay()
     shop.senders += map(shop.sender, range(2))
     for i in range(1, n_faults + 1):
         upto = n_transactions * i // n_faults
@@ -129,6 +176,7 @@ def campaign(shop, n_transactions, n_faults):
         sender.wait()
     until("the table is empty",
           lambda: not shop.ask("select count(*) from stint_outbox"))
+    snapshot.close()
     committed = {*shop.ask("select array_agg(n) from orders")}
 
     def runs():

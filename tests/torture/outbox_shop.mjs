@@ -13,6 +13,8 @@ outbox(pool);
 const ship = task('ship', {retry_failed: 3, max_crashes: -1},
                   (run, n) => appendFileSync(process.env.SHOP_NOTES, `${n}\n`));
 
+task('nap', (run) => sleep(3600000, undefined, {signal: run.signal}));
+
 async function send(db) {
     for (;;) {
         await db.query('begin');

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The application of outbox.py in Python. As a program, it is a sender."""
+import asyncio
 import os
 import random
 import time
@@ -18,6 +19,11 @@ outbox = stint.outbox(psycopg.connect)
 def ship(n):
     with open(os.environ["SHOP_NOTES"], "a") as notes:
         notes.write("%d\n" % n)
+
+
+@stint.task
+async def nap():
+    await asyncio.sleep(3600)
 
 
 def send(db):

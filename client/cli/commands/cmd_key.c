@@ -27,8 +27,8 @@ const char cmd_key_usage[] =
     "  use ID            Encrypt with this key. The others still decrypt.\n"
     "  rotate            Add a key, and use it at once.\n"
     "  list              Print the ids of the keys.\n"
-    "  check             Print the tasks that need a key that the file\n"
-    "                    lacks. Exit with 1 if there are any.\n"
+    "  check             Print the tasks and the outboxes that need a key\n"
+    "                    that the file lacks. Exit with 1 if there are any.\n"
     "  decrypt           Decrypt JSON lines from stdin, such as the refused\n"
     "                    tasks of a spool.\n"
     "  --file FILE       The key file. Default: $STINT_KEY_FILE.\n";
@@ -189,7 +189,7 @@ static int key_list(struct key_job *j)
 
 static int key_check(struct key_job *j)
 {
-    return key_check_run(j->common, j->path);
+    return key_check_run(j->common, j->path, &j->keys);
 }
 
 /* A line is a run, a task, or an object with a "task". */

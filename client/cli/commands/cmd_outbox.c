@@ -1,16 +1,27 @@
 /* SPDX-License-Identifier: MIT */
-/* stint outbox schema: prints the SQL that creates the table of the outbox. The
- * packages for Python and Node.js relay that table. */
+/* stint outbox: prints the SQL that creates the table of the outbox, and pauses
+ * or resumes its relays. The packages for Python and Node.js relay that table. */
 #include "cli.h"
 
 #include <string.h>
 
+#include "fleet/outbox.h"
+#include "record.h"
+
 const char cmd_outbox_usage[] =
     "usage: stint outbox schema postgresql|mysql|sqlite\n"
+    "       stint outbox pause|resume|forget [options]\n"
     "\n"
-    "Print the SQL that creates the table stint_outbox. An application\n"
-    "inserts tasks into that table in its own transactions, and its workers\n"
-    "queue them after the commit. For MariaDB, name mysql.\n";
+    "An application inserts tasks into the table stint_outbox in its own\n"
+    "transactions, and its workers relay them after the commit.\n"
+    "\n"
+    "  schema DATABASE   Print the SQL that creates the table. For MariaDB,\n"
+    "                    name mysql.\n"
+    "  pause             Leave the rows in their table.\n"
+    "  resume            Relay them again.\n"
+    "  forget            Stop watching an outbox that the application has\n"
+    "                    given up.\n"
+    "  --group NAME      Only the outboxes of this group. Default: all.\n";
 
 /* clang-format off */
 static const struct {
@@ -59,16 +70,44 @@ static int schema_print(const struct command *c, const struct words *words)
             fputs(tables[i].sql, stdout);
             return EXIT_DONE;
         }
-    return usage_fail(c, "outbox needs the word schema, and then postgresql, "
-                         "mysql or sqlite");
+    return usage_fail(c,
+                      "outbox needs pause, resume, forget, or the word schema "
+                      "and then postgresql, mysql or sqlite");
+}
+
+static bool is_change(const struct words *words)
+{
+    return words->n == 1 &&
+           (!strcmp(words->at[0], "pause") || !strcmp(words->at[0], "resume") ||
+            !strcmp(words->at[0], "forget"));
+}
+
+static int relays_change(const struct common *common, const char *group)
+{
+    int status = EXIT_FAILED;
+    struct stint_err err = {0};
+    stint *s = common_open(common, &status);
+    if (!s)
+        return status;
+    const char *change = common->words.at[0];
+    int rc = stint_private_change_outbox(s, group, change, &err);
+    char action[sizeof "resume-outbox"];
+    snprintf(action, sizeof action, "%s-outbox", change);
+    if (!rc)
+        record_change(s, (struct record){action, "groups", .name = group});
+    stint_close(s);
+    return rc ? error_print(&err) : EXIT_DONE;
 }
 
 int cmd_outbox_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
-    int status = options_parse(c, NULL, 0, &common, argc, argv);
+    const char *group = NULL;
+    const struct option_row rows[] = {{"group", OPTION_TEXT, &group}};
+    int status = options_parse(c, rows, 1, &common, argc, argv);
     if (status < 0)
-        status = schema_print(c, &common.words);
+        status = is_change(&common.words) ? relays_change(&common, group)
+                                          : schema_print(c, &common.words);
     words_free(&common.words);
     return status;
 }

@@ -3,8 +3,11 @@
 
 #include <stdlib.h>
 
+#include "fleet/outbox.h"
+
 struct check {
     stint *s;
+    const struct keyring *keys;
     bool json;
     size_t n_locked;
     struct stint_err err; /* why a task could not be read */
@@ -58,6 +61,45 @@ static int task_check(const struct stint_status *found, void *arg)
     return c->err.code != STINT_OK;
 }
 
+static void rows_print(struct check *c, const char *group, const char *why)
+{
+    c->n_locked++;
+    if (!c->json) {
+        printf("rows in the outbox of %s: %s\n", group, why);
+        return;
+    }
+    json_t *o = json_new_object();
+    json_put(o, "outbox", json_of_text(group));
+    json_put(o, "locked", json_of_text(why));
+    json_print(o);
+}
+
+static bool has_key(const struct keyring *keys, int64_t id)
+{
+    for (size_t i = 0; i < keys->n; i++)
+        if (keys->at[i].id == id)
+            return true;
+    return false;
+}
+
+/* An outbox_report_fn. Only its relay can read a table, so this goes by the
+ * relay's last report. */
+static void rows_check(const struct outbox_report *o, void *arg)
+{
+    struct check *c = arg;
+    char why[KEYRING_WHY], *end;
+    for (const char *at = o->keys; *at; at = end + (*end != '\0')) {
+        long long id = strtoll(at, &end, 10);
+        snprintf(why, sizeof why,
+                 "encrypted with key %lld, which STINT_KEY_FILE lacks", id);
+        if (!has_key(c->keys, id))
+            rows_print(c, o->group, why);
+    }
+    if (!o->is_relayed || *o->error)
+        rows_print(c, o->group,
+                   "their keys are unknown until their relay works again");
+}
+
 static int all_check(struct check *c, struct stint_err *err)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
@@ -75,11 +117,12 @@ static int all_check(struct check *c, struct stint_err *err)
     return rc || c->err.code ? -1 : 0;
 }
 
-int key_check_run(const struct common *common, const char *path)
+int key_check_run(const struct common *common, const char *path,
+                  const struct keyring *keys)
 {
     int status = EXIT_FAILED;
     struct stint_err err = {0};
-    struct check c = {.json = common->json};
+    struct check c = {.keys = keys, .json = common->json};
     if (setenv("STINT_KEY_FILE", path, 1)) { /* the library reads it there */
         message("out of memory");
         return status;
@@ -87,7 +130,8 @@ int key_check_run(const struct common *common, const char *path)
     c.s = common_open(common, &status);
     if (!c.s)
         return status;
-    int rc = all_check(&c, &err);
+    int rc = all_check(&c, &err) ||
+             stint_private_outboxes(c.s, NULL, rows_check, &c, &err);
     stint_close(c.s);
     if (rc)
         return error_print(&err);

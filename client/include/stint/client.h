@@ -1181,15 +1181,15 @@ struct stint_stats {
     int64_t demand;
     /* How long the oldest of them has been due, or 0. */
     int64_t oldest_demand_ms;
-    /* 1 if the group has the relay of an outbox. */
+    /* 1 if the group has an outbox. */
     int64_t has_outbox;
     /* How long the oldest unsent row of that outbox has waited. While the relay
      * does not run, it is how long a row may have waited. */
     int64_t outbox_wait_ms;
     /* The rows of that outbox that Stint has refused. */
     int64_t outbox_refused;
-    /* 1 if the relay is one of `due`, and 1 if it is one of `assigned` and
-     * `running`. */
+    /* The first is 1 if no worker has relayed that outbox for half a minute, and
+     * the second if a worker has. */
     int64_t relay_due, relay_taken;
     /* Those of `retained` that have failed. */
     int64_t failed_kept;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "fleet/outbox.h"
 #include "text/last_line.h"
 #include "trouble.h"
 
@@ -42,6 +43,19 @@ static int schedule_tell(const struct stint_schedule *c, void *arg)
     return w->look->is_stopped;
 }
 
+/* An outbox_report_fn. */
+static void outbox_tell(const struct outbox_report *o, void *look)
+{
+    const char *why = !o->is_relayed ? "no worker relays it"
+                      : o->is_paused ? "its relay is paused"
+                                     : NULL;
+    if (why != NULL || *o->error)
+        trouble_tell(look, &(struct trouble_facts){
+                               TROUBLE_OUTBOX_STOPPED, .group = o->group,
+                               .detail = why,
+                               .error = why == NULL ? o->error : NULL});
+}
+
 int trouble_look_schedules(struct trouble_look *l,
                            const struct trouble_group *g)
 {
@@ -51,6 +65,9 @@ int trouble_look_schedules(struct trouble_look *l,
         trouble_tell(l, &(struct trouble_facts){TROUBLE_OUTBOX_REFUSED,
                                                 .group = g->name,
                                                 .n = g->stats.outbox_refused});
+    if (g->stats.has_outbox &&
+        stint_private_outboxes(l->s, g->name, outbox_tell, l, l->err))
+        return -1;
     if (stint_schedules(l->s, g->name, STINT_ONLY_TROUBLE | STINT_FEW_SCHEDULES,
                         schedule_tell, &w, &complete, l->err))
         return -1;

@@ -160,13 +160,13 @@ struct trouble_group *trouble_group_find(const struct trouble_look *l,
                                       sizeof(*l->groups), name_compare);
 }
 
-/* Only a group with unfinished tasks or with failed runs needs a closer
+/* Only a group with unfinished tasks, failed runs or an outbox needs a closer
  * look. */
 static int may_have_trouble(const struct stint_stats *t)
 {
     return t->queued + t->unknown + t->due_held + t->disabled + t->assigned +
                t->running + t->waiting + t->broadcasts + t->failed_runs +
-               t->failed_kept >
+               t->failed_kept + t->has_outbox >
            0;
 }
 

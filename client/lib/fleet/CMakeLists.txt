@@ -10,5 +10,6 @@ target_sources(stintcore PRIVATE
   load_errors.c
   measures.c
   memory.c
+  outbox.c
   releases.c
   server.c)

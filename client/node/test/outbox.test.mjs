@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The outbox, with each driver on its databases. tests/system/databases.sh starts these. Most tests
-// do the runs of the relay themselves.
+// do the passes of the relay themselves.
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
-import {readFileSync, symlinkSync, writeFileSync} from 'node:fs';
+import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import path from 'node:path';
-import {after, before, describe, it} from 'node:test';
+import {after, afterEach, before, describe, it} from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 
@@ -17,6 +17,7 @@ import {Server} from './server.mjs';
 const require = createRequire(import.meta.url);
 const {jsonRead} = require('../lib/base/json.js');
 const {adapterOf} = require('../lib/outbox/adapters.js');
+const {dutiesLeave, dutiesStart, outboxes} = require('../lib/outbox/outbox.js');
 
 const server = new Server();
 const MYSQL = {socketPath: process.env.MYSQL_UNIX_PORT, database: 'test'};
@@ -31,6 +32,7 @@ before(async () => {
     await server.start();
     stint.setDefaultClient(client = new stint.Client(server.url));
 });
+afterEach(dutiesLeave);
 after(async () => {
     await client.close();
     await server.stop();
@@ -44,6 +46,7 @@ async function begin(database = 'postgresql', db = pool) {
     await server.cli('FLUSHALL');
     await client.close();
     stint.setDefaultClient(client = new stint.Client(server.url));
+    outboxes.clear();
     outbox = stint.outbox(db);
 }
 
@@ -67,6 +70,10 @@ async function queued() {
 
 async function errors() {
     return (await sql('select error from stint_outbox order by id')).map(({error}) => error);
+}
+
+function doctor() {
+    return server.stint('doctor').catch((err) => err.stdout);
 }
 
 async function until(holds) {
@@ -104,6 +111,23 @@ function drizzle(name, driver) {
     return [db, (body) => db.transaction(body)];
 }
 
+function kysely(dialect) {
+    const db = new (require('kysely').Kysely)({dialect});
+    return [db, (body) => db.transaction().execute(body)];
+}
+
+function sequelize(dialect, options) {
+    const db = new (require('sequelize').Sequelize)({dialect, logging: false, ...options});
+    closers.push(() => db.close());
+    return [db, (body) => db.transaction(body)];
+}
+
+function postgresJs() {
+    const db = require('postgres')({transform: require('postgres').camel});
+    closers.push(() => db.end());
+    return [db, (body) => db.begin(body)];
+}
+
 function prisma() {
     const schema = path.join(server.folder, 'schema.prisma');
     const program = require.resolve('prisma/build/index.js');
@@ -138,6 +162,14 @@ describe('only a commit queues, and a row is sent again before it is deleted', (
         ['Drizzle', 'postgresql', () => drizzle('node-postgres', pool)],
         ['Drizzle', 'mysql', () => drizzle('mysql2', mysql)],
         ['Drizzle', 'sqlite', () => drizzle('libsql', sqlite)],
+        ['Kysely', 'postgresql', () => kysely(new (require('kysely').PostgresDialect)({pool}))],
+        ['Kysely', 'mysql', () => kysely(new (require('kysely').MysqlDialect)({pool: mysql.pool}))],
+        ['Sequelize', 'postgresql', () => sequelize('postgres', {host: process.env.PGHOST})],
+        ['Sequelize', 'mysql', () => sequelize('mysql', {database: 'test', dialectOptions: MYSQL})],
+        ['postgres.js', 'postgresql', postgresJs],
+        ['rows as arrays', 'sqlite', () => [
+            async (sql, args) => (await sqlite.execute({sql, args})).rows.map((row) => Array.from(row)),
+            drizzle('libsql', sqlite)[1]]],
         ['Prisma', 'postgresql', prisma],
         ['an own adapter', 'sqlite', () => [
             (text, args) => sqlite.execute({sql: text, args}), async (body) => {
@@ -239,7 +271,8 @@ describe('the outbox', () => {
         await owner.stop();
         await relay(10);
         assert.deepEqual(await errors(), []);
-        await assert.rejects(job.result(), {code: 'NOTFOUND', message: /unique key/});
+        await assert.rejects(job.result(), {name: 'TaskFailed'});
+        assert.equal(job.id, owner.id);
     });
 
     it('takes a task that has outlived its receipt for sent', async () => {
@@ -252,18 +285,128 @@ describe('the outbox', () => {
         assert.deepEqual([await queued(), await errors()], [[1, 2], []]);
     });
 
-    it('only delays rows for a full limit, over many pages', async () => {
+    it('holds no row for a full limit, over many pages', async () => {
         await begin();
         await client.setLimit('one', {running: 1, waiting: 1});
-        await insert(...Array.from({length: 510}, (_, i) => ({args: [i], id: `t${i}`, limits: ['one']})),
-                     {id: 'child', depends_on: ['t509']}, {args: ['free']}, {depends_on: ['lost']});
+        await insert({depends_on: ['lost']},
+                     ...Array.from({length: 510}, (_, i) => ({args: [i], id: `t${i}`, limits: ['one']})),
+                     {id: 'child', depends_on: ['t509']});
         await relay(60);
-        assert.deepEqual(await queued(), [0, 'free']);
         assert.deepEqual((await errors()).filter(Boolean), ['depends_on: there is no task lost']);
-        await client.setLimit('one', {waiting: 1000});
-        await relay();
         assert.equal((await client.taskStatus('child')).kind, 'waiting');
     });
+
+    it('reads few bytes at a time', async () => {
+        const read = [];
+        await begin('sqlite', async (text, args) => {
+            const {rows} = await sqlite.execute({sql: text, args});
+            if (text.includes('token, task'))
+                read.push(rows.length);
+            return rows;
+        });
+        await insert(...Array(6).fill({args: ['x'.repeat(1e6)]}));
+        await relay();
+        assert.deepEqual(read, [4, 2]);
+    });
+
+    it('encrypts a row, which waits for its key', async (t) => {
+        const use = (...ids) => writeFileSync(
+            process.env.STINT_KEY_FILE = path.join(server.folder, `keys${ids.join('')}`),
+            `unique ${'a'.repeat(64)}\n${ids.map((id) => `${id} ${id.repeat(64)}\n`).join('')}`);
+        t.after(() => delete process.env.STINT_KEY_FILE);
+        await begin();
+        use('1');
+        await ship.delayIn(pool, 'secret');
+        await insert({args: ['plain']});
+        assert.doesNotMatch(JSON.stringify(await sql('select * from stint_outbox')), /secret/);
+        use('2');
+        dutiesStart();
+        await until(async () => /encrypted with key 1, which/.test(await doctor()));
+        assert.match(await server.cli('HGET', '{stint:main}:settings', 'outbox'), / 0 1 a row is/);
+        use('2', '1');
+        await until(async () => (await queued()).join() === 'plain,secret');
+    });
+
+    it('refuses connections that see what is not committed', async () => {
+        const dirty = require('mysql2/promise').createPool({...MYSQL, connectionLimit: 1});
+        closers.push(() => dirty.end());
+        await dirty.query('set session transaction isolation level read uncommitted');
+        await begin('mysql', dirty);
+        await assert.rejects(relay(), /READ UNCOMMITTED/);
+        assert.throws(() => stint.outbox(new (require('pg').Client)()), /takes a pool/);
+    });
+
+    it('inserts within a synchronous transaction, or throws there', async () => {
+        const db = require('drizzle-orm/sql-js').drizzle(new (await require('sql.js')()).Database());
+        await begin('sqlite', db);
+        db.run(await server.stint('outbox', 'schema', 'sqlite'));
+        const typed = stint.task('typed', {schema: [{'~standard': {
+            version: 1, vendor: 'test', validate: (value) => ({value})}}]}, () => {});
+        for (const [fail, error] of [[(tx) => typed.delayIn(tx, 1), /has schemas/],
+                                     [(tx) => ship.delayIn(tx, NaN), {name: 'Refused'}]])
+            assert.throws(() => db.transaction((tx) => {
+                ship.delayIn(tx, 'rolled back');
+                fail(tx);
+            }), error);
+        db.transaction((tx) => void ship.delayIn(tx, 1));
+        await relay();
+        assert.deepEqual(await queued(), [1]);
+    });
+
+    it('throws away a connection that has failed, or is silent', async () => {
+        const single = new (require('pg').Pool)({max: 1});
+        closers.push(() => single.end());
+        await begin('postgresql', require('drizzle-orm/node-postgres').drizzle(single));
+        await insert({args: [1]});
+        await single.query('set default_transaction_read_only = on'); // as on a standby
+        await assert.rejects(relay(), /read-only/);
+        const silent = await single.connect();
+        silent.query = () => new Promise(() => {});
+        silent.release();
+        dutiesStart();
+        await until(async () => (await sql('select sent_ms from stint_outbox'))[0].sent_ms);
+        assert.deepEqual(await queued(), [1]);
+    });
+
+    it('turns a disabled schedule into a pause', async () => {
+        await begin();
+        await client.schedule('stint.outbox', 'stint.outbox', {period: 1});
+        await client.disableTask('stint.outbox');
+        await insert({args: [1]});
+        dutiesStart();
+        await until(async () => /its relay is paused/.test(await doctor()));
+        assert.deepEqual(await queued(), []);
+        await server.stint('outbox', 'resume');
+        await until(async () => (await queued()).length > 0);
+        await assert.rejects(client.taskStatus('stint.outbox'), {code: 'NOTFOUND'});
+    });
+
+    for (const [database, core, credentials] of [
+        ['postgresql', 'pg', {host: process.env.PGHOST, database: process.env.PGDATABASE, ssl: false}],
+        ['sqlite', 'sqlite', {url: `file:${server.folder}/db`}]])
+        it(`is a table like any other to drizzle-kit on ${database}`, async () => {
+            const cwd = path.join(server.folder, database);
+            const modules = path.dirname(path.dirname(require.resolve('drizzle-kit')));
+            mkdirSync(cwd);
+            symlinkSync(modules, path.join(cwd, 'node_modules'));
+            writeFileSync(path.join(cwd, 'schema.cjs'), `exports.stintOutbox = require(${
+                JSON.stringify(require.resolve('../index.cjs'))})
+                .outboxTable(require('drizzle-orm/${core}-core'));`);
+            writeFileSync(path.join(cwd, 'drizzle.config.json'), JSON.stringify(
+                {dialect: database, schema: 'schema.cjs', dbCredentials: credentials}));
+            const push = () => execFileSync('node', [path.join(modules, 'drizzle-kit/bin.cjs'), 'push',
+                                                     '--verbose'], {cwd, encoding: 'utf8'});
+            await begin(database, database === 'sqlite' ? drizzle('libsql', sqlite)[0] : pool);
+            await insert({args: [1]});
+            const said = push();
+            await relay();
+            assert.deepEqual(await queued(), [1], said);
+            await sql('drop table stint_outbox');
+            push();
+            await insert({args: [2]});
+            await relay();
+            assert.deepEqual(await queued(), [1, 2]);
+        });
 
     it('only delays rows for a full Redis', async () => {
         await begin();
@@ -303,8 +446,7 @@ describe('the outbox', () => {
         await insert('[]');
         process.env.PERIOD = '3600';
         const worker = server.worker('--node', fileURLToPath(new URL('outbox_tasks.mjs', import.meta.url)));
-        await until(async () => (await client.taskStatus('stint.outbox').catch(() => {}))?.times_run);
-        assert.match(await server.stint('doctor').catch((err) => err.stdout), /has refused: 1/);
+        await until(async () => /has refused: 1/.test(await doctor()));
         const [, transaction] = knex('pg', {}), call = ship.options({context: {tenant: 1}});
         const job = await transaction(async (tx) => {
             const made = await tx.transaction((savepoint) => call.delayIn(savepoint, 7));

@@ -13,6 +13,7 @@ from ._runs.hooks import NewTask, around, on_queue, on_start, on_stop
 from ._tasks.limit import limit
 from ._client.job import Job
 from ._outbox.outbox import Outbox, outbox
+from ._outbox.table import outbox_table
 from ._queueing.option_types import Options
 from ._runs.outcome import check_result
 from ._functions.registry import configure
@@ -27,6 +28,7 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "current_run", "default_client", "run", "set_default_client", "task",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
            "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
-           "check_result", "NewTask", "limit", "Outbox", "outbox"]
+           "check_result", "NewTask", "limit", "Outbox", "outbox",
+           "outbox_table"]
 
 _name_errors()

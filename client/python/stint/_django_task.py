@@ -10,6 +10,9 @@ from collections.abc import Mapping
 from datetime import timedelta
 from typing import Any
 
+from asgiref.sync import sync_to_async
+from django.db import connections
+
 from . import Options, Refused, task
 from ._integrations.django_api import BaseTask, InvalidTask, normalize_json
 
@@ -73,6 +76,17 @@ class Task(BaseTask):  # type: ignore[misc]
                              run_after=run_after, backend=backend)
         made: Task = dataclasses.replace(copy, **options) if options else copy
         return made
+
+    def enqueue_in(self, db: Any, /, *args: Any, **kwargs: Any) -> Any:
+        """Inserts the task into the outbox, in the transaction of `db`. Its
+        result can be refreshed once the row is relayed."""
+        return self.get_backend().enqueue_in(db, self, args, kwargs)
+
+    async def aenqueue_in(self, db: Any, /, *args: Any, **kwargs: Any) -> Any:
+        """The same as `enqueue_in`, for an async view."""
+        alias = db.alias
+        return await sync_to_async(
+            lambda: self.enqueue_in(connections[alias], *args, **kwargs))()
 
     def _as_child(self) -> dict[str, Any]:
         """Returns what `run.call` takes for it."""

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The tasks of test_outbox, and what its worker relays."""
 import os
+import time
 
 import psycopg
 import stint
@@ -17,3 +18,8 @@ if "STINT_WORKER" in os.environ:
 @stint.task(retry_failed=3, priority=5)
 def ship(*args, **vars):
     return [args, vars, stint.current_run().context]
+
+
+@stint.task
+def nap():
+    time.sleep(600)

@@ -16,12 +16,16 @@ import unittest
 from datetime import datetime, timedelta
 
 import django
+from asgiref.sync import async_to_sync
 from django.core import checks
+from django.db import connection, transaction
 from django.test import override_settings
 from django.utils import timezone
 from test_client import PROGRAM, Server
 
 import stint
+from stint._outbox.outbox import outboxes
+from stint._outbox.statements import STATEMENTS
 
 HERE = pathlib.Path(__file__).resolve().parent
 PACKAGE = "django.tasks" if django.VERSION >= (6,) else "django_tasks"
@@ -108,6 +112,19 @@ class Running(unittest.TestCase):
             ["Backend", "default", "READY", 0, [], None, False],
             ["Backend", "default", "RUNNING", 1, [], None, False],
             ["Backend", "default", "SUCCESSFUL", 1, [], value, True]])
+
+    def test_the_outbox(self):
+        connection.cursor().execute(STATEMENTS["sqlite"]["create"])
+        self.addCleanup(outboxes.clear)
+        results = [jobs.echo.enqueue_in(connection, 1), async_to_sync(
+            jobs.echo.aenqueue_in)(connection, 2)]
+        with transaction.atomic():
+            lost = jobs.echo.enqueue_in(connection, 3)
+            transaction.set_rollback(True)
+        stint.outbox(lambda: connection)._relay(None)
+        self.assertEqual([ended(one).return_value for one in results],
+                         [[[1], {}], [[2], {}]])
+        self.assertRaises(stint.NotFound, client.task_status, lost.id)
 
     def test_failures(self):
         for how, kind, text in (

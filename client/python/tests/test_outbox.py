@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The outbox, with each driver on its databases. tests/system/databases.sh
-starts these. Most tests do the runs of the relay themselves."""
+starts these. Most tests do the passes of the relay themselves."""
 import asyncio
 import contextlib
 import datetime
@@ -11,8 +11,10 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 import urllib.request
+from functools import partial
 from unittest import mock
 
 import asyncpg
@@ -23,6 +25,10 @@ import psycopg_pool
 import pymysql
 import sqlalchemy
 import stint
+from alembic.autogenerate import compare_metadata, produce_migrations, render_python_code
+from alembic.migration import MigrationContext
+from alembic.operations import Operations
+from asgiref.sync import async_to_sync
 from django.conf import settings
 from django.core.management import call_command
 from django.db import connections, transaction
@@ -30,8 +36,8 @@ from outbox_tasks import ship
 from redis_server import PROGRAM, reserve_port, until
 from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
-from stint._outbox import relay
-from stint._outbox.outbox import outboxes
+from stint._outbox import connection, relay
+from stint._outbox.outbox import duties_start, outboxes
 from stint._runs import hooks
 from test_client import WithServer
 from worker_case import HERE, WithWorker
@@ -49,7 +55,11 @@ settings.configure(INSTALLED_APPS=["stint.django_outbox"], DATABASES={
     "default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres"},
     "mysql": {"ENGINE": "django.db.backends.mysql", "HOST": MYSQL,
               "NAME": "test"},
-    "sqlite": {"ENGINE": "django.db.backends.sqlite3", "NAME": SQLITE}})
+    "sqlite": {"ENGINE": "django.db.backends.sqlite3", "NAME": SQLITE,
+               "OPTIONS": {"transaction_mode": "IMMEDIATE"}},
+    "deferred": {"ENGINE": "django.db.backends.sqlite3", "NAME": SQLITE},
+    "manual": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres",
+               "AUTOCOMMIT": False}})
 django.setup()
 logging.getLogger("stint").addHandler(logging.NullHandler())
 
@@ -92,7 +102,35 @@ class Table:
         if ms := seconds_later * 1000:
             self.sql(f"update stint_outbox set sent_ms = sent_ms - {ms}, "
                      f"created_ms = created_ms - {ms}")
-        self.outbox._relay()
+        self.outbox._relay(None)
+
+    def use(self, connect, **options):
+        outboxes.clear()
+        self.outbox = stint.outbox(connect, **options)
+
+    def duties(self):
+        """Does on threads what the process of a worker does."""
+        for duty in (started := duties_start(None)):
+            self.addCleanup(duty.leave)
+        return started
+
+    def doctor(self):
+        return subprocess.run([PROGRAM, "doctor", "--url", self.server.url],
+                              text=True, capture_output=True).stdout
+
+    def django(self):
+        db = connections[{"postgresql": "default"}.get(self.database,
+                                                       self.database)]
+        self.addCleanup(db.close)
+        return db
+
+    def engine(self):
+        driver = {"postgresql": "postgresql+psycopg", "mysql": "mysql+pymysql"}
+        engine = sqlalchemy.create_engine(
+            driver.get(self.database, "sqlite") + "://", creator=self.connect,
+            poolclass=sqlalchemy.QueuePool)
+        self.addCleanup(engine.dispose)
+        return engine
 
     def queued(self):
         """Returns the first argument of each task, in the queue's order."""
@@ -155,12 +193,10 @@ class OnEachDatabase(Table):
         self.assertEqual(self.queued(), [1, 2, 3])
 
     def test_django(self):
-        db = connections[{"postgresql": "default"}.get(self.database,
-                                                       self.database)]
-        self.addCleanup(db.close)
+        db = self.django()
         self.sql("drop table stint_outbox")
         call_command("migrate", database=db.alias, verbosity=0)
-        self.outbox = stint.outbox(db)
+        self.use(db)
         with mock.patch.object(self.outbox, "wake") as wake, \
                 transaction.atomic(db.alias):
             ship.delay_in(db, "kept")
@@ -171,16 +207,49 @@ class OnEachDatabase(Table):
         wake.assert_called_once()
         self.relay()
         self.assertEqual(self.queued(), ["kept"])
+        call_command("makemigrations", "django_outbox", check=True, verbosity=0)
+        call_command("flush", database=db.alias, interactive=False)
+        self.assertEqual(self.errors(), [])
         call_command("migrate", "django_outbox", "zero", database=db.alias,
                      verbosity=0)
         self.assertNotIn("stint_outbox", db.introspection.table_names())
 
+    def test_the_model_of_django_without_migrations(self):
+        self.sql("drop table stint_outbox")
+        with self.django().schema_editor() as editor:
+            editor.create_model(django.apps.apps.get_model("django_outbox.Row"))
+        self.insert({"args": [1]})
+        self.commit(ship, 2)
+        self.relay()
+        self.assertEqual(self.queued(), [1, 2])
+
+    def test_the_table_of_sqlalchemy(self):
+        engine, metadata = self.engine(), sqlalchemy.MetaData()
+        stint.outbox_table(metadata, self.database)
+        with engine.connect() as db:
+            self.assertEqual(compare_metadata(MigrationContext.configure(
+                db, opts={"include_name": lambda name, kind, _: kind != "table"
+                          or name == "stint_outbox"}), metadata), [])
+        metadata.drop_all(engine)
+        metadata.create_all(engine)
+        self.insert({"args": [1]})
+        self.commit(ship, 2)
+        self.relay()
+        self.assertEqual(self.queued(), [1, 2])
+        # The migration that Alembic writes makes the same table.
+        metadata.drop_all(engine)
+        with engine.begin() as db:
+            context = MigrationContext.configure(db)
+            code = render_python_code(produce_migrations(
+                context, metadata).upgrade_ops, migration_context=context)
+            exec("if True:\n" + code, {"op": Operations(context), "sa": sqlalchemy,
+                                      "mysql": sqlalchemy.dialects.mysql})
+        self.insert({"args": [3]})
+        self.relay()
+        self.assertEqual(self.queued(), [1, 2, 3])
+
     def test_sqlalchemy(self):
-        driver = {"postgresql": "postgresql+psycopg", "mysql": "mysql+pymysql"}
-        engine = sqlalchemy.create_engine(
-            driver.get(self.database, "sqlite") + "://", creator=self.connect)
-        self.addCleanup(engine.dispose)
-        self.outbox = stint.outbox(engine)
+        self.use(engine := self.engine())
         session = orm.scoped_session(orm.sessionmaker(engine))
         with mock.patch.object(self.outbox, "wake") as wake, session.begin():
             ship.delay_in(session, "a:b")
@@ -209,6 +278,23 @@ class WithOpenTransactions(OnEachDatabase):
         self.assertEqual(self.queued(), [*range(20), "late"])
         self.assertEqual(self.errors(), [None])
 
+    def test_a_late_commit_is_not_overtaken_by_its_successor(self):
+        ship.delay_in(self.db, "late")
+        self.insert({"args": [1]}, {"args": [2]})
+        send = relay.Relay._send
+
+        def commit_behind_the_pass(*args):
+            if not self.queued():
+                self.db.commit()
+                self.insert({"args": ["successor"]})
+            return send(*args)
+
+        with mock.patch.object(relay, "PAGE", 1), \
+                mock.patch.object(relay.Relay, "_send", commit_behind_the_pass):
+            self.relay()
+        self.relay()
+        self.assertEqual(self.queued(), [1, 2, "late", "successor"])
+
 
 class PostgreSQL(WithOpenTransactions, WithServer):
     def test_psycopg2_and_a_pool(self):
@@ -216,7 +302,7 @@ class PostgreSQL(WithOpenTransactions, WithServer):
             ship.delay_in(db, 1)
         with psycopg_pool.ConnectionPool(min_size=1, kwargs={
                 "row_factory": psycopg.rows.dict_row}) as pool:
-            stint.outbox(pool.connection)._relay()
+            stint.outbox(pool.connection)._relay(None)
         self.assertEqual(self.queued(), [1])
 
     def test_asyncio(self):
@@ -229,8 +315,20 @@ class PostgreSQL(WithOpenTransactions, WithServer):
                 async with begin() as db:
                     await ship.adelay_in(db, "rolled back")
                     raise KeyError
-            await stint.outbox(connect)._relay()
-            self.assertEqual(self.queued(), list(range(n + 1)))
+            loop = asyncio.get_running_loop()
+
+            async def awaited(what):
+                return await what
+
+            self.use(connect)
+            self.insert({"args": [-n]})
+            duty, = duties_start(lambda what: asyncio.run_coroutine_threadsafe(
+                awaited(what), loop).result())
+            await asyncio.to_thread(until, lambda: not self.sql(
+                "select 1 from stint_outbox where sent_ms is null"))
+            await asyncio.to_thread(duty.leave)
+            await asyncio.to_thread(until, lambda: not duty._threads)
+            self.assertEqual(self.queued()[2 * n:], [n, -n])
 
         async def main():
             engine = create_async_engine("postgresql+asyncpg://")
@@ -261,9 +359,60 @@ class PostgreSQL(WithOpenTransactions, WithServer):
 
         asyncio.run(main())
 
+    def test_django_without_autocommit(self):
+        self.use(db := connections["manual"])
+        self.addCleanup(db.close)
+        ship.delay_in(db, "rolled back")
+        db.rollback()
+        ship.delay_in(db, 1)
+        db.commit()
+        self.relay()
+        self.relay(10)
+        self.assertEqual((self.queued(), self.errors()), ([1], []))
+
+    def test_an_async_view_of_django(self):
+        self.use(db := self.django())
+        async_to_sync(ship.adelay_in)(db, 1)
+        self.relay()
+        self.assertEqual(self.queued(), [1])
+
+    def test_django_keeps_its_connection(self):
+        self.use(self.django(), period=0.01)
+        with mock.patch.object(psycopg, "connect", wraps=psycopg.connect) as made:
+            self.duties()
+            for n in (1, 2, 3):
+                self.commit(ship, n)
+                until(lambda: len(self.queued()) == n)  # noqa: B023
+            self.assertEqual(made.call_count, 1)
+
+    def test_a_connection_that_has_failed_is_thrown_away(self):
+        self.use(engine := self.engine())
+        with engine.begin() as db:  # as on a standby
+            db.exec_driver_sql("set default_transaction_read_only = on")
+        self.insert({"args": [1]})
+        self.duties()
+        until(lambda: self.sql("select sent_ms from stint_outbox")[0][0])
+        self.assertEqual(self.queued(), [1])
+
+    def test_doctor_shows_the_error_of_the_database(self):
+        self.sql("alter table stint_outbox rename sent_ms to other")
+        self.insert({"args": [1]})
+        self.duties()
+        until(lambda: 'column "sent_ms" does not exist' in self.doctor())
+        self.sql("alter table stint_outbox rename other to sent_ms")
+        until(lambda: self.queued() and "outbox" not in self.doctor())
+
 
 class MariaDB(WithOpenTransactions, WithServer):
     database = "mysql"
+
+    def test_read_uncommitted_is_refused(self):
+        self.use(partial(
+            pymysql.connect, unix_socket=MYSQL, database="test", init_command=
+            "set session transaction isolation level read uncommitted"))
+        ship.delay_in(self.db, "not committed")
+        self.assertRaisesRegex(stint.Error, "READ UNCOMMITTED", self.relay)
+        self.assertEqual(self.queued(), [])
 
 
 class SQLite(OnEachDatabase, WithServer):
@@ -329,17 +478,137 @@ class Rules(Table, WithServer):
         self.assertEqual(job.status()["context"], {"tenant": "a", "n": 2})
         self.assertEqual(self.client.task_status("plain")["context"], {})
 
-    def test_redis_gets_the_row_encrypted(self):
-        path = os.path.join(self.server.dir.name, "keys")
+    def keys(self, *ids):
+        path = os.path.join(self.server.dir.name, "keys" + "".join(ids))
         with open(path, "w") as file:
-            file.write("unique %s\n1 %s\n" % ("a" * 64, "b" * 64))
-        with mock.patch.dict(os.environ, STINT_KEY_FILE=path):
-            job = self.commit(ship, "secret")
-            self.relay()
-            self.assertEqual(job.status()["args"], ["secret"])
+            file.write("unique %s\n" % ("a" * 64))
+            file.writelines("%s %s\n" % (id, id * 64) for id in ids)
+        return mock.patch.dict(os.environ, STINT_KEY_FILE=path)
+
+    def test_a_row_is_encrypted_and_waits_for_its_key(self):
+        def check():
+            return subprocess.run([PROGRAM, "key", "check", "--url",
+                                   self.server.url], text=True,
+                                  capture_output=True)
+
+        with self.keys("1"):
+            job = self.commit(ship.options(context={"a": "secret"}), "secret")
+            self.commit(ship, "refused by 0.3.0")
+        self.sql("update stint_outbox set error = 'sealed: unknown option' "
+                 "where id = 2")
+        self.insert({"args": ["plain"]})
+        self.assertNotIn("secret", str(self.sql("select * from stint_outbox")))
+        with self.keys("2"):
+            duty, = self.duties()
+            until(lambda: "encrypted with key 1, which" in self.doctor())
+            duty.leave()
+            self.assertEqual(self.queued(), ["plain"])
+            self.assertIn("outbox of main: encrypted with key 1", check().stdout)
+        with self.keys("2", "1"):
+            self.duties()
+            until(lambda: check().returncode == 0)
+            self.assertEqual(self.queued(),
+                             ["plain", "secret", "refused by 0.3.0"])
+        self.assertEqual(self.errors(), [None] * 3)
         self.assertNotIn(b"secret",
                          self.server.redis.hget("{stint:main}:task", job.id))
-        self.assertIn("secret", self.sql("select task from stint_outbox")[0][0])
+
+    def test_a_pass_reads_each_row_once_and_few_bytes_at_a_time(self):
+        self.insert(*[{"args": ["x" * 1000]}] * 9, *[{"depends_on": ["no"]}] * 9)
+        read = []
+
+        def adapter(sql, params):
+            with self.db:
+                rows = self.db.execute(sql, params).fetchall()
+            if "token, task" in sql:
+                read.append([row[0] for row in rows])
+            return rows
+
+        self.use(lambda: adapter)
+        with mock.patch.multiple(relay, PAGE=6, PAGE_BYTES=4500,
+                                 AGAIN_MS=600000):
+            self.relay()
+        self.assertEqual(read, [[1, 2, 3, 4], [5, 6], [*range(7, 13)],
+                                [*range(13, 19)]])
+
+    def test_a_database_that_is_not_relayed_is_refused(self):
+        self.assertRaisesRegex(ValueError, "transaction_mode", stint.outbox,
+                               connections["deferred"])
+        self.use(connections["default"])
+        self.assertRaisesRegex(ValueError, "no worker relays the database",
+                               ship.delay_in, self.django())
+        stint.outbox(self.django())
+        ship.delay_in(self.django())
+        self.assertEqual(self.errors(), [None])
+
+    def test_a_session_needs_a_single_database(self):
+        ours = sqlalchemy.create_engine("sqlite:///" + SQLITE)
+        other = sqlalchemy.create_engine("sqlite:///" + SQLITE + "2")
+        self.addCleanup(ours.dispose)
+        orders = sqlalchemy.Table("orders", sqlalchemy.MetaData())
+        self.use(ours)
+
+        class Routing(orm.Session):
+            def get_bind(self, mapper=None, clause=None, bind=None, **_):
+                return bind or (ours if clause.is_dml else other)
+
+        self.assertRaisesRegex(ValueError, "no single database", ship.delay_in,
+                               orm.Session(ours, binds={orders: other}))
+        self.assertRaisesRegex(ValueError, "no worker relays", ship.delay_in,
+                               orm.Session(other))
+        for session in (Routing(), orm.Session(binds={orders: ours})):
+            with session, session.begin():
+                ship.delay_in(session)
+        self.assertEqual(self.errors(), [None] * 2)
+
+    def test_each_database_has_one_relay(self):
+        second = partial(sqlite3.connect, SQLITE + "-second")
+        with contextlib.closing(second()) as db, db:
+            db.execute(relay.STATEMENTS["sqlite"]["create"])
+            ship.delay_in(db, 1)
+        self.commit(ship, 1)
+        stint.outbox(second)
+        first = self.duties()
+        until(lambda: self.queued() == [1, 1])
+        for duty in (later := self.duties()):
+            until(lambda: duty._database != "unknown")  # noqa: B023
+            self.assertEqual(duty._tell("hold"), "OTHER")
+        for duty in first:
+            duty.leave()
+        self.assertEqual([duty._tell("hold") for duty in later], ["YOURS"] * 2)
+
+    def test_a_silent_connection_is_given_up(self):
+        answers, opened = threading.Event(), []
+        self.addCleanup(answers.set)
+
+        def connect():
+            opened.append(1)
+            return self.connect() if len(opened) > 1 else lambda *_: answers.wait()
+
+        self.use(connect)
+        self.commit(ship, 1)
+        with mock.patch.object(connection, "STATEMENT_S", 0.5):
+            self.duties()
+            until(self.queued)
+
+    def test_a_disabled_schedule_becomes_a_pause(self):
+        self.client.schedule("stint.outbox", "stint.outbox", period=1)
+        self.client.disable_task("stint.outbox")
+        self.commit(ship, 1)
+        self.duties()
+        until(lambda: not self.client.schedules() and
+              "its relay is paused" in self.doctor())
+        self.assertEqual(self.queued(), [])
+        self.server.stint("outbox", "resume")
+        until(self.queued)
+        self.server.stint("outbox", "pause", "--group", "main")
+        self.assertIn("its relay is paused", self.doctor())
+
+    def test_get_follows_an_absorbed_row(self):
+        with stint.testing():
+            owner = ship.options(unique="key", start_time="+1s").delay(1)
+            job = self.commit(ship.options(unique="key"), 2)
+            self.assertEqual((job.get()[0], job.id), ([1], owner.id))
 
     def test_a_repeat_is_told_from_another_task_with_its_id(self):
         self.insert({"id": "a", "args": [1]})
@@ -363,7 +632,8 @@ class Rules(Table, WithServer):
             self.relay()
         self.relay(10)
         self.assertEqual((self.queued(), self.errors()), ([], []))
-        self.assertRaisesRegex(stint.NotFound, "unique key", job.get)
+        self.assertRaises(stint.TaskFailed, job.get)
+        self.server.stint("fsck")
 
     def test_a_task_that_outlives_its_receipt_is_no_error(self):
         self.insert({"id": "a", "args": [1]}, {"args": [2]})
@@ -392,18 +662,12 @@ class Rules(Table, WithServer):
         self.assertEqual([job.status()["args"][0] for job in jobs], [*range(8)])
         self.assertEqual(self.errors(), [])
 
-    def test_a_full_limit_only_delays(self):
+    def test_a_full_limit_holds_no_row(self):
         self.client.set_limit("one", running=1, waiting=1)
-        self.insert(*({"id": "t%d" % i, "limits": ["one"]} for i in range(6)),
-                    {"id": "child", "depends_on": ["t5"]}, {"id": "free"})
-        with mock.patch.object(relay, "PAGE", 3):
-            self.relay(60)
-        self.assertEqual({task["id"] for task in self.client.list()},
-                         {"t0", "t1", "free"})
-        self.client.set_limit("one", waiting=100)
+        self.insert(*[{"limits": ["one"]}] * 6)
         self.relay()
-        self.assertEqual(len([*self.client.list()]), 8)
-        self.assertEqual(self.errors(), [None] * 8)
+        self.assertEqual(len([*self.client.list()]), 6)
+        self.assertRaises(stint.Refused, ship.options(limits=["one"]).delay)
 
     def test_a_full_redis_only_delays(self):
         self.insert({"args": [1]})
@@ -434,7 +698,7 @@ class Rules(Table, WithServer):
                 return self.db.execute(sql, params).fetchall()
 
         ship.delay_in(adapter, 1)
-        stint.outbox(lambda: adapter)._relay()
+        stint.outbox(lambda: adapter)._relay(None)
         self.assertEqual(self.queued(), [1])
 
     def test_testing(self):
@@ -458,17 +722,9 @@ class Rules(Table, WithServer):
 class Workers(Table, WithWorker):
     def start(self, period, *options):
         with mock.patch.dict(os.environ, PERIOD=str(period)):
-            self.worker(*options, serves=("--python", "outbox_tasks"))
-        self.until_relayed(1)
-
-    def until_relayed(self, more):
-        def runs():
-            with contextlib.suppress(stint.NotFound):
-                return self.client.task_status("stint.outbox")["times_run"]
-            return 0
-
-        wanted = runs() + more
-        until(lambda: runs() >= wanted)
+            worker = self.worker(*options, serves=("--python", "outbox_tasks"))
+        until(lambda: self.server.redis.hget("{stint:main}:settings", "outbox"))
+        return worker
 
     def get(self, path):
         if not hasattr(self, "port"):
@@ -486,7 +742,9 @@ class Workers(Table, WithWorker):
         return ""
 
     def test_a_commit_wakes_the_relay(self):
+        self.insert({"id": "first", "context": {"tenant": 1}})
         self.start(3600, "--preload")
+        until(lambda: self.sql("select sent_ms from stint_outbox")[0][0])
         job = self.commit(ship.options(context={"tenant": 1}), 7)
         self.outbox.wake()
         self.assertEqual(job.get(100), [[7], {}, {"tenant": 1}])
@@ -496,9 +754,7 @@ class Workers(Table, WithWorker):
     def test_idle_runs_leave_no_trace(self):
         self.server.stint("group", "main", "--events", "1000")
         self.start(0.2)
-        self.until_relayed(3)
-        self.assertEqual([task["id"] for task in self.client.list()],
-                         ["stint.outbox"])
+        self.assertEqual([*self.client.list()], [])
         self.assertEqual(self.server.redis.xlen("{stint:main}:events"), 0)
         self.assertEqual(self.server.redis.hlen("{stint:main}:measures"), 0)
         self.assertNotIn("stint.outbox", (self.folder / "log").read_text())
@@ -506,42 +762,41 @@ class Workers(Table, WithWorker):
             self.assertIn('"recommended":0',
                           until(lambda: self.get("/api/v1/autoscale?min=0")))
 
-    def test_it_does_not_wait_behind_a_backlog(self):
+    def test_it_needs_no_slot_and_obeys_no_group(self):
+        self.client.queue_task("nap", id="nap", context={"tenant": 1})
+        self.start(0.2, "--shutdown", "0")
+        until(lambda: self.client.task_status("nap")["status"] == "RUNNING")
         self.client.pause_group("main")
-        ids = self.client.queue_tasks([{"function": "ship", "priority": 100,
-                                        "context": {"tenant": 1}}] * 30)
-        with mock.patch.dict(os.environ, PERIOD="3600"):
-            self.worker(serves=("--python", "outbox_tasks"))
-        until(self.client.schedules)
-        self.client.resume_group("main")
-        self.client.wait(ids, 100)
-        self.assertLessEqual(
-            self.client.task_status("stint.outbox")["last_run_time"],
-            min(task["last_run_time"]
-                for task in self.client.list(status="COMPLETED")))
+        self.commit(ship, 1)
+        until(self.queued)
+
+    def test_a_worker_drains_and_gives_up_its_lease(self):
+        self.assertEqual(self.start(0.2, "--drain").wait(100), 0)
+        self.assertEqual(self.server.redis.hget(
+            "{stint:main}:settings", "outbox").split()[2], b"0")
+        self.server.stint("outbox", "forget")
+        self.assertFalse(self.server.redis.hget("{stint:main}:settings", "outbox"))
 
     def test_doctor_and_the_metric(self):
-        def doctor():
-            return subprocess.run([PROGRAM, "doctor", "--url", self.server.url],
-                                  text=True, capture_output=True).stdout
-
         def age():
             for line in self.get("/metrics").splitlines():
                 if line.startswith("stint_outbox_oldest_unsent_seconds{"):
                     return float(line.split()[1])
             return float("nan")
 
-        self.client.set_limit("one", waiting=1, running=1)
-        self.insert("[]", "[]", *[{"function": "unknown", "limits": ["one"],
-                                   "start_time": "+1d"}] * 3)
-        self.sql("update stint_outbox set created_ms = created_ms - 3600000")
+        self.insert("[]", "[]")
         self.start(0.2)
-        self.assertIn("has rows that Stint has refused: 2", doctor())
+        until(lambda: "has rows that Stint has refused: 2" in self.doctor())
+        self.server.stint("outbox", "pause")
+        noted = partial(self.server.redis.hget, "{stint:main}:settings", "outbox")
+        for _ in range(3):  # A pass that has begun before the pause ends.
+            until(lambda before=noted(): noted() != before)  # noqa: B008
+        self.sql("""insert into stint_outbox (task, created_ms)
+            select '{"function": "ship"}',
+            max(created_ms) - 3600000 from stint_outbox""")
         until(lambda: 3600 <= age() < 4000)
         self.sql("delete from stint_outbox")
-        self.until_relayed(2)
-        self.assertNotIn("outbox_refused", doctor())
-        until(lambda: age() < 3600)
+        until(lambda: "outbox_refused" not in self.doctor() and age() < 3600)
         self.server.stint("fsck")
 
 

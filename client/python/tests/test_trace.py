@@ -12,6 +12,7 @@ from opentelemetry.sdk.trace import TracerProvider, export
 from opentelemetry.sdk.trace.export import in_memory_span_exporter
 from redis_server import PROGRAM
 from test_calling import worker_start
+from stint._outbox.outbox import outboxes
 from test_client import WithServer
 
 spans = in_memory_span_exporter.InMemorySpanExporter()
@@ -72,7 +73,8 @@ class Trace(WithServer):
         db.close()
         sent, request = spans.get_finished_spans()[-2:]
         with trace.get_tracer("app").start_as_current_span("relay"):
-            stint.outbox(connect)._relay()
+            self.addCleanup(outboxes.clear)
+            stint.outbox(connect)._relay(None)
         self.assertEqual(job.get(120), [
             "run seen", "%x" % request.context.trace_id,
             *["%x" % sent.context.span_id] * 2])

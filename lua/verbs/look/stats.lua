@@ -48,10 +48,10 @@
 --   behind_wait     How long the oldest of those tasks has been due, in ms.
 --   outbox_wait     How long the oldest unsent row of the group's outbox has waited, in ms. While
 --                   the relay does not run, it is how long a row may have waited. The reply has
---                   this only if the group has a relay.
+--                   this only if the group has an outbox.
 --   outbox_refused  How many rows of that outbox have an error.
---   relay_due       1 if the relay is one of the tasks of `due`.
---   relay_taken     1 if the relay is ASSIGNED or RUNNING.
+--   relay_due       1 if no worker has relayed that outbox for half a minute.
+--   relay_taken     1 if a worker has.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -60,7 +60,7 @@ local reads = require 'base.reads'
 local breaker = require 'features.breaker'
 local census = require 'features.census'
 local measures = require 'features.measures'
-local outbox = require 'features.outbox'
+local relays = require 'features.relays'
 local samples = require 'features.samples'
 
 -- A task needs a moment to reach even an idle worker. So those behind it count only after this.
@@ -120,9 +120,7 @@ return function(KEYS, ARGV)
             or 0
         reply[#reply + 1], reply[#reply + 2] = num(behind),
             num(behind > 0 and counts.behind_wait or 0)
-        if has_living then
-            outbox.add_stats(reply, base, now)
-        end
+        relays.add_stats(reply, base, now, has_living)
     end
     return reply
 end

@@ -50,7 +50,7 @@ function idTime(id) {
 // ---- Groups -----------------------------------------------------------------
 
 const GROUP = '[A-Za-z0-9_.-]{1,128}';
-const RELAY = 'stint.outbox'; // the id and the function of the relay of an outbox
+const RELAY = 'stint.outbox'; // the schedule in which workers of 0.3.0 relay an outbox
 
 const WHOLE_GROUP = new RegExp(`^${GROUP}$`);
 

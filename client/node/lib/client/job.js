@@ -134,9 +134,14 @@ class RowJob {
         const groups = this.#clientGet()[GROUPS]().timed();
         await groups.refresh(this.group);
         const found = await groups.look(this.group, [this.id, receipt]);
-        if (found.has(receipt) && !found.has(this.id))
-            throw new StintError('NOTFOUND', `there is no task ${this.id}, although its row was ` +
-                                 'sent. Another task had its unique key, or it was deleted');
+        if (found.has(receipt) && !found.has(this.id)) {
+            const [, owner] = await groups.caller.call('absorber', groups.route(this.group, this.id),
+                                                       [this.id]);
+            if (!owner)
+                throw new StintError('NOTFOUND', `there is no task ${this.id}, although its row was ` +
+                                     'sent. It has been deleted');
+            this.id = owner; // It has the unique key, and does the work.
+        }
         return found.has(receipt) ||
             (found.size > 0 && performance.now() - this.#insertedMs > RECEIPT_MS);
     }

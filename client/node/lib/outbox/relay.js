@@ -1,23 +1,25 @@
 // SPDX-License-Identifier: MIT
-// One run of the relay, which sends the rows of the outbox to Redis. _outbox/relay.py does the same
-// in Python.
+// One pass of the relay, which sends the rows of the outbox to Redis. _outbox/relay.py does the
+// same in Python.
 //
 // The rule that must not break: a row is deleted only if Redis still has its receipt
-// (lua/features/outbox.lua) AGAIN_MS after the row was sent. So a run may end anywhere, and Redis
+// (lua/features/outbox.lua) AGAIN_MS after the row was sent. So a pass may end anywhere, and Redis
 // may lose its last writes.
 'use strict';
+const {createHash} = require('node:crypto');
+const {hostname} = require('node:os');
+
 const {StintError} = require('../base/errors.js');
-const {RELAY} = require('../base/ids.js');
 const {textClean} = require('../base/json.js');
 const {GROUPS, QUEUE_MADE} = require('../base/option_names.js');
 const {memory} = require('../connection/testing_switch.js');
-const {keysLoad} = require('../queueing/encryption.js');
-const {taskRead} = require('./rows.js');
+const {keysLoad, sealReady} = require('../queueing/encryption.js');
+const {KeyMissing, taskRead} = require('./rows.js');
 const {STATEMENTS} = require('./statements.js');
 
 const AGAIN_MS = 10000;
 const PAGE = 500; // rows
-const TURN_MS = 5000; // after which a run leaves the rest to the next one
+const PAGE_BYTES = 4 << 20; // that the relay reads at once, unless one row has more
 const REFUSALS = ['INVALID', 'EXISTS', 'NOTFOUND', 'STATE', 'TOOBIG'];
 
 /** @typedef {import('./adapters.js').Execute} Execute */
@@ -42,38 +44,71 @@ async function databaseOf(execute) {
         const [version] = valuesOf((await execute('select version() as version', []))[0]);
         return /^\d/.test(version) ? 'mysql' : 'postgresql';
     } catch (err) {
+        if (err instanceof StintError) // which says that it does not answer
+            throw err;
         return execute('select sqlite_version()', []).then(() => 'sqlite', () => Promise.reject(err));
     }
 }
 
-/** @param {any} task */
-function limitsOf(task) {
-    return JSON.stringify([task.group, ...[...task.options.limits ?? []].sort()]);
+/** Divides the ids of a page, which has the id and the size of each row.
+ * @param {any[][]} page */
+function* byBytes(page) {
+    let ids = [], nBytes = 0;
+    for (const [id, size] of page) {
+        if (ids.length > 0 && nBytes + Number(size) > PAGE_BYTES) {
+            yield ids;
+            [ids, nBytes] = [[], 0];
+        }
+        ids.push(String(BigInt(id)));
+        nBytes += Number(size);
+    }
+    if (ids.length > 0)
+        yield ids;
 }
 
 class Relay {
-    #client;
     #execute;
-    #statements;
-    #keys = keysLoad();
-    #held = new Set(); // what the rows wait for that this run has left: limits, and their ids
-    #after = 0n; // the last of those rows
+    #renew;
+    #database = '';
+    /** @type {any} of the pass */
+    #client;
+    /** @type {any} */
+    #keys;
+    #held = new Set(); // tasks that this pass has left
+    #isComplete = true; // The pass has seen all rows that were committed before the present one.
+    #fault = '';
     /** @type {string[]} */
     #sent = [];
     /** @type {string[]} */
     #safe = [];
 
-    /** @param {any} client @param {Execute} execute @param {string} database */
-    constructor(client, execute, database) {
-        this.#client = client;
+    /** `renew` is called before each statement, and throws if the pass must end. With true, it has
+     * to ask Redis.
+     * @param {Execute} execute @param {(atOnce: boolean) => unknown} renew */
+    constructor(execute, renew) {
         this.#execute = execute;
-        this.#statements = STATEMENTS[database];
+        this.#renew = renew;
     }
 
-    /** @param {string} name @param {Record<string, unknown>} numbers @param {string[]} params */
-    #sql(name, numbers = {}, params = []) {
-        return this.#execute(
-            this.#statements[name].replace(/{(\w+)}/g, (_, key) => numbers[key]), params);
+    /** @param {string} name @param {Record<string, unknown>} numbers @param {string[]} params
+     * @returns {Promise<any[][]>} */
+    async #sql(name, numbers = {}, params = []) {
+        await this.#renew(name === 'delete');
+        const sql = STATEMENTS[this.#database][name].replace(/{(\w+)}/g, (_, key) => numbers[key]);
+        const rows = await this.#execute(sql, params);
+        return sql.startsWith('s') ? Array.from(rows, valuesOf) : [];
+    }
+
+    // Checks the connection, and returns the name of its database.
+    async identify() {
+        this.#database ||= await databaseOf(this.#execute);
+        if ((await this.#sql('dirty')).length > 0)
+            throw new StintError('INVALID', "the relay's connection has the isolation level READ " +
+                'UNCOMMITTED, and would queue tasks that are rolled back. Give it another');
+        const [[name]] = await this.#sql('identity');
+        return createHash('sha256').update(this.#database === 'sqlite' ? `${name} ${hostname()}`
+                                                                       : String(name))
+            .digest('hex').slice(0, 16);
     }
 
     /** @param {string} name @param {string[]} ids */
@@ -92,7 +127,7 @@ class Relay {
     /** @param {any[]} page @returns {Promise<Row[]>} */
     async #rows(page) {
         const rows = [];
-        for (const [number, token, text, sentMs, age] of page.map(valuesOf)) {
+        for (const [number, token, text, sentMs, age] of page) {
             const id = String(BigInt(number));
             const ageMs = memory.active?.rowAgeMs(token) ?? Math.max(Number(age), 0);
             const read = () => taskRead(token, text, ageMs, this.#keys);
@@ -101,7 +136,12 @@ class Relay {
                 rows.push({id, task, read, receipt: `${task.id}@${token}`, wasSent: sentMs !== null,
                            ageMs});
             } catch (err) { // Whatever a row has, it blocks no other.
-                await this.#refuse(id, err);
+                if (err instanceof KeyMissing) // It may be the parent of a later row.
+                    [this.#fault, this.#isComplete] = [err.message, false];
+                else if (err instanceof StintError && err.code === 'SYSTEM')
+                    throw err; // The worker lacks a package.
+                else
+                    await this.#refuse(id, err);
             }
         }
         return rows;
@@ -124,20 +164,12 @@ class Relay {
         return unknown;
     }
 
-    /** @param {Row} row */
-    #hold(row) {
-        this.#held.add(row.task.id);
-        if (BigInt(row.id) > this.#after)
-            this.#after = BigInt(row.id);
-    }
-
-    /** Holds a row whose limits are full, or whose parent is held.
+    /** Holds a row whose parent is held.
      * @param {Row} row */
-    #staysBehind(row) {
-        const stays = this.#held.size > 0 && (this.#held.has(limitsOf(row.task)) ||
-            row.task.depends.some((ref) => this.#held.has(ref.split('/').at(-1))));
+    #staysBehind({task}) {
+        const stays = task.depends.some((ref) => this.#held.has(ref.split('/').at(-1)));
         if (stays)
-            this.#hold(row);
+            this.#held.add(task.id);
         return stays;
     }
 
@@ -157,11 +189,8 @@ class Relay {
 
     /** @param {Row} row @param {any} why */
     async #judge(row, why) {
-        if (why.code === 'STATE' && why.errors?.limits) {
-            this.#held.add(limitsOf(row.task));
-            this.#hold(row);
-        } else if (why.code === 'NOTFOUND' && row.ageMs < 2 * AGAIN_MS) {
-            this.#hold(row); // Redis may have lost the parent, which comes again.
+        if (why.code === 'NOTFOUND' && (row.ageMs < 2 * AGAIN_MS || !this.#isComplete)) {
+            this.#held.add(row.task.id); // Redis may have lost the parent, which comes again.
         } else if (why.code === 'EXISTS' && why.errors?.id && (row.wasSent || !row.task.options.id)) {
             this.#safe.push(row.id); // Its task has outlived its receipt.
         } else {
@@ -169,50 +198,57 @@ class Relay {
         }
     }
 
-    /** @param {any[]} page */
-    async #send(page) {
-        const unknown = await this.#unknown(await this.#rows(page));
+    /** Returns true if it has marked or deleted a row.
+     * @param {string[]} ids */
+    async #send(ids) {
+        [this.#sent, this.#safe] = [[], []];
+        const unknown = await this.#unknown(await this.#rows(await this.#sql('read', {ids})));
         const rows = unknown.filter((row) => !this.#staysBehind(row));
         if (rows.length > 0 && await this.#queue(rows))
             for (const row of rows) {
+                await this.#renew(false);
                 const why = !this.#staysBehind(row) && await this.#queue([{...row, task: row.read()}]);
                 if (why)
                     await this.#judge(row, why);
             }
         // The next test has another Redis, which must not get the rows again.
-        await this.#change(memory.active ? 'delete' : 'mark', this.#sent.splice(0));
-        await this.#change('delete', this.#safe.splice(0));
+        await this.#change(memory.active ? 'delete' : 'mark', this.#sent);
+        await this.#change('delete', this.#safe);
+        return this.#sent.length + this.#safe.length > 0;
     }
 
-    /** @param {string} group */
-    async #report(group) {
-        const [ageMs, refused] = valuesOf((await this.#sql('count'))[0]);
-        const groups = this.#client[GROUPS]().timed();
-        await groups.caller.call('note_outbox', groups.route(group, RELAY), [
-            ageMs === null ? '' : String(Math.max(Number(ageMs), 0)), String(refused)]);
-    }
-
-    /** Returns true if it has left rows to the next run.
-     * @param {string} group @param {AbortSignal} [signal] */
-    async run(group, signal) {
-        const untilMs = performance.now() + TURN_MS;
-        try {
-            for (;;) {
-                signal?.throwIfAborted();
-                // A row becomes visible at its commit, perhaps after later ones. So each page
-                // begins at the first row that is not held.
-                const after = this.#after;
-                const page = await this.#sql('read', {after, page: PAGE, again: AGAIN_MS});
-                await this.#send(page);
-                if (page.length < PAGE)
-                    return false;
-                if (performance.now() > untilMs && this.#after === after)
-                    return true;
+    /** Makes a pass. Returns how many of its ms went into rows that it has sent, and why it could
+     * not read others, if it could not.
+     * @param {any} client */
+    async run(client) {
+        await sealReady();
+        [this.#client, this.#keys, this.#held] = [client, keysLoad(), new Set()];
+        [this.#fault, this.#isComplete] = ['', true];
+        // A row becomes visible at its commit, perhaps behind the pass. What is inserted after that
+        // commit has an id above `last`, so it stays, too.
+        const last = BigInt((await this.#sql('last'))[0][0] ?? 0);
+        let busyMs = 0;
+        for (let after = 0n; after < last; this.#isComplete = false) {
+            const page = await this.#sql('list', {after, last, page: PAGE, again: AGAIN_MS});
+            for (const ids of byBytes(page)) {
+                const begun = performance.now();
+                if (await this.#send(ids))
+                    busyMs += performance.now() - begun;
             }
-        } finally {
-            await this.#report(group);
+            after = page.length === PAGE ? BigInt(page[PAGE - 1][0]) : last;
         }
+        return {busyMs, fault: this.#fault};
+    }
+
+    // Returns the age of the oldest unsent row or '', the number of refused rows, and the keys of all
+    // rows, as the verb relay_outbox takes them.
+    async count() {
+        const rows = await this.#sql('count');
+        const ages = rows.flatMap(([, age]) => age === null ? [] : [Number(age)]);
+        const keys = rows.flatMap(([key]) => /^(\d+)\.$/.exec(key)?.[1] ?? []);
+        return {ageMs: ages.length > 0 ? Math.max(0, ...ages) : '', keys: keys.slice(0, 100).join(),
+                refused: rows.reduce((n, row) => n + Number(row[2]), 0)};
     }
 }
 
-module.exports = {Relay, databaseOf};
+module.exports = {Relay};

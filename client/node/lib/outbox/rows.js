@@ -10,13 +10,16 @@ const {UNIQUE_ARGS} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
 const {OF_THE_SCHEDULE, notOfOneRun} = require('../client/declared_schedules.js');
 const {registry} = require('../functions/registry.js');
-const {keysLoad} = require('../queueing/encryption.js');
+const {keysLoad, seal, unseal} = require('../queueing/encryption.js');
 const {over} = require('../queueing/inheritance.js');
 const {taskMake} = require('../queueing/record.js');
 const {hooksQueue} = require('../runs/hooks.js');
 
 const TIMES = ['start_time', 'stop_time'];
 const TREES = ['args', 'vars', 'context']; // A checked task has them as JSON.
+
+// The row is encrypted with a key that this process lacks.
+class KeyMissing extends Error {}
 
 /** @param {Record<string, any>} options */
 function withGroupName({group, ...others}) {
@@ -53,8 +56,8 @@ function rowMake(options) {
 
 /** Returns the JSON of a task. An option that the task has dropped is null, so that the relay adds
  * no default.
- * @param {any} task @param {Record<string, any>} options */
-function rowWrite(task, options) {
+ * @param {any} task @param {Record<string, any>} options @param {string} token */
+function rowWrite(task, options, token) {
     const f = {...task.options, vars: task.options.vars ?? '{}'};
     const json = (/** @type {string} */ name, value = f[name] ?? null) =>
         value !== null && TREES.includes(name) ? value : jsonWrite(
@@ -62,7 +65,19 @@ function rowWrite(task, options) {
                 : /^[+-]/.test(value) ? `${value}ms` : timeWrite(Number(value)));
     const names = Object.keys({...options, ...f})
         .filter((name) => name in options || f[name] !== undefined);
-    return `{${names.map((name) => `"${name}":${json(name)}`).join(',')}}`;
+    const text = `{${names.map((name) => `"${name}":${json(name)}`).join(',')}}`, keys = keysLoad();
+    // The statements of schema/outbox.toml rely on this order.
+    return keys ? jsonWrite({sealed: seal(keys, f.function, token, text), function: f.function}) : text;
+}
+
+/** @param {Record<string, any>} row */
+function unsealed(row, keys) {
+    const own = unseal(String(row.sealed), String(row.function));
+    if (own.locked === undefined)
+        return own;
+    const id = /^([1-9]\d{0,8})\./.exec(row.sealed)?.[1];
+    throw id && !keys?.secrets.has(id) ? new KeyMissing(`a row is ${own.locked}`)
+                                       : new Refused('INVALID', {task: own.locked});
 }
 
 /** @param {string} time @param {number} ageMs */
@@ -81,14 +96,15 @@ function objectRead(text) {
     }
 }
 
-/** Returns the task of a row, with its receipt. Throws Refused.
+/** Returns the task of a row, with its receipt. Throws Refused and KeyMissing.
  * @param {string} token @param {string} text @param {number} ageMs */
 function taskRead(token, text, ageMs, keys) {
     if (!/^[A-Za-z0-9-]{8,64}$/.test(token))
         throw new Refused('INVALID', {token: 'must be 8 to 64 of A-Za-z0-9-'});
-    const own = objectRead(text);
-    if (own === null)
+    const row = objectRead(text);
+    if (row === null)
         throw new Refused('INVALID', {task: 'must be a JSON object'});
+    const own = 'sealed' in row ? unsealed(row, keys) : row;
     const defaults = withGroupName(registry.tasks.get(own.function)?.defaults ?? {});
     for (const name of OF_THE_SCHEDULE)
         delete defaults[name];
@@ -101,4 +117,4 @@ function taskRead(token, text, ageMs, keys) {
     return task;
 }
 
-module.exports = {rowMake, rowWrite, taskRead, withDefaults};
+module.exports = {KeyMissing, rowMake, rowWrite, taskRead, withDefaults};

@@ -13,7 +13,7 @@ const {memory} = require('../connection/testing_switch.js');
 const {moduleName} = require('../functions/origin.js');
 const {argsRead, argsShorten, argsTrim, argsWrite,
        Mismatch} = require('../functions/typed_values.js');
-const {adapterOf, afterCommit} = require('../outbox/adapters.js');
+const {adapterOf, afterCommit, isSynchronous} = require('../outbox/adapters.js');
 const {wakeAll} = require('../outbox/outbox.js');
 const {rowMake, rowWrite, withDefaults} = require('../outbox/rows.js');
 const {INSERT} = require('../outbox/statements.js');
@@ -86,6 +86,38 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         if (given.length > Math.max(handler.length - 1, schemas?.length ?? 0, 1) && !collect)
             optionsRefuse(name, given.at(-1));
     };
+    const insert = (db, args, keyed) => {
+        const execute = adapterOf(db);
+        if (!(options.id || options.unique || options.unique_for))
+            currentRun()?.[DELAY_NOTE]?.(name);
+        const all = {function: name, args, ...withDefaults(definition, chosen)};
+        const {task, token} = rowMake({...all, [UNIQUE_ARGS]: keyed[UNIQUE_ARGS]});
+        let failure;
+        const inserted = traceQueue([task], async (traceparent) => {
+            try {
+                if (traceparent !== undefined)
+                    taskTrace(task, traceparent);
+                await execute(INSERT, [token, rowWrite(task, all, token)]);
+                return [task.id];
+            } catch (err) {
+                throw failure = err;
+            }
+        });
+        if (failure) {
+            inserted.catch(() => {});
+            throw failure;
+        }
+        return inserted.then(() => {
+            memory.active?.rowNote(token);
+            afterCommit(db, wakeAll);
+            return new RowJob(clientGet, task.id, task.group, result, token);
+        });
+    };
+    const delayInLater = async (db, given) => {
+        surplusCheck(given);
+        const [args, keyed] = schemas ? await prepared(given) : [argsTrim(given), options];
+        return insert(db, args, keyed);
+    };
     const methods = {
         [CALLEE]: {options, schemas, result, direct, async task(given) {
             const [args, keyed] = await prepared(given);
@@ -113,23 +145,15 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             return new Job(client, id, options.group ?? 'main', result,
                            all.id ? undefined : {atMs: performance.now(), habit, ended});
         },
-        async delayIn(db, ...given) {
-            const execute = adapterOf(db);
+        delayIn(db, ...given) {
+            // In a synchronous transaction, only an error that is thrown at once rolls back.
+            if (!isSynchronous(db))
+                return delayInLater(db, given);
+            if (schemas)
+                throw new TypeError(`${name} has schemas, which are checked after a synchronous ` +
+                    'transaction has ended. Use an asynchronous driver, or check in the handler');
             surplusCheck(given);
-            if (!(options.id || options.unique || options.unique_for))
-                currentRun()?.[DELAY_NOTE]?.(name);
-            const [args, keyed] = schemas ? await prepared(given) : [argsTrim(given), options];
-            const all = {function: name, args, ...withDefaults(definition, chosen)};
-            const {task, token} = rowMake({...all, [UNIQUE_ARGS]: keyed[UNIQUE_ARGS]});
-            await traceQueue([task], async (traceparent) => {
-                if (traceparent !== undefined)
-                    taskTrace(task, traceparent);
-                await execute(INSERT, [token, rowWrite(task, all)]);
-                return [task.id];
-            });
-            memory.active?.rowNote(token);
-            afterCommit(db, wakeAll);
-            return new RowJob(clientGet, task.id, task.group, result, token);
+            return insert(db, argsTrim(given), options);
         },
         async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')

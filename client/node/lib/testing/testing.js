@@ -222,7 +222,7 @@ class Worker {
         return [...registry.tasks.keys()].join(',');
     }
 
-    // Does what the relays would. Their schedules would run for each second that the clock moves.
+    // Does what the relays of the workers would.
     async relay() {
         this.#nRelays++;
         try {

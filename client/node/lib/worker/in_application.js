@@ -12,6 +12,7 @@ const {syncAgain} = require('../client/declared_schedules.js');
 const {embeddedUrl} = require('../client/default_client.js');
 const {ownWorker} = require('../control/declaring.js');
 const {registry} = require('../functions/registry.js');
+const {dutiesLeave} = require('../outbox/outbox.js');
 const {current} = require('../runs/current.js');
 const {hooksStart, hooksStop} = require('../runs/hooks.js');
 const {traceback} = require('../runs/outcome.js');
@@ -64,8 +65,8 @@ async function hooksEnter() {
 async function hooksLeave() {
     if (--nWorkers > 0)
         return;
-    hooksDone = hooksStop((err) =>
-        process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
+    hooksDone = dutiesLeave().then(() => hooksStop((err) =>
+        process.stderr.write(`stint: onStop: ${traceback(err)}\n`)));
     await hooksDone;
     if (nWorkers === 0 && children.size === 0) { // these slow down every promise
         current.storage.disable();

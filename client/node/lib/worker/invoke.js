@@ -6,7 +6,6 @@
 const {AsyncLocalStorage} = require('node:async_hooks');
 
 const {Cancelled} = require('../base/errors.js');
-const {RELAY} = require('../base/ids.js');
 const {lostWrite} = require('../base/json.js');
 const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
@@ -194,9 +193,7 @@ async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
     };
     try {
         const inner = registry.hooks.around.length > 0 ? forHooks(run, body) : body;
-        // The relay runs every second, and is none of the application's tasks.
-        const value = await (run.function === RELAY ? body()
-                                                    : traceRun(runs, () => hooksAround(run, inner)));
+        const value = await traceRun(runs, () => hooksAround(run, inner));
         return frame !== undefined && value === result ? frame : await frameOf(value);
     } catch (err) {
         return failedFrame(run, err);

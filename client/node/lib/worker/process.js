@@ -6,6 +6,7 @@ const net = require('node:net');
 const {pathToFileURL} = require('node:url');
 
 const {registry} = require('../functions/registry.js');
+const {dutiesLeave} = require('../outbox/outbox.js');
 const {hooksStart, hooksStop} = require('../runs/hooks.js');
 const {traceback} = require('../runs/outcome.js');
 const {outputFlushed} = require('./output.js');
@@ -27,6 +28,7 @@ async function exit(status) {
  * @param {number} status @param {number} graceMs */
 async function leave(status, graceMs) {
     setTimeout(() => exit(1), Math.max(graceMs, GRACE_S * 1000));
+    await dutiesLeave();
     await hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
     await exit(status);
 }

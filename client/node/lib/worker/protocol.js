@@ -9,7 +9,7 @@ const {ChurnMap} = require('../base/churn_map.js');
 const {loading} = require('../connection/open.js');
 const {moduleName, sourceChecksum} = require('../functions/origin.js');
 const {registry} = require('../functions/registry.js');
-const {declareAll} = require('../outbox/outbox.js');
+const {dutiesStart} = require('../outbox/outbox.js');
 const {current} = require('../runs/current.js');
 const {programsEnd, programsGone, programsMark} = require('../runs/leftovers.js');
 const {failureFrame, traceback} = require('../runs/outcome.js');
@@ -125,7 +125,7 @@ class Child {
             ? 'the socket ended within a frame' : undefined));
         socket.on('error', (err) => this.end(err.message));
         if (registry.nAnnounced++ === 0)
-            declareAll();
+            dutiesStart();
         this.send(hello);
     }
 

@@ -143,7 +143,7 @@ def part_name(group: str, part: int) -> str:
 
 FUNCTION = re.compile(r"[A-Za-z0-9_.:/-]{1,128}")
 GROUP = re.compile(r"[A-Za-z0-9_.-]{1,128}")
-RELAY = "stint.outbox"  # the id and the function of the relay of an outbox
+RELAY = "stint.outbox"  # the schedule in which workers of 0.3.0 relay an outbox
 
 
 def random_digits(n_bytes: int = 6) -> str:

@@ -112,9 +112,13 @@ class Job(Generic[R]):
                 found = link.look(group, [self.id, receipt])
             now = time.monotonic()
             if receipt in found and self.id not in found:
-                raise NotFound("there is no task %s, although its row was sent."
-                               " Another task had its unique key, or it was "
-                               "deleted" % self.id)
+                with link.deadline.call():
+                    owner = link.call("absorber", link.route(group, self.id),
+                                      self.id)[1]
+                if not owner:
+                    raise NotFound("there is no task %s, although its row was "
+                                   "sent. It has been deleted" % self.id)
+                self.id = owner  # It has the unique key, and does the work.
             if receipt in found or now - inserted > RECEIPT_S and found:
                 self._row = None
                 return None if timeout is None else max(0, until - now)

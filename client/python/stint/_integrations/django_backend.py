@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The backend for Django's tasks. docs/guides/django.md is its manual. It uses
-only the public names of the package."""
+"""The backend for Django's tasks. docs/guides/django.md is its manual. Except for
+the outbox, it uses only the public names of the package."""
 from __future__ import annotations
 
 import contextlib
@@ -18,6 +18,7 @@ from django.utils.module_loading import import_string
 
 from .. import Client, Error, NotFound, default_client, task
 from .._django_task import QUEUE, Task, as_json, faults_of, of_tasks, options_of
+from .._outbox.insert import insert
 from .django_api import (BaseBackend, BaseTask, DoesNotExist, InvalidTask,
                          backends, signals)
 from .django_results import new_result, result_of
@@ -123,6 +124,19 @@ class Backend(BaseBackend):  # type: ignore[misc]
             task, id, args, kwargs, enqueued_at=now, backend=self.alias)
         if "kept" not in duplicates:
             signals.task_enqueued.send(type(self), task_result=result)
+        return result
+
+    def enqueue_in(self, db: Any, task: Any, args: Any, kwargs: Any) -> Any:
+        """Inserts the task into the outbox, in the transaction of `db`."""
+        self.validate_task(task)
+        args, kwargs = as_json([args, kwargs])
+        job = insert(db, {"function": task.module_path, "args": args,
+                          "vars": kwargs,
+                          **options_of(task, self.defaults, self.alias)},
+                     "aenqueue_in")
+        result = new_result(task, job.id, args, kwargs,
+                            enqueued_at=timezone.now(), backend=self.alias)
+        signals.task_enqueued.send(type(self), task_result=result)
         return result
 
     def get_result(self, result_id: str) -> Any:

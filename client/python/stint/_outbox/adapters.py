@@ -4,14 +4,16 @@ interface. Nothing here imports a driver that the application has not."""
 from __future__ import annotations
 
 import contextlib
-import importlib
 import inspect
 import itertools
+import os
 import re
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import partial
 from typing import Any
+
+from .statements import INSERT
 
 # Takes a statement with a ? for each parameter, and the parameters. Returns the
 # rows, or an awaitable of them.
@@ -24,6 +26,10 @@ def _packages(db: object) -> list[str]:
 
 def is_django(db: object) -> bool:
     return "django" in _packages(db)
+
+
+def is_sqlalchemy(db: object) -> bool:
+    return "sqlalchemy" in _packages(db)
 
 
 def _numbered(sql: str, prefix: str) -> str:
@@ -82,12 +88,67 @@ def adapter_of(db: Any) -> Execute:
                     "not %s" % type(db).__name__)
 
 
+def _bind_of(session: Any, statement: Any) -> Any:
+    """Returns the engine or connection to which a session sends the statement.
+    Raises ValueError if the session's data may go to another database."""
+    sqlalchemy, binds = sys.modules["sqlalchemy"], []
+    with contextlib.suppress(sqlalchemy.exc.UnboundExecutionError):
+        binds.append(session.get_bind(clause=statement))
+    # Before 2.1, SQLAlchemy does not show the binds of a session.
+    binds += getattr(session, "binds", None) and session.binds.values() or \
+        getattr(session, "_Session__binds", {}).values()
+    if type(session).get_bind is not sqlalchemy.orm.Session.get_bind:
+        binds += [session.get_bind(sqlalchemy.inspect(model), clause=statement)
+                  for model in {type(one) for one in session}]
+    if len({bind.engine for bind in binds}) != 1:
+        raise ValueError(
+            "this session has no single database, so the task might not commit "
+            "with its data. Pass the connection of that data: "
+            'session.connection(bind_arguments={"mapper": Order})')
+    return binds[0]
+
+
+def inserter_of(db: Any) -> tuple[Any, Callable[[str, str], Any]]:
+    """Returns what leads to the database, and the function that inserts a token
+    and a task. A session routes a statement by its kind, so it gets no text."""
+    execute = adapter_of(db)
+    if not is_sqlalchemy(db):
+        return db, lambda *row: execute(INSERT, [*row])
+    db, sqlalchemy = _unscoped(db), sys.modules["sqlalchemy"]
+    statement = sqlalchemy.table("stint_outbox", sqlalchemy.column("token"),
+                                 sqlalchemy.column("task")).insert()
+    target, how = db, {}
+    if hasattr(db, "flush"):
+        target = _bind_of(getattr(db, "sync_session", db), statement)
+        how = {"bind_arguments": {"bind": target}}
+    return target, lambda token, task: db.execute(
+        statement.values(token=token, task=task), **how)
+
+
+def address_of(db: Any) -> tuple[str, str]:
+    """Returns the package of a connection or an engine, and where its settings
+    say that the database is. Both are empty if it does not tell."""
+    if is_django(db):
+        kind, is_file = "django", db.vendor == "sqlite"
+        host, port, name = map(db.settings_dict.get, ("HOST", "PORT", "NAME"))
+    elif is_sqlalchemy(db) and hasattr(db, "engine"):
+        url = db.engine.url
+        kind, is_file = "sqlalchemy", url.get_backend_name() == "sqlite"
+        host, port, name = url.host, url.port, url.database
+    else:
+        return "", ""
+    if not name:
+        return "", ""
+    return kind, (os.path.abspath(name) if is_file else "%s%s/%s" % (
+        host or "", ":%s" % port if port else "", name))
+
+
 def after_commit(db: Any, wake: Callable[[], None]) -> None:
     """Calls `wake` when the transaction has ended, if the driver tells that."""
     if is_django(db):
         if db.in_atomic_block or db.get_autocommit():
             db.on_commit(wake)
-    elif "sqlalchemy" in _packages(db) and hasattr(db, "flush"):  # a session
+    elif is_sqlalchemy(db) and hasattr(db, "flush"):  # a session
         session = getattr(db := _unscoped(db), "sync_session", db)
         if "stint.wake" not in session.info:
             sys.modules["sqlalchemy"].event.listen(
@@ -99,29 +160,3 @@ def _session_ended(session: Any, transaction: Any) -> None:
     if transaction.parent is None and (wake := session.info["stint.wake"]):
         session.info["stint.wake"] = None
         wake()
-
-
-@contextlib.contextmanager
-def _django_lent(db: Any) -> Iterator[Execute]:
-    """Treats this thread's connection as Django does in a request. In a test,
-    it has the test's transaction."""
-    db = importlib.import_module("django.db").connections[db.alias]
-    try:
-        yield adapter_of(db)
-    finally:
-        if not db.in_atomic_block:
-            db.close_if_unusable_or_obsolete()
-
-
-def opener_of(connect: Any) -> Callable[[], Any]:
-    """Returns the function that gives the relay its connection."""
-    if is_django(connect):
-        return partial(_django_lent, connect)
-    if "sqlalchemy" in _packages(connect) and hasattr(connect, "dispose"):
-        connect = connect.connect  # of an engine
-    if not callable(connect) or hasattr(connect, "cursor"):
-        raise TypeError("outbox takes a function that opens a connection, an "
-                        "engine, or Django's connection, not %s"
-                        % type(connect).__name__)
-    opener: Callable[[], Any] = connect
-    return opener

@@ -16,11 +16,15 @@ from .._base.time import time_write
 from .._client.declared_schedules import OF_THE_SCHEDULE, not_of_one_run
 from .._functions.registry import Handler, handlers
 from .._queueing import inheritance
-from .._queueing.encryption import Keys, keys_load
+from .._queueing.encryption import Keys, keys_load, unseal
 from .._queueing.record import Task
 from .._runs.hooks import hooked
 
 _TOKEN = re.compile("[A-Za-z0-9-]{8,64}")
+
+
+class KeyMissing(Exception):
+    """The row is encrypted with a key that this process lacks."""
 
 
 def with_defaults(handler: Handler, own: Mapping[str, Any]) -> dict[str, Any]:
@@ -39,7 +43,7 @@ def row_write(options: Mapping[str, Any]) -> tuple[Task, str, str]:
     """Checks a task, and calls the hooks. Returns the task, its token and its
     JSON. An option that is None stays, so that the relay adds no default."""
     (given, context), token = hooked(_given(options)), ids.id_make()
-    t = Task(given, 0, keys_load(), context, new_id=token)
+    t = Task(given, 0, keys := keys_load(), context, new_id=token)
     row = {**dict.fromkeys(options), **t.form.options}
     for name in row.keys() & given.keys() & {"start_time", "stop_time"}:
         ms = row[name]
@@ -48,7 +52,22 @@ def row_write(options: Mapping[str, Any]) -> tuple[Task, str, str]:
         row[name] = given[name]
     if context or "context" in given:
         row["context"] = {**context, **given.get("context", {})}
-    return t, token, _json.dumps(row, JSON_DEPTH_MAX + 1)
+    text = _json.dumps(row, JSON_DEPTH_MAX + 1)
+    if keys:  # The statements of schema/outbox.toml rely on this order.
+        text = _json.dumps({"sealed": keys.seal(t.function, token, text),
+                            "function": t.function})
+    return t, token, text
+
+
+def _unsealed(row: dict[str, Any], keys: Keys | None) -> dict[str, Any]:
+    sealed = str(row["sealed"])
+    own = unseal(sealed, str(row.get("function")))
+    if "locked" not in own:
+        return own
+    id = re.match(r"([1-9]\d{0,8})\.", sealed)
+    if id and not (keys and id[1] in keys.secrets):
+        raise KeyMissing("a row is " + own["locked"])
+    raise Refused({"task": own["locked"]})
 
 
 def _from_insert(time: str, age_ms: int) -> str:
@@ -56,7 +75,8 @@ def _from_insert(time: str, age_ms: int) -> str:
 
 
 def task_read(token: str, text: str, age_ms: int, keys: Keys | None) -> Task:
-    """Returns the task of a row, with its receipt. Raises Refused."""
+    """Returns the task of a row, with its receipt. Raises Refused and
+    KeyMissing."""
     if not _TOKEN.fullmatch(token):
         raise Refused({"token": "must be 8 to 64 of A-Za-z0-9-"})
     try:
@@ -65,6 +85,8 @@ def task_read(token: str, text: str, age_ms: int, keys: Keys | None) -> Task:
         own = None
     if not isinstance(own, dict):
         raise Refused({"task": "must be a JSON object"})
+    if "sealed" in own:
+        own = _unsealed(own, keys)
     if "group" in own:
         own.setdefault("group_name", own["group"])
     handler = handlers.get(str(own.get("function")))

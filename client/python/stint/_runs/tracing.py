@@ -7,7 +7,6 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from .._base.ids import RELAY
 from . import run as _run
 
 _NO_SPAN = contextlib.nullcontext()
@@ -73,8 +72,7 @@ def _sending(trace: Any, tasks: Tasks) -> Iterator[Tasks]:
 def running() -> Any:
     """Returns the context for the function of the current run."""
     trace = sys.modules.get("opentelemetry.trace")
-    is_traced = trace and _run.current_run().function != RELAY
-    return _span(trace) if is_traced else _NO_SPAN
+    return _span(trace) if trace else _NO_SPAN
 
 
 def stepping(run: _run.Run, name: str) -> Any:

@@ -2,14 +2,12 @@
 """Queues the tasks of a function: `delay`, `delay_in` and `schedule`."""
 from __future__ import annotations
 
-import contextlib
 import contextvars
 import copy
 import importlib
-import inspect
 import time
 import typing
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from .._base.module_key import MODULE
@@ -18,20 +16,18 @@ from .._client.client import Client, _task_options
 from .._client.declared_schedules import not_of_one_run
 from .._client.default_client import default_client
 from .._client.job import Habit, Job, Origin
-from .._connection import call_order, testing_switch
+from .._connection import call_order
 from .._control.declaring import Declared
 from .._control.wait import Watch
 from .._functions import unique_key
 from .._functions.registry import Handler
 from .._functions.signature import Arguments
-from .._outbox import adapters, rows
-from .._outbox.outbox import wake_all
-from .._outbox.statements import INSERT
+from .._outbox import rows
+from .._outbox.insert import ainsert, insert
 from .._queueing import inheritance
 from .._queueing.option_types import Options
 from .._queueing.options import defaults_read
 from .._queueing.record import Form
-from .._runs import tracing
 from .._runs.run import _running
 
 if TYPE_CHECKING:
@@ -138,44 +134,30 @@ class Call(Generic[P, R]):
         importlib.import_module("django.db.transaction").on_commit(
             lambda: context.run(self._queue, default_client(), call))
 
-    @contextlib.contextmanager
-    def _inserting(self, db: Any, call: Arguments
-                   ) -> Iterator[tuple[Job[R], list[str]]]:
-        """Yields the job, and the values of the row that the caller inserts."""
+    def _row(self, call: Arguments) -> dict[str, Any]:
+        """Returns the options of a task for the outbox."""
         options = rows.with_defaults(
             self._handler, {name: self._options[name] for name in self._given})
         if self._has_default_key:
             options["unique"] = unique_key.key_of(
                 None, self._group, self.name, call,
                 self._handler.signature.shortest(*call))
-        with tracing.sending(({"function": self.name, "args": call[0],
-                               "vars": call[1], **options},)) as (traced,):
-            t, token, text = rows.row_write(traced)
-            yield Job._of_row(t.id, t.group, token), [token, text]
-        self._note_effect("delay_in")
-        if testing_switch.active:
-            testing_switch.active._note_row(token)
-        adapters.after_commit(db, wake_all)
+        return {"function": self.name, "args": call[0], "vars": call[1],
+                **options}
 
     def delay_in(self, db: Any, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """Inserts a task into the outbox, in the transaction of `db`."""
-        execute = adapters.adapter_of(db)
-        with self._inserting(db, self._handler.signature.encode(args, vars)) \
-                as (job, row):
-            if inspect.isawaitable(result := execute(INSERT, row)):
-                getattr(result, "close", bool)()
-                raise TypeError("this connection is for asyncio: write "
-                                "await %s.adelay_in(...)" % self.name)
+        job = insert(db, self._row(self._handler.signature.encode(args, vars)),
+                     self.name + ".adelay_in")
+        self._note_effect("delay_in")
         return job
 
     async def adelay_in(self, db: Any, /, *args: P.args,
                         **vars: P.kwargs) -> Job[R]:
         """The same as `delay_in`, for asyncio."""
-        execute = adapters.adapter_of(db)
-        with self._inserting(db, self._handler.signature.encode(args, vars)) \
-                as (job, row):
-            if inspect.isawaitable(result := execute(INSERT, row)):
-                await result
+        job = await ainsert(
+            db, self._row(self._handler.signature.encode(args, vars)))
+        self._note_effect("delay_in")
         return job
 
     def schedule(self, id: str, cronline: str, /, *args: P.args,

@@ -59,8 +59,8 @@ class TaskFunction(Protocol[P, C, R]):
 
     async def adelay_in(self, db: Any, /, *args: P.args,
                         **vars: P.kwargs) -> Job[R]:
-        """The same as `delay_in`, for asyncpg, and for the async classes of
-        SQLAlchemy and psycopg."""
+        """The same as `delay_in`, for asyncpg, for the async classes of
+        SQLAlchemy and psycopg, and for an async view of Django."""
 
     def schedule(self, id: str, cronline: str, /, *args: P.args,
                  **vars: P.kwargs) -> Declared:

@@ -238,13 +238,12 @@ class Testing:
         return self._take() if first and not found[0] else found
 
     def _relay(self) -> None:
-        """Does what the relays would. Their schedules would run for each second
-        that the clock moves."""
+        """Does what the relays of the workers would."""
 
         def relay(loop: Loop) -> None:
-            for outbox in outboxes.values():
-                if (awaitable := outbox._relay()) is not None:
-                    loop.wait(awaitable, contextvars.copy_context())
+            for outbox in outboxes:
+                outbox._relay(
+                    lambda what: loop.wait(what, contextvars.copy_context()))
 
         if self._has_rows:
             was_eager, self._is_eager = self._is_eager, False

@@ -13,7 +13,6 @@ from collections.abc import Awaitable
 from functools import partial
 from typing import Any
 
-from .._base.ids import RELAY
 from .._functions.registry import Handler
 from .._functions.signature import Arguments, WrongCall
 from .._runs import hooks, outcome, run as _run, tracing
@@ -238,9 +237,7 @@ def perform(gate: Gate, handler: Handler, way: Way, loop: Loop) -> Frame:
     _run.own.set(gate.run)
     try:
         gate.open(way)
-        # The relay runs every second, and is none of the application's tasks.
-        has_hooks = hooks.arounds and handler.name != RELAY
-        return (_around if has_hooks else _call)(gate, handler, loop)
+        return (_around if hooks.arounds else _call)(gate, handler, loop)
     finally:
         gate.close()
 

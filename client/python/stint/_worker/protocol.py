@@ -30,10 +30,12 @@ from typing import NoReturn
 
 from .._base import json as _json
 from .._base.generated import JSON_DEPTH_MAX
+from .._base.own_threads import to_own_thread
 from .._client.client import Client
 from .._connection.open import before_import
 from .._functions.registry import Handler, check_environment, handlers, registry
-from .._outbox.outbox import declare_all
+from .._outbox.duty import Duty
+from .._outbox.outbox import duties_start
 from .._runs import leftovers, outcome, run as _run
 from .._runs.outcome import Frame
 from .._runs.run import Run
@@ -102,6 +104,7 @@ class Session:
         # For the serving thread. True: look at the loop. False: end.
         self._queue: queue.SimpleQueue[_Active | bool] = queue.SimpleQueue()
         loop.on_open = partial(self._queue.put, True)
+        self._duties: list[Duty] = []  # one for each outbox
         self._unsent = b""  # frames that share the next write
         self._flusher: object = None  # the loop that is going to send them
         self._steps_of = partial(steps_of, self)
@@ -651,7 +654,8 @@ class Session:
         self._pid = os.getpid()
         self._outlet.adopt()
         invoke.start(self._loop, self._context)
-        declare_all()
+        self._duties = duties_start(
+            lambda what: self._loop.wait(what, self._context.copy()))
         if self._told != (len(handlers), registry.names):
             self._prepare_hello()
 
@@ -695,7 +699,12 @@ class Session:
                 self._watch.close()
 
     def stop(self) -> None:
-        """Calls the stop hooks, and closes the loop."""
+        """Ends the relays, calls the stop hooks, and closes the loop."""
+        for duty in self._duties:
+            if self._loop.is_open():  # The relay's statements may need it.
+                self._loop.wait(to_own_thread(duty.leave), self._context)
+            else:
+                duty.leave()
         invoke.stop(self._loop, self._context)
         self._loop.close()
 

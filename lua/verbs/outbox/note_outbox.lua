@@ -1,5 +1,5 @@
--- note_outbox: stores in the record of the group's relay what it has left in the table of the
--- outbox (features/outbox.lua). It does nothing if the group has no relay.
+-- note_outbox: stores in the schedule by which workers of 0.3.0 relay an outbox what they have left
+-- in its table (features/relays.lua). It does nothing if the group has no such schedule.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom

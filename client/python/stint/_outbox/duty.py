@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: MIT
+"""What a process of a worker does for one outbox: it asks for the lease of the
+database (lua/features/relays.lua), and makes passes while it has that.
+lib/outbox/duty.js does the same in Node.js."""
+from __future__ import annotations
+
+import _thread
+import contextlib
+import logging
+import os
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+from .._base.errors import Error
+from .._base.ids import RELAY
+from .._client.default_client import default_client
+from .._control.wait import Watch
+from .._runs.outcome import clean
+from .connection import Connection, Wait
+from .relay import Relay
+
+TURN_S = 1  # from one call for the lease to the next
+REST_S = 0.01  # between two passes, at least
+RETRY_MAX_S = 5
+LEAVE_S = 2  # for which a process that ends lets its pass go on
+OLD_S = 5  # from one look for the relay of 0.3.0 to the next
+
+_log = logging.getLogger("stint")
+
+
+class _LeaseLost(Exception):
+    """Another process relays the database, or the relay is paused."""
+
+
+class Duty:
+    def __init__(self, open: Callable[[], Any], wait: Wait, group: str,
+                 period_s: float) -> None:
+        self._open, self._wait = open, wait
+        self._group, self._period_s = group, period_s
+        self._holder, self._database = os.urandom(8).hex(), "unknown"
+        self._connection: Connection | None = None
+        self._threads: set[Connection] = set()
+        self._relay = Relay(self._execute, self._renew)
+        # By time.monotonic(): the last call for the lease, when the next pass
+        # is due, before when it must not begin, and the next look for 0.3.0.
+        self._told = self._due = self._rested = self._old_due = 0.0
+        self._has_old_relay = self._is_sending = False
+        self._is_leaving = self._has_left = False
+        self._at_work = threading.Lock()
+        self._at_work.acquire()
+        _thread.start_new_thread(self._run, ())
+
+    def _tell(self, step: str, *more: object) -> str:
+        if self._has_left and step != "leave":
+            raise _LeaseLost
+        link, self._told = default_client()._link, time.monotonic()
+        with link.deadline.call():
+            link.register(self._group)
+            return str(link.call("relay_outbox", self._group, self._database,
+                                 self._holder, step, *more)[1])
+
+    def _renew(self, at_once: bool) -> None:
+        if self._is_sending and (
+                at_once or time.monotonic() > self._told + TURN_S) and \
+                self._tell("hold") != "YOURS":
+            raise _LeaseLost
+
+    def _execute(self, sql: str, params: list[str]) -> Any:
+        assert self._connection is not None
+        return self._connection.execute(sql, params)
+
+    def _connect(self) -> None:
+        """A new connection may lead to another server."""
+        if self._connection is None:
+            self._connection = Connection(self._open, self._wait, self._threads)
+            self._database = self._relay.identify()
+
+    def _disconnect(self, has_failed: bool = False) -> None:
+        connection, self._connection = self._connection, None
+        if connection is not None:
+            connection.close(has_failed)
+
+    def _retire_old_relay(self) -> bool:
+        """Workers of 0.3.0 relay in a schedule, and declare it again if it is
+        gone. Returns True while one of them lives, and removes it otherwise."""
+        client, group = default_client(), self._group
+        with client._link.deadline.call():
+            client._link.refresh(group)
+            if "+" not in client._link.look(group, [RELAY]).get(RELAY, ()):
+                return False
+        if any(w["status"] != "DEAD" and group in w["groups"].split(",") and
+               RELAY in w["functions"].split(",") for w in client.workers()):
+            return True
+        old = client.task_status(RELAY, group=group)
+        if old["disabled"]:
+            with client._link.deadline.call():
+                client._link.call("change_outbox", group, "pause")
+        if old["status"] not in ("ASSIGNED", "RUNNING"):
+            client.delete_task(RELAY, group=group)
+        return False
+
+    def _pass(self) -> None:
+        """A relay that must not send still counts the rows."""
+        self._connect()
+        begun, busy_s, fault = time.monotonic(), 0.0, ""
+        if begun >= self._old_due:
+            self._has_old_relay = self._retire_old_relay()
+            self._old_due = begun + OLD_S
+        verdict = self._tell("hold")
+        if verdict == "OTHER":
+            raise _LeaseLost
+        if verdict == "YOURS" and not self._has_old_relay:
+            self._is_sending = True
+            try:
+                busy_s, fault = self._relay.run(default_client())
+            finally:
+                self._is_sending = False
+        age_ms, refused, keys = self._relay.count()
+        self._tell("note", fault, age_ms, refused,
+                   round(self._period_s * 1000), keys)
+        # Passes that find nothing take at most half of the time.
+        now = time.monotonic()
+        self._rested = now + max(REST_S, now - begun - busy_s)
+        self._due = begun + (TURN_S if self._has_old_relay else self._period_s)
+
+    def _turn(self) -> bool:
+        """Returns True if this process has the lease."""
+        if self._database == "unknown":
+            self._connect()
+        if time.monotonic() >= self._told + TURN_S and \
+                self._tell("hold") == "OTHER":
+            self._disconnect()
+            self._due = self._told = 0
+            return False
+        if time.monotonic() >= max(self._due, self._rested):
+            self._pass()
+        if self._connection is not None and self._connection.is_lent:
+            self._disconnect()
+        return True
+
+    def _await_commit(self) -> None:
+        """Sleeps until the next turn, or until somebody wakes the relay."""
+        link, now = default_client()._link, time.monotonic()
+        if now < self._rested:
+            time.sleep(min(self._rested - now, TURN_S))
+            return
+        seconds = max(0.002, min(self._due, self._told + TURN_S) - now)
+        if not Watch(link).may_block():
+            time.sleep(seconds)
+            return
+        key = "%s:inbox:outbox.%s" % (link.caller.key(self._group),
+                                      self._database)
+        with link.deadline.call():
+            link.deadline.block_s = seconds = min(seconds, Watch(link)._block_s)
+            try:
+                if link.caller.command("BZPOPMIN", key, "%.3f" % seconds):
+                    self._due = 0
+            except Exception:  # The next call for the lease tells why.
+                time.sleep(seconds)
+            finally:
+                link.deadline.block_s = 0
+
+    def _fail(self, why: BaseException, last_text: str) -> str:
+        """Gives up the lease: another process may reach the database."""
+        text = clean(str(why).strip() or type(why).__name__, 1000)
+        self._disconnect(has_failed=True)
+        if text != last_text and not self._is_leaving:
+            _log.warning("the relay of the outbox has failed: %s", text)
+        with contextlib.suppress(Error, _LeaseLost):
+            self._tell("fail", text)
+        self._due = self._told = 0
+        return text
+
+    def _run(self) -> None:
+        retry_s, text = TURN_S, ""
+        while True:
+            pause_s = 0
+            try:
+                pause_s = 0 if self._turn() else TURN_S
+                retry_s, text = TURN_S, ""
+            except _LeaseLost:
+                self._told = 0
+            except BaseException as why:  # A cancelled await is no Exception.
+                text = self._fail(why, text)
+                pause_s, retry_s = retry_s, min(2 * retry_s, RETRY_MAX_S)
+            self._at_work.release()
+            if pause_s:
+                time.sleep(pause_s)
+            elif not self._is_leaving:
+                self._await_commit()
+            if self._is_leaving or not self._at_work.acquire(blocking=False):
+                self._disconnect()
+                return
+
+    def leave(self) -> None:
+        """Ends the duty, so that another process takes over at once. Even a
+        process that lives for one task makes a pass."""
+        self._is_leaving = True
+        self._at_work.acquire(timeout=LEAVE_S)
+        self._has_left = True
+        if self._database != "unknown":
+            with contextlib.suppress(Error):
+                link = default_client()._link
+                with link.deadline.call(max(0, link.deadline.timeout_s - TURN_S)):
+                    self._tell("leave")

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: MIT
+"""Inserts a task into the outbox, in the application's transaction."""
+from __future__ import annotations
+
+import contextlib
+import importlib
+import inspect
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from .._client.job import Job
+from .._connection import testing_switch
+from .._runs import tracing
+from . import adapters, rows
+from .outbox import relayed_check, wake_all
+
+
+@contextlib.contextmanager
+def _inserting(db: Any, options: Mapping[str, Any]
+               ) -> Iterator[tuple[Job[Any], Any]]:
+    """Yields the job, and the result of the statement, which may be awaited."""
+    target, execute = adapters.inserter_of(db)
+    relayed_check(target)
+    with tracing.sending((options,)) as (traced,):
+        t, token, text = rows.row_write(traced)
+        yield Job._of_row(t.id, t.group, token), execute(token, text)
+    if testing_switch.active:
+        testing_switch.active._note_row(token)
+    adapters.after_commit(db, wake_all)
+
+
+def insert(db: Any, options: Mapping[str, Any], instead: str) -> Job[Any]:
+    """`instead` names the call for a connection of asyncio."""
+    with _inserting(db, options) as (job, result):
+        if inspect.isawaitable(result):
+            getattr(result, "close", bool)()
+            raise TypeError("this connection is for asyncio: write "
+                            "await %s(...)" % instead)
+    return job
+
+
+async def ainsert(db: Any, options: Mapping[str, Any]) -> Job[Any]:
+    job: Job[Any]
+    if adapters.is_django(db):  # Its thread has the request's connection.
+        alias, all = db.alias, importlib.import_module("django.db").connections
+        job = await importlib.import_module("asgiref.sync").sync_to_async(
+            lambda: insert(all[alias], options, ""))()
+        return job
+    with _inserting(db, options) as (job, result):
+        if inspect.isawaitable(result):
+            await result
+    return job
