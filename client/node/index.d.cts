@@ -449,8 +449,9 @@ export interface Schedule extends TaskStatus {
 }
 
 /** Makes the schedules of `owner` match the tasks that were defined with a cronline or a
- * period, using the default client. Import all modules with tasks first. The id of such a
- * schedule is its name, or else its option `id`. `more` has further schedules. */
+ * period, using the default client. The id of such a schedule is its name, or else its option
+ * `id`. `more` has further schedules. A worker does that once, when it has imported all its
+ * modules, so a call during the import returns no changes. */
 export function syncSchedules(owner: string,
     options?: SyncOptions & {more?: Iterable<ScheduleDeclaration>}): Promise<SyncResult>;
 

@@ -166,4 +166,51 @@ TEST(test_only_a_worker_removes_what_a_live_worker_declares)
     assert_string_equal(begin("a", "", "", "x/main"), "SUPERSEDED");
 }
 
+/* Returns the reply, without its token, to a worker that lists from modules. */
+static const char *from(const char *modules, const char *digest,
+                        const char *places)
+{
+    const char *reply =
+        ASK("fleet_owner", "begin", "shop", digest, "",
+            rules_text("from=%s", modules), places, rules_text("w%s", digest));
+    if (strncmp(reply, "OK ", 3) != 0)
+        return reply;
+    return rules_text("OK%s", reply + 3 + strcspn(reply + 3, " "));
+}
+
+TEST(test_an_import_removes_nothing_while_no_worker_lives)
+{
+    from("app", "a", "x/main y/main");
+    rules_now += 100000;
+    assert_string_equal(begin("b", "", "from=app", "x/main z/main"), "OK");
+    assert_string_equal(begin("c", "", "from=app", "x/main"), "OK");
+    assert_string_equal(from("app", "a", "x/main y/main"), "OK z/main");
+    rules_now += 100000;
+    EXPECT("OK", "fleet_owner", "forget", "shop");
+    assert_string_equal(begin("c", "", "from=app", "x/main"),
+                        "OK y/main z/main");
+}
+
+TEST(test_workers_of_different_modules_keep_each_others_schedules)
+{
+    from("backups", "a", "x/main");
+    from("backups", "b", "x/main y/main");
+    assert_string_equal(from("reports", "c", "z/main"), "OK");
+    assert_string_equal(begin("c", "", "from=reports", "z/main"), "OK");
+    assert_string_equal(from("backups", "b", "x/main y/main"), "OK");
+    assert_false(beat("wb", "9000") || beat("wc", "9000"));
+    assert_string_equal(from("backups", "a", "x/main"), "OK y/main");
+    rules_now += 100000; /* all are gone */
+    assert_string_equal(from("reports", "d", "w/main"), "OK y/main z/main");
+    assert_string_equal(from("reports,backups", "e", "w/main"),
+                        "OK x/main y/main z/main");
+}
+
+TEST(test_an_old_worker_undoes_nothing_after_the_call_has_moved)
+{
+    from("before", "a", "x/main");
+    assert_string_equal(from("after", "b", "x/other y/main"), "OK x/main");
+    assert_string_equal(from("before", "a", "x/main"), "SUPERSEDED");
+}
+
 RULES_MAIN()

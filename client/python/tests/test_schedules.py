@@ -190,6 +190,30 @@ class Schedules(unittest.TestCase):
                 self.assertEqual(self.places(), new)
         self.assertGreater(calls, 10)
 
+    def test_workers_of_different_modules_start_at_once(self):
+        other = stint.Client(self.server.url)
+        self.addCleanup(other.close)
+        caller = self.client._link.caller
+        real = caller.once
+
+        def start(client, owner, module):
+            with mock.patch.object(declaring, "own_worker", module):
+                return declaring.synchronize(client._link, owner, [
+                    {"id": module, "function": "f", "cronline": LEAP}],
+                    None, "from=" + module)
+
+        def once(*args):
+            if next(calls) == at:
+                start(other, f"shop{at}", f"b{at}")
+            return real(*args)
+
+        caller.once = once
+        for at in range(1, 5):
+            calls = iter(range(1000))
+            self.assertFalse(
+                start(self.client, f"shop{at}", f"a{at}")["superseded"])
+            self.assertEqual(len(other.schedules()), 2 * at)
+
     def test_what_is_refused_changes_nothing(self):
         self.sync({"a": "main"})
         good = {"id": "b", "function": "f", "period": 5}

@@ -7,6 +7,7 @@
 --   page        "ID GROUP BYTES" of the schedules from `at` on, as far as they have been asked for
 --   moves       " ID/GROUP ..." of the places that wanted schedules have to leave
 --   removals    the same for the schedules that the owner does not want any more
+--   tries       how often the synchronization may still begin
 --   wants_page  the last answer has the heads of the schedules that follow the page
 --
 -- begin generated: call
@@ -34,10 +35,11 @@ local gmatch, match = string.gmatch, string.match
 local OWNER, RELEASE, FLAGS, WORKER, COUNT = 4, 5, 6, 7, 8 -- in the request
 local PAGE = 100
 local TRIED_MAX, TRIED_BYTES = 16, 65536 -- for one call
+local TRIES_MAX = 5                      -- of a worker that other synchronizations overtake
 local NAMED_MAX = 5                      -- refusals in the last error
-local SUPERSEDED = 'later schedules of %s have replaced these, or live workers declare one of them in '
-    .. 'another group. What workers declare stays until the last of them has gone. To go back to '
-    .. 'earlier schedules at once, first run: stint schedules forget --owner %s'
+local SUPERSEDED = 'later schedules of %s have replaced these, or workers have declared one of them in '
+    .. 'another group. Earlier schedules come back when a worker declares them, and no live worker has '
+    .. 'later ones. To go back at once, first run: stint schedules forget --owner %s'
 
 -- Returns the places of the schedules, the set of their ids, and a digest of all that is declared. The
 -- rule seal is left out, so that a new encryption key does not make old schedules look new.
@@ -64,7 +66,7 @@ local function add_to_page(s, heads)
     end
 end
 
--- Tells a caller that is no worker which schedules stay because live workers declare them.
+-- Tells a caller whose set is not in force which schedules stay because workers have declared them.
 local function tell_kept(p, is_wanted)
     local places = redis.call('HGET', p.base .. keys.OWNERS, format('%s places', p.state.owner))
     for id, group in gmatch(match(places, '^[^\n]*'), '([^/ ]+)/(%S+)') do
@@ -138,7 +140,11 @@ end
 
 local function go_on(p)
     local s = p.state
-    if s.is_superseded then
+    if s.is_superseded and s.token and s.tries > 1 then
+        -- The later set may be that of a worker with other modules, which leaves these schedules to us.
+        s.tries, s.is_superseded, s.page, s.wants_page, s.at = s.tries - 1, nil, nil, nil, 0
+        return procedure.ask(p, '', {{'heads', '0', p.request[COUNT]}})
+    elseif s.is_superseded then
         p.told[#p.told + 1] = {'', '', 'superseded', '', '', '', format(SUPERSEDED, s.owner, s.owner), '', ''}
         return procedure.done(p)
     elseif s.page[1] then
@@ -162,8 +168,10 @@ return function(KEYS, ARGV)
     if not tonumber(request[COUNT] or '') then
         return redis.error_reply('INVALID the request is not that of a synchronization')
     elseif not s.owner then
-        s.owner, s.is_dry = request[OWNER], find(request[FLAGS], 'dry', 1, true) ~= nil
+        s.owner, s.is_dry = request[OWNER], find(' ' .. request[FLAGS], ' dry', 1, true) ~= nil
         s.parts, s.refused, s.at = {}, {}, 0
+        s.tries = request[WORKER] ~= '' and find(request[FLAGS], 'from=', 1, true)
+            and not find(request[FLAGS], '^rollback') and TRIES_MAX or 1
         return procedure.ask(p, '', {{'heads', '0', request[COUNT]}})
     elseif s.job then
         return declaration.step(p) or go_on(p)

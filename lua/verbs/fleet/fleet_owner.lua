@@ -15,14 +15,20 @@
 --
 -- While live workers declare the set in force, a caller that is no worker is a *guest*. It may have
 -- loaded only a part of the application. So it creates and changes schedules, but moves none, and
--- removes none of the workers'. Their set stays in force, and the guest uses its token.
+-- removes none of the workers'. Their set stays in force, and the guest uses its token. A
+-- caller that lists schedules from its modules is a guest also when those workers are gone, and it
+-- removes nothing at all.
 --
--- The hash :owners has two fields for each owner:
+-- Workers that synchronize from different modules keep each other's schedules (features/sources.lua).
+-- If the set in force is that of such another worker, an older set is applied beside it.
+--
+-- The hash :owners has these fields for each owner:
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
 --                set of schedules and a release that the owner has had, the newest first. Each set
 --                is also noted without a release, because no name is not a new name
 --   NAME places  "ID/GROUP ...". A line feed follows the places that the owner declares, unless an
 --                older version has written the field
+--   NAME sources which modules have declared which places
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -34,7 +40,8 @@
 --   ARGV[6] release  The name of the release that declares the schedules. It may be empty.
 --   ARGV[7] flags    Any of these words. `rollback` applies a set even if a later one has
 --                    replaced it. `empty` allows an empty set to remove all schedules. `dry`
---                    changes nothing.
+--                    changes nothing. `from=MODULE,...` says that the caller lists the schedules
+--                    of its functions, and names the modules that have asked for that.
 --   ARGV[6] places   `ID/GROUP` of schedules, separated by spaces. For `begin` these are all that
 --                    the owner wants, and for `end` those that are gone.
 --   ARGV[9] worker   The name of the worker whose code declares the schedules, if any. When all
@@ -52,6 +59,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local declarers = require 'features.declarers'
 local owners = require 'features.owners'
+local sources = require 'features.sources'
 
 local concat, find, gmatch, match = table.concat, string.find, string.gmatch, string.match
 
@@ -72,10 +80,10 @@ end
 
 local function read_owner(base, name)
     local key = base .. keys.OWNERS
-    local found = redis.call('HMGET', key, name, name .. ' places')
+    local found = redis.call('HMGET', key, name, name .. ' places', name .. ' sources')
     local generation, digest, seen = match(found[1] or '', '^(%d+)%.(%x+)(.*)$')
     return {base = base, key = key, name = name, generation = generation, digest = digest,
-            seen = seen or '', places = found[2] or ''}
+            seen = seen or '', places = found[2] or '', sources = found[3] or ''}
 end
 
 -- Returns the places in the text `places` that are not in the text `but`.
@@ -115,7 +123,8 @@ local function with_first(identity, seen)
 end
 
 local function write_owner(owner, token, seen, places)
-    redis.call('HSET', owner.key, owner.name, token .. seen, owner.name .. ' places', places)
+    redis.call('HSET', owner.key, owner.name, token .. seen, owner.name .. ' places', places,
+               owner.name .. ' sources', owner.sources)
 end
 
 -- Returns the text of the error if the synchronization must not begin, or nil.
@@ -126,7 +135,7 @@ local function refusal_of(owner, wanted, others, flags)
         return 'STATE too many earlier schedules of this owner have yet to be removed'
     elseif #wanted == 0 and #others > 0 and not flags.empty and not flags.dry then
         return 'INVALID no schedule is declared, which would remove all of this owner'
-    elseif not owner.digest and redis.call('HLEN', owner.key) >= 2 * OWNERS_MAX then
+    elseif not owner.digest and redis.call('HLEN', owner.key) >= 3 * OWNERS_MAX then
         return 'STATE there are too many owners'
     end
 end
@@ -134,37 +143,47 @@ end
 local steps = {}
 
 function steps.begin(owner, argv, now_us, now)
-    local digest, release, flags, wanted = argv[5], argv[6], {}, words_of(argv[8])
+    local digest, release, flags = argv[5], argv[6], {}
     if #argv < 8 or #argv > 9 or not owners.is_token('1.' .. digest)
         or find(argv[8], '[^%w_.:/ -]') then
         return redis.error_reply('INVALID a digest or a place is malformed')
     end
-    for flag in gmatch(argv[7], '%l+') do
+    for flag in gmatch(argv[7], '%S+') do
         flags[flag] = true
     end
     local identity, worker = identity_of(digest, release), argv[9] or ''
     local is_known = not flags.rollback and find(owner.seen, identity, 1, true)
     local is_other, others = digest ~= owner.digest, without(owner.places, argv[8])
     local are_alive = declarers.are_alive(owner.base, owner.name, now, worker)
-    local is_guest = is_other and are_alive and worker == '' and owner.digest
-    if is_known and is_other and not declarers.is_newer(identity, owner.digest, owner.seen)
+    local modules = match(argv[7], 'from=(%S+)')
+    local is_import = modules and worker == '' and are_alive ~= nil and not flags.rollback
+    local is_guest = (are_alive and worker == '' or is_import) and owner.digest
+    local is_old = is_known and is_other and not declarers.is_newer(identity, owner.digest, owner.seen)
         and (are_alive or are_alive == nil and worker == '')
-        or is_guest and has_move(argv[8], others) then
+    local lines, kept, is_apart = {}, '', false
+    if modules and worker ~= '' then
+        lines, kept, is_apart = sources.of_others(owner.sources, modules, argv[8])
+        table.insert(lines, is_old and #lines + 1 or 1, modules .. ' ' .. argv[8])
+    end
+    if is_old and not is_apart or is_guest and is_other and has_move(argv[8], others) then
         if worker ~= '' and not flags.dry then
             declarers.note(owner.base, owner.name, worker, digest .. identity, false, now)
         end
         return {num(now_us), 'SUPERSEDED'}
     end
-    local head, tail = argv[8] .. '\n', ''
+    local head, tail = argv[8] .. kept .. '\n', ''
     if is_guest then
         head = head_of(owner)
-        others, tail = without(concat(others, ' '), head), concat(without(argv[8], head), ' ') .. ' '
+        tail = concat(without(argv[8], head), ' ') .. ' '
+    else
+        owner.sources = concat(lines, '\n')
     end
-    local refusal = refusal_of(owner, wanted, others, flags)
+    others = without(concat(others, ' '), head)
+    local refusal = refusal_of(owner, words_of(argv[8] .. kept), others, flags)
     if refusal then
         return redis.error_reply(refusal)
     end
-    local stays = is_guest or not is_other
+    local stays = is_guest or is_old or not is_other
     local token = stays and owner.generation .. '.' .. owner.digest
         or num(math.max(tonumber(owner.generation or 0) + 1, now_us)) .. '.' .. digest
     if not flags.dry then
@@ -175,10 +194,10 @@ function steps.begin(owner, argv, now_us, now)
             declarers.clear(owner.base, owner.name)
         end
         if worker ~= '' then
-            declarers.note(owner.base, owner.name, worker, digest .. identity, true, now)
+            declarers.note(owner.base, owner.name, worker, digest .. identity, not is_old, now)
         end
     end
-    return {num(now_us), 'OK', token, unpack(others)}
+    return {num(now_us), 'OK', token, unpack(is_import and {} or others)}
 end
 
 steps['end'] = function(owner, argv, now_us)
@@ -193,15 +212,19 @@ end
 
 -- The set that is in force stays known. Otherwise its workers would undo a rollback. It gets a new
 -- generation, in case the groups have seen a later one that the fleet has lost.
-function steps.forget(owner, _, now_us)
+function steps.forget(owner, _, now_us, now)
     if not owner.digest then
         return redis.error_reply('NOTFOUND no such owner')
     elseif find(owner.places, '%S') then
         local newest = match(owner.seen, '^ %x+')
+        owner.sources = ''
+        if not declarers.are_alive(owner.base, owner.name, now) then
+            declarers.clear(owner.base, owner.name)
+        end
         write_owner(owner, num(math.max(owner.generation + 1, now_us)) .. '.' .. owner.digest,
                     with_first(newest, identity_of(owner.digest, '')), owner.places)
     else
-        redis.call('HDEL', owner.key, owner.name, owner.name .. ' places')
+        redis.call('HDEL', owner.key, owner.name, owner.name .. ' places', owner.name .. ' sources')
         declarers.clear(owner.base, owner.name)
     end
     return {num(now_us), 'OK'}

@@ -2,15 +2,21 @@
 // Finds the schedules that functions declare with task(name, {cronline: …}, handler).
 'use strict';
 const {Refused, StintError} = require('../base/errors.js');
-const {inSnakeCase} = require('../base/option_names.js');
+const {GROUPS, inSnakeCase, namesCheck} = require('../base/option_names.js');
+const {synchronize} = require('../control/declaring.js');
+const {callerFile, moduleName} = require('../functions/origin.js');
 const {registry} = require('../functions/registry.js');
 const {defaultClient} = require('./default_client.js');
 
 const FULL_AGAIN_MS = 10000;
 
-/** Repeats the last synchronization of each owner.
- * @type {Map<string, () => Promise<unknown>>} */
-const synced = new Map();
+/** What the calls of syncSchedules for one owner have asked for. `more` is by the module that has called.
+ * @typedef {{more: Map<string, Record<string, any>[]>, options: Record<string, any>}} Request */
+
+/** @type {Map<string, Request>} by owner */
+const requests = new Map();
+// True in a worker's process, until it has imported all its modules.
+let isLoading = process.env.STINT_CHILD_FD !== undefined;
 
 /** @param {import('../tasks/settings.js').Definition} definition */
 function isSchedule({name, defaults}) {
@@ -39,37 +45,58 @@ function notOfOneRun({defaults: {cronline, period, repeats, id}}, given) {
     return isRun ? OF_THE_SCHEDULE.filter((name) => !(name in given)) : [];
 }
 
-/** See index.d.cts.
- * @param {string} owner @param {Record<string, any>} options */
-async function syncSchedules(owner, {more = [], ...given} = {}) {
-    const options = inSnakeCase(given);
+/** @param {string} owner @param {Request} request */
+async function sync(owner, {more, options}) {
     const found = [...registry.tasks.values()].filter(isSchedule).map(({name, defaults}) =>
         ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
-    const schedules = [...found, ...more], {dry_run: dryRun} = options;
-    let result;
+    const further = [...more.values()].reduce((all, later) =>
+        [...all.filter(({id}) => !later.some((one) => one.id === id)), ...later], []);
+    return synchronize(defaultClient()[GROUPS](), owner, [...found, ...further], options,
+                       [...more.keys()]);
+}
+
+/** @param {string} owner @param {Request} request */
+async function syncOrPostpone(owner, request) {
     try {
-        result = await defaultClient().syncSchedules(owner, schedules, options);
+        return await sync(owner, request);
     } catch (err) {
         // A worker has to start, because only workers drain a full Redis.
-        if (!(err instanceof StintError) || err.code !== 'OOM' || dryRun || !process.env.STINT_WORKER)
+        if (!(err instanceof StintError) || err.code !== 'OOM' || !process.env.STINT_WORKER)
             throw err;
         const warn = (/** @type {Error} */ why) => process.emitWarning(
             `the schedules of ${owner} are not synchronized yet: ${why.message}`, 'StintWarning');
         warn(err);
-        setTimeout(() => syncSchedules(owner, {more, ...options}).catch(warn), FULL_AGAIN_MS).unref();
+        setTimeout(() => syncOrPostpone(owner, requests.get(owner) ?? request).catch(warn),
+                   FULL_AGAIN_MS).unref();
         return {superseded: false, changes: []};
     }
-    if (!dryRun)
-        synced.set(owner, () =>
-            defaultClient().syncSchedules(owner, schedules, {...options, rollback: false}));
-    return result;
+}
+
+/** See index.d.cts.
+ * @param {string} owner @param {Record<string, any>} options */
+async function syncSchedules(owner, {more = [], ...given} = {}) {
+    const options = inSnakeCase(given);
+    namesCheck(options, ['release', 'rollback', 'allow_empty', 'dry_run']);
+    const request = {options, more: new Map(requests.get(owner)?.more).set(
+        moduleName(callerFile(syncSchedules)), Array.from(more, (one) => inSnakeCase(one)))};
+    if (options.dry_run)
+        return sync(owner, request);
+    requests.set(owner, request);
+    return isLoading ? {superseded: false, changes: []} : syncOrPostpone(owner, request);
+}
+
+// Does what the modules of a worker have asked for during their import.
+async function syncLoaded() {
+    isLoading = false;
+    for (const [owner, request] of requests)
+        await syncOrPostpone(owner, request);
 }
 
 // Repeats this process's syncSchedules when its worker asks for that.
 async function syncAgain() {
-    for (const [owner, repeat] of synced)
-        await repeat().catch((err) => process.emitWarning(
+    for (const [owner, {more, options}] of requests)
+        await sync(owner, {more, options: {...options, rollback: false}}).catch((err) => process.emitWarning(
             `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
 }
 
-module.exports = {OF_THE_SCHEDULE, notOfOneRun, syncAgain, syncSchedules};
+module.exports = {OF_THE_SCHEDULE, notOfOneRun, syncAgain, syncLoaded, syncSchedules};

@@ -5,6 +5,7 @@ const {createRequire} = require('node:module');
 const net = require('node:net');
 const {pathToFileURL} = require('node:url');
 
+const {syncLoaded} = require('../client/declared_schedules.js');
 const {registry} = require('../functions/registry.js');
 const {dutiesLeave} = require('../outbox/outbox.js');
 const {hooksStart, hooksStop} = require('../runs/hooks.js');
@@ -111,9 +112,13 @@ function serveAs(how) {
     for (const name of ['FD', 'OPTIONS', 'SERVE']) // programs of ours are no children
         delete process.env[`STINT_CHILD_${name}`];
     registry.served = how;
-    setImmediate(() => { // the module may define tasks and hooks below its call of serve()
+    setImmediate(async () => { // the module may define tasks and hooks below its call of serve()
         if (registry.tasks.size === 0 && registry.hooks.onStart.length === 0)
             throw new Error('serve: there is no task to serve');
+        await syncLoaded().catch((err) => {
+            process.stderr.write(`stint: syncSchedules: ${traceback(err)}\n`);
+            return exit(1);
+        });
         const socket = socketOpen(Number(fd));
         const start = () => childStart(socket, Number(fd), JSON.parse(options));
         hooksStart().then(start).catch((err) => {

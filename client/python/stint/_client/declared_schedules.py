@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import os
+import re
+import sys
 import threading
-from collections.abc import Callable, Collection, Iterable, Mapping
-from typing import Any
+from collections.abc import Collection, Iterable, Mapping
+from typing import Any, NamedTuple
 
 from .._base.errors import Error, Refused
-from .._control.declaring import log
+from .._control.declaring import log, synchronize
 from .._functions.registry import Handler, registry
 from .default_client import default_client
 
@@ -19,8 +21,18 @@ OF_THE_SCHEDULE = frozenset({
 
 _FULL_AGAIN_S = 10
 
-# Repeats the last synchronization of each owner.
-_synced: dict[str, Callable[[], object]] = {}
+
+class _Request(NamedTuple):
+    """What the calls of sync_schedules for one owner have asked for."""
+
+    more: dict[str, list[Mapping[str, Any]]]  # by the module that has called
+    release: str | None
+    flags: tuple[str, ...]
+
+
+_requests: dict[str, _Request] = {}  # by owner
+# True in a worker's process, until it has imported all its modules.
+_is_loading = "STINT_CHILD_FD" in os.environ
 
 
 def _is_schedule(name: str, options: Mapping[str, Any]) -> bool:
@@ -60,47 +72,72 @@ def not_of_one_run(handler: Handler, given: Collection[str]) -> frozenset[str]:
     return OF_THE_SCHEDULE.difference(given) if is_run else frozenset()
 
 
+def _sync(owner: str, request: _Request) -> dict[str, Any]:
+    found = map(_schedule_of, dict.fromkeys(registry.handlers.values()))
+    more: list[Mapping[str, Any]] = []
+    for later in request.more.values():
+        ids = [one.get("id") for one in later]
+        more = [*(one for one in more if one.get("id") not in ids), *later]
+    return synchronize(
+        default_client()._link, owner, [*filter(None, found), *more],
+        request.release,
+        " ".join([*request.flags, "from=" + ",".join(request.more)]))
+
+
+def _sync_or_postpone(owner: str) -> dict[str, Any]:
+    try:
+        return _sync(owner, _requests[owner])
+    except Error as why:
+        # A worker has to start, because only workers drain a full Redis.
+        if why.code != "OOM" or "STINT_WORKER" not in os.environ:
+            raise
+        log.warning("the schedules of %s are synchronized later: %s",
+                    owner, why)
+        timer = threading.Timer(_FULL_AGAIN_S, _sync_or_postpone, [owner])
+        timer.daemon = True
+        timer.start()
+        return {"superseded": False, "changes": []}
+
+
 def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
                    release: str | None = None, rollback: bool = False,
                    allow_empty: bool = False, dry_run: bool = False
                    ) -> dict[str, Any]:
     """Makes the schedules of `owner` match the functions that have a cronline
-    or a period in their @task. Import all modules with tasks first. The id of
-    such a schedule is the name of its function, or else its option `id`.
+    or a period in their @task. The id of such a schedule is the name of its
+    function, or else its option `id`. A worker does that once, when it has
+    imported all its modules, so a call during the import returns no changes.
 
     `more` has further schedules as dicts, such as those with arguments. For
     these, the other parameters and the result, see Client.sync_schedules."""
-    found = map(_schedule_of, dict.fromkeys(registry.handlers.values()))
-    schedules = [*filter(None, found), *more]
+    module = re.sub(r"[\s,]", "_", sys._getframe(1).f_globals.get(
+        "__name__", "__main__"))
+    before = _requests[owner].more if owner in _requests else {}
+    flags = {"rollback": rollback, "empty": allow_empty, "dry": dry_run}
+    request = _Request({**before, module: list(more)}, release,
+                       tuple(name for name, is_set in flags.items() if is_set))
+    if dry_run:
+        return _sync(owner, request)
+    _requests[owner] = request
+    if _is_loading:
+        return {"superseded": False, "changes": []}
+    return _sync_or_postpone(owner)
 
-    def sync() -> dict[str, Any]:
-        try:
-            result = default_client().sync_schedules(
-                owner, schedules, release=release, rollback=rollback,
-                allow_empty=allow_empty, dry_run=dry_run)
-        except Error as why:
-            # A worker has to start, because only workers drain a full Redis.
-            if why.code != "OOM" or dry_run or "STINT_WORKER" not in os.environ:
-                raise
-            log.warning("the schedules of %s are synchronized later: %s",
-                        owner, why)
-            timer = threading.Timer(_FULL_AGAIN_S, sync)
-            timer.daemon = True
-            timer.start()
-            return {"superseded": False, "changes": []}
-        if not dry_run:
-            _synced[owner] = lambda: default_client().sync_schedules(
-                owner, schedules, release=release, allow_empty=allow_empty)
-        return result
 
-    return sync()
+def sync_loaded() -> None:
+    """Does what the modules of a worker have asked for during their import."""
+    global _is_loading
+    _is_loading = False
+    for owner in list(_requests):
+        _sync_or_postpone(owner)
 
 
 def sync_again() -> None:
     """Repeats this process's sync_schedules, when its worker asks for that."""
-    for owner, repeat in list(_synced.items()):
+    for owner, request in list(_requests.items()):
         try:
-            repeat()
+            _sync(owner, request._replace(flags=tuple(
+                flag for flag in request.flags if flag != "rollback")))
         except Error as why:
             log.error("the schedules of %s could not be declared again: %s",
                       owner, why)

@@ -15,6 +15,7 @@ from collections.abc import Callable
 from typing import NoReturn
 
 from .._base.files import PACKAGE
+from .._client.declared_schedules import sync_loaded
 from .._functions.registry import Handler, handlers
 from .._runs import hooks
 from . import output, preload
@@ -108,6 +109,11 @@ def _rehearse() -> None:
 def _serve(on_terminating: Callable[[], object] | None) -> None:
     sock = _socket()
     options = json.loads(os.environ.pop("STINT_CHILD_OPTIONS", "{}"))
+    try:
+        sync_loaded()
+    except Exception as e:
+        tell(e)
+        sys.exit(1)
     if options.get("preload"):
         _rehearse()
     grace = options.get("grace", GRACE_S)
