@@ -656,6 +656,9 @@ int stint_embedded_stop(struct stint_err *err)
     if (lock >= 0)
         lock_take(lock, 1);
     int rc = lock >= 0 ? server_stop(&e, dir, err) : -1;
+    /* Clients start the server only while this file exists. */
+    if (rc == 0 && unlinkat(dir, "redis.conf", 0) && errno != ENOENT)
+        rc = err_errno(err, "cannot remove redis.conf of the embedded Redis");
     if (lock >= 0)
         close(lock);
     if (dir >= 0)

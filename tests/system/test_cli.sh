@@ -244,6 +244,7 @@ exits "no such scheme" 2 "$STINT" list --url http://127.0.0.1
 exits "embedded status" 0 "$STINT" embedded status
 exits "embedded stop" 0 "$STINT" embedded stop
 exits "stop it again" 0 "$STINT" embedded stop
+exits "embedded start" 0 "$STINT" embedded start
 equal "the tasks are there after a stop" STOPPED "$(field status a1)"
 fsck_clean
 STINT_URL=memory: exits "a task in memory would be lost" 2 \

@@ -64,5 +64,9 @@ until_true 10 "a broker creates it" test -s broker.url
 exits "and a client uses it" 0 stint queue-task add --id kept
 doc_stop
 exits "it stops" 0 stint embedded stop
-equal "but still exists for a client" QUEUED "$(field status kept)"
+clients_start
+clients_end "does not start it again" 1 STINT_URL
+exits "so it stays stopped" 1 stint embedded status
+exits "until a user starts it" 0 stint embedded start
+equal "and it has its data" QUEUED "$(field status kept)"
 passed

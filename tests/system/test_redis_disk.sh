@@ -134,7 +134,7 @@ unset STINT_URL
 "$STINT" queue-task noop --id z1 >/dev/null || fail "embedded"
 "$STINT" embedded stop >/dev/null
 break_file "$STINT_HOME/redis"
-exits "25: the embedded one, too" 3 "$STINT" queue-task noop
+exits "25: the embedded one, too" 3 "$STINT" embedded start
 contains "25: with the cure" "redis-check-aof --fix" "$errout"
 # Valkey's last words, by a stand-in.
 mkdir "$tmp/valkey"
@@ -147,7 +147,7 @@ exit 1
 END
 chmod +x "$tmp/valkey/valkey-server"
 exits "25: an embedded Valkey, too" 3 env PATH="$tmp/valkey" "$STINT" \
-    queue-task noop
+    embedded start
 contains "25: with its own cure" "valkey-check-aof --fix" "$errout"
 rm -r "$STINT_HOME/redis"
 # The embedded Redis is cured by whoever comes next; a torn tail is, too.

@@ -26,6 +26,7 @@ until_true 20 "some are done" at_least 50
 
 "$STINT" embedded stop >/dev/null 2>&1 || fail "embedded stop"
 sleep 1
+"$STINT" embedded start >/dev/null || fail "embedded start"
 before=$("$STINT" stats --json 2>"$tmp/stats.log" | json_field completed)
 [ "${before:-0}" -ge 50 ] || fail "the stopped Redis forgot: $before"
 ok "a stopped Redis comes back with its data"

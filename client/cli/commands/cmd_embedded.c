@@ -17,7 +17,8 @@ const char cmd_embedded_usage[] =
     "  url               Print its URL, for the STINT_URL of another\n"
     "                    program.\n"
     "  start             Start it unless it runs, and print its URL.\n"
-    "  stop              Stop it, after its data is on the disk.\n";
+    "  stop              Stop it, after its data is on the disk. Only a\n"
+    "                    worker, a broker or `start` starts it again.\n";
 
 static int embedded_status(bool json, bool only_url)
 {
