@@ -153,7 +153,7 @@ export async function actOnOne(action, task) {
     toast(action === 'stop' && told.running
         ? 'Its worker was told to stop it.'
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
-            told?.runs_once ? ' Its stop_time has passed, so it runs once.' : ''}${
+            told?.runs_once ? ' Its stop_time has passed, so it does not repeat.' : ''}${
             told.warning ? ` Warning: ${told.warning}.` : ''}${undoneText(told)}${
             told.skips_runs_since
                 ? ` It skips the runs that have been due since ${time(told.skips_runs_since)}.` : ''}${

@@ -84,6 +84,7 @@ until_true 30 "deleting gains nothing" says 'does not help'
 advice=$("$STINT" doctor | grep -A 1 retention_shortened)
 contains "doctor says so" "deleting more finished tasks does not help" "$advice"
 contains "and leads to the living tasks" "stint list --kind later" "$advice"
+contains "and to the failed ones" "stint errors" "$advice"
 left="$(count_status COMPLETED) $(count_status FAILED)"
 [[ $left =~ ^[23][0-9]\ 100$ ]] || fail "3 % and all failed tasks should stay: $left"
 sleep 2

@@ -41,7 +41,9 @@ static void result_print(bool json, const char *id, const char *word,
         json_print(o);
     } else if (word) {
         if (runs_once)
-            message("%s: its stop_time has passed, so it runs once", id);
+            message("%s: its stop_time has passed, so it does not repeat, and "
+                    "may be retried for as long as it first had",
+                    id);
         if (kept)
             message("%s keeps the failure of step %s, because later steps may "
                     "have undone the work. It does retry a failure that no "

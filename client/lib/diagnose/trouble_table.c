@@ -15,9 +15,8 @@ enum { WARNING, FAULT };
 #define MOST  "[; {name} has {n} of {of}]"
 #define FIND_TASKS                                                             \
     "`stint groups` shows which group holds the tasks. `stint backlog` names " \
-    "the "                                                                     \
-    "functions of a flood, and `stint list --kind later` the tasks that are "  \
-    "not due yet"
+    "the functions of a flood, `stint errors` the failed tasks, and "          \
+    "`stint list --kind later` the tasks that are not due yet"
 #define RETRY_NOW                                                              \
     "fix the error that `stint errors --group {group}` shows.[ Then retry "    \
     "at once: "                                                                \

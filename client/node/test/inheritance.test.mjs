@@ -39,16 +39,22 @@ scenario('what the task names wins', async () => {
 });
 
 scenario('limits are added', async () => {
-    for (const [given, limits] of [[['tenant/a'], ['api', 'tenant/a']], [[], []]]) {
+    for (const [given, limits] of [[['tenant/a'], ['api', 'tenant/a']], [[], []], [null, ['api']]]) {
         const job = await guarded.options({limits: given}).delay(given);
         assert.deepEqual((await defaultClient().taskStatus(job.id)).limits, limits);
     }
 });
 
+scenario('each call of options adds limits', async () => {
+    const job = await guarded.options({limits: ['a/1', 'b']}).options({limits: ['a/2']}).delay(1);
+    assert.deepEqual((await job.status()).limits.sort(), ['a/2', 'api', 'b']);
+});
+
 scenario('Retry retries up to a bound', async () => {
     for (const one of [asks, asksInAStep]) {
         assert.equal((await ended((await one.delay(20)).id)).result, 20);
-        for (const job of [await one.delay(21), await one.options({retry_failed: 0}).delay(1)])
-            assert.match((await ended(job.id)).error, /leaves no try/);
+        assert.match((await ended((await one.delay(21)).id)).error, /at most 20 times/);
+        const job = await one.options({retry_failed: 0}).delay(1);
+        assert.match((await ended(job.id)).error, /leaves no try/);
     }
 });

@@ -56,8 +56,8 @@ class Inheritance(unittest.TestCase):
         for queue in (
                 lambda: self.client.queue_task(
                     "guarded", [1], retry_failed=0, timeout=60, unique=False),
-                lambda: guarded.options(retry_failed=None, timeout=None,
-                                        unique=None).delay(1).id):
+                lambda: guarded.options(retry_failed=0, timeout=60,
+                                        unique=False).delay(1).id):
             id, other = queue(), queue()
             self.assertNotEqual(id, other)
             status = self.ended(id)
@@ -66,16 +66,30 @@ class Inheritance(unittest.TestCase):
 
     def test_limits_are_added(self):
         for n, (given, limits) in enumerate((
-                (["tenant/a"], ["api", "tenant/a"]), ([], []), (None, []))):
+                (["tenant/a"], ["api", "tenant/a"]), ([], []), (None, ["api"]))):
             job = guarded.options(limits=given).delay(n)
             self.assertEqual(self.client.task_status(job.id)["limits"], limits)
+
+    def test_each_call_of_options_adds_limits(self):
+        job = guarded.options(limits=["a/1", "b"]).options(
+            limits=["a/2"]).delay(1)
+        self.assertEqual(sorted(job.status()["limits"]), ["a/2", "api", "b"])
+
+    def test_none_names_nothing(self):
+        job = guarded.options(retry_failed=None, timeout=None,
+                              unique=None).delay(1)
+        self.assertEqual(guarded.delay(1).id, job.id)
+        status = self.ended(job.id)
+        self.assertEqual((status["times_failed"], status["error"]),
+                         (3, "OSError: 3600"))
 
     def test_retry_retries_up_to_a_bound(self):
         for function in asks, asks_in_a_step:
             self.assertEqual(self.ended(function.delay(20).id)["result"], 20)
-            for job in (function.delay(21),
-                        function.options(retry_failed=0).delay(1)):
-                self.assertIn("leaves no try", self.ended(job.id)["error"])
+            self.assertIn("at most 20 times",
+                          self.ended(function.delay(21).id)["error"])
+            job = function.options(retry_failed=0).delay(1)
+            self.assertIn("leaves no try", self.ended(job.id)["error"])
 
     def test_the_default_timeout_says_how_to_raise_it(self):
         self.assertIn("give the function or the task a timeout",

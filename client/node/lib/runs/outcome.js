@@ -13,15 +13,17 @@ const {CAUSES_MAX, cut, isError, SECRET, storedOf} = require('../base/stored_err
 const ADVICE = Symbol.for('stint.retry'); // see base/errors.js
 
 const ERRORS_MAX = 5; // of an AggregateError
-const NO_TRY_LEFT = 'retry_failed leaves no try for this Retry';
 
 const finals = new WeakSet(), unruns = new WeakSet();
 
-/** Returns true if no try follows a Retry.
- * @param {Record<string, any>} task @param {number} attempt
- * @param {boolean} isLast no try follows any other error */
-function isLastAsk(task, attempt, isLast) {
-    return isLast && ('retry_failed' in task || attempt > ASKED_RETRIES_MAX);
+/** Returns why no try follows a Retry, or '' if one does.
+ * @param {number} attempt @param {boolean} isLast no try follows any other error
+ * @param {boolean} hasRetries retry_failed is given */
+function whyNoTry(attempt, isLast, hasRetries) {
+    if (isLast && hasRetries)
+        return 'retry_failed leaves no try for this Retry';
+    return isLast && attempt > ASKED_RETRIES_MAX
+        ? `without retry_failed, Retry retries at most ${ASKED_RETRIES_MAX} times` : '';
 }
 
 /** Says that another try would end in the same error.
@@ -101,19 +103,19 @@ function traceback(thrown) {
     return text.replace(/\n +at .*?(?=( \{)?$)/gm, (line) => isHidden(line) ? '' : line);
 }
 
-// Returns the frame without its run.
-function failureFrame(thrown, isLastTry = false) {
+// Returns the frame without its run. `whyLast` says why no try would follow a Retry, if none would.
+function failureFrame(thrown, whyLast = '') {
     const frame = {type: 'failed'};
     try {
         frame.error = cut(errorText(thrown), ERROR_BYTES_MAX);
         if (thrown?.[ADVICE] !== undefined) {
             frame.retry = thrown[ADVICE];
             if (frame.retry !== 'never' && typeof thrown.limit === 'string')
-                [frame.limit, isLastTry] = [thrown.limit, false];
+                [frame.limit, whyLast] = [thrown.limit, ''];
             if (frame.retry === 'never' && thrown.constructor.name !== 'NoRetry')
                 frame.error_class = cut(String(thrown.constructor.name), ERROR_BYTES_MAX);
-            if (isLastTry && frame.retry !== 'never')
-                frame.error = cut(`${NO_TRY_LEFT}: ${frame.error}`, ERROR_BYTES_MAX);
+            if (whyLast && frame.retry !== 'never')
+                frame.error = cut(`${whyLast}: ${frame.error}`, ERROR_BYTES_MAX);
         } else if (isError(thrown)) {
             frame.traceback = cut(traceback(thrown), OUTPUT_BYTES_MAX);
             frame.error_class = thrown instanceof StepFailed && thrown.errorClass ||
@@ -170,5 +172,5 @@ function resultText(value, warn, remedy = '') {
     return text;
 }
 
-module.exports = {childCause, failureFrame, isFinal, isLastAsk, markFinal, markUnrun, resultText,
+module.exports = {childCause, failureFrame, isFinal, markFinal, markUnrun, resultText, whyNoTry,
                   traceback};

@@ -124,7 +124,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             return withModule({...keyed, function: name, args});
         }},
         options(given) {
-            const more = over(definition.defaults, optionsJoin({}, given));
+            const more = over(declared, optionsJoin({}, given));
             return methodsMake(definition, {...declared, ...more}, clientGet, {...chosen, ...more});
         },
         job: (id) => new Job(clientGet(), id, options.group, result),

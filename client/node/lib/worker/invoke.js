@@ -11,7 +11,7 @@ const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled, valueWrite} = require('../functions/typed_values.js');
 const {hooksAround} = require('../runs/hooks.js');
-const {childCause, failureFrame, isFinal, isLastAsk, markFinal,
+const {childCause, failureFrame, isFinal, markFinal, whyNoTry,
        resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches/outside_awaits.js');
@@ -63,8 +63,8 @@ function resultFrame({result}, run, value) {
 
 /** @param {Run} run @param {unknown} thrown */
 function failureOf(run, thrown) {
-    const frame = failureFrame(thrown, !Run.isWorkflow(run) &&
-        isLastAsk(run.task, run.task.attempt, run.task.is_last_attempt));
+    const frame = failureFrame(thrown, whyNoTry(
+        run.task.attempt, !Run.isWorkflow(run) && run.task.is_last_attempt, 'retry_failed' in run.task));
     if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
         frame.retry = 'never';

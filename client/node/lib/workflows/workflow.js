@@ -12,7 +12,7 @@ const {setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
-const {failureFrame, isFinal, isLastAsk, markFinal} = require('../runs/outcome.js');
+const {failureFrame, isFinal, markFinal, whyNoTry} = require('../runs/outcome.js');
 const {traceStep} = require('../runs/tracing.js');
 const {followed} = require('./branches/cut_off_steps.js');
 const {restEnd} = require('./branches/failed_alls.js');
@@ -743,8 +743,8 @@ class Workflow {
     async #fail(name, took, err, rules, outlasted) {
         this.journal.check(); // the cancel may have caused the error
         const its = this.#tryOf(name, rules) ?? {number: 0, isLast: this.run.isLastAttempt};
-        const {error, error_class, retry, limit} = failureFrame(err, rules.retries === undefined
-            ? isLastAsk(this.run.task, its.number, its.isLast) : its.isLast);
+        const {error, error_class, retry, limit} = failureFrame(err, whyNoTry(
+            its.number, its.isLast, rules.retries !== undefined || 'retry_failed' in this.run.task));
         const value = {error, error_class, cause: causeStored(err), ...outlasted && {outlasted}};
         const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
         const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';

@@ -99,15 +99,16 @@ def cause_of(e: BaseException) -> dict[str, Any] | None:
 
 
 def _run_failed(e: BaseException, run: Run, handler: Handler,
-                is_last_try: bool = False) -> Frame:
-    out = failed(e, handler.retry_on, is_last_try)
+                why_last: str = "") -> Frame:
+    out = failed(e, handler.retry_on, why_last)
     if "caller" in run.task and (cause := cause_of(e)):
         out["cause"] = json.dumps({"python": cause}, separators=(",", ":"))
     return out
 
 
 def failed(e: BaseException, retry_on: Errors | None = None,
-           is_last_try: bool = False) -> Frame:
+           why_last: str = "") -> Frame:
+    """`why_last` says why no try would follow a Retry, if none would."""
     e = _unwrapped(e)
     path = "%s.%s" % (type(e).__module__, type(e).__qualname__)
     out: Frame = {"type": "failed",
@@ -122,10 +123,10 @@ def failed(e: BaseException, retry_on: Errors | None = None,
     if isinstance(e, Retry):
         out["retry"] = e.after or "now"
         if e.limit:
-            out["limit"], is_last_try = e.limit, False
-        if is_last_try:
-            out["error"] = clean("retry_failed leaves no try for this Retry: "
-                                 + out["error"], ERROR_BYTES_MAX)
+            out["limit"], why_last = e.limit, ""
+        if why_last:
+            out["error"] = clean("%s: %s" % (why_last, out["error"]),
+                                 ERROR_BYTES_MAX)
     elif _UNRUN in vars(e):
         out["unrun"] = True
     elif _is_one_of(e, (StepFailed,)):  # every replay would raise it again
@@ -169,15 +170,21 @@ def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
             out, error_class="builtins.SystemExit")
     if isinstance(e, KeyboardInterrupt):
         return dict(failed(e), signal=int(signal.SIGINT))
-    return _run_failed(e, run, handler, run._flow is None
-                       and is_last_ask(run, run._attempt, run._is_last))
+    return _run_failed(e, run, handler, why_no_try(
+        run._attempt, run._flow is None and run._is_last,
+        "retry_failed" in run.task))
 
 
-def is_last_ask(run: Run, attempt: int, is_last: bool) -> bool:
-    """Returns True if no try follows a Retry. `is_last` says that none follows
-    any other error."""
-    return is_last and ("retry_failed" in run.task
-                        or attempt > ASKED_RETRIES_MAX)
+def why_no_try(attempt: int, is_last: bool, has_retries: bool) -> str:
+    """Returns why no try follows a Retry, or "" if one does. `is_last` says
+    that none follows any other error, and `has_retries` that retry_failed is
+    given."""
+    if is_last and has_retries:
+        return "retry_failed leaves no try for this Retry"
+    if is_last and attempt > ASKED_RETRIES_MAX:
+        return ("without retry_failed, Retry retries at most %d times"
+                % ASKED_RETRIES_MAX)
+    return ""
 
 
 def final(e: Exception) -> Exception:

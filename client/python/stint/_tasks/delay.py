@@ -64,9 +64,11 @@ class Call(Generic[P, R]):
         return self._handler.name
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
-        """Returns a copy with these options, too. None drops a default.
-        Limits are added to those of the function."""
-        more = inheritance.over(self._handler.defaults, defaults_read(options))
+        """Returns a copy with these options, too. None means that an option
+        is not given. Limits are added to those that it has."""
+        more = inheritance.over(self._declared, {
+            name: value for name, value in defaults_read(options).items()
+            if value is not None})
         return Call(self._handler, {**self._declared, **more},
                     self._given.union(more))
 

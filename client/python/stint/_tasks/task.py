@@ -68,7 +68,7 @@ class TaskFunction(Protocol[P, C, R]):
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
         """Returns a copy of the function whose tasks also have these options.
-        Call `delay` or `schedule` on it. None drops a default."""
+        Call `delay` or `schedule` on it. None counts as not given."""
 
 
 class _Decorator(Protocol):

@@ -226,10 +226,10 @@ def _frame_of(flow: Workflow, name: str, rules: Rules,
               error: Exception) -> dict[str, Any]:
     handler = handlers.get(flow.run.function)
     attempt, is_last = try_of(flow, name, rules)
-    if rules.retries is None:
-        is_last = outcome.is_last_ask(flow.run, attempt, is_last)
+    why_last = outcome.why_no_try(attempt, is_last, rules.retries is not None
+                                  or "retry_failed" in flow.run.task)
     return outcome.failed(error, rules.retry_on if rules.retry_on is not None
-                          else handler.retry_on if handler else None, is_last)
+                          else handler.retry_on if handler else None, why_last)
 
 
 async def _await_rest(flow: Workflow, name: str, rules: Rules,
