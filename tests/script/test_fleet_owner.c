@@ -201,9 +201,10 @@ TEST(test_workers_of_different_modules_keep_each_others_schedules)
     assert_false(beat("wb", "9000") || beat("wc", "9000"));
     assert_string_equal(from("backups", "a", "x/main"), "OK y/main");
     rules_now += 100000; /* all are gone */
-    assert_string_equal(from("reports", "d", "w/main"), "OK y/main z/main");
+    assert_string_equal(from("reports", "d", "w/main"), "OK z/main y/main");
+    assert_non_null(strstr(from("reports", "0", ""), "-INVALID"));
     assert_string_equal(from("reports,backups", "e", "w/main"),
-                        "OK x/main y/main z/main");
+                        "OK x/main z/main y/main");
 }
 
 TEST(test_an_old_worker_undoes_nothing_after_the_call_has_moved)

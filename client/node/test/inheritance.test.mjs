@@ -39,7 +39,8 @@ scenario('what the task names wins', async () => {
 });
 
 scenario('limits are added', async () => {
-    for (const [given, limits] of [[['tenant/a'], ['api', 'tenant/a']], [[], []], [null, ['api']]]) {
+    for (const [given, limits] of [[['tenant/a'], ['api', 'tenant/a']], [[], []],
+                                   [null, ['api', 'tenant/all']]]) {
         const job = await guarded.options({limits: given}).delay(given);
         assert.deepEqual((await defaultClient().taskStatus(job.id)).limits, limits);
     }
@@ -47,7 +48,7 @@ scenario('limits are added', async () => {
 
 scenario('each call of options adds limits', async () => {
     const job = await guarded.options({limits: ['a/1', 'b']}).options({limits: ['a/2']}).delay(1);
-    assert.deepEqual((await job.status()).limits.sort(), ['a/2', 'api', 'b']);
+    assert.deepEqual((await job.status()).limits.sort(), ['a/2', 'api', 'b', 'tenant/all']);
 });
 
 scenario('Retry retries up to a bound', async () => {

@@ -66,14 +66,16 @@ class Inheritance(unittest.TestCase):
 
     def test_limits_are_added(self):
         for n, (given, limits) in enumerate((
-                (["tenant/a"], ["api", "tenant/a"]), ([], []), (None, ["api"]))):
+                (["tenant/a"], ["api", "tenant/a"]), ([], []),
+                (None, ["api", "tenant/all"]))):
             job = guarded.options(limits=given).delay(n)
             self.assertEqual(self.client.task_status(job.id)["limits"], limits)
 
     def test_each_call_of_options_adds_limits(self):
         job = guarded.options(limits=["a/1", "b"]).options(
             limits=["a/2"]).delay(1)
-        self.assertEqual(sorted(job.status()["limits"]), ["a/2", "api", "b"])
+        self.assertEqual(sorted(job.status()["limits"]),
+                         ["a/2", "api", "b", "tenant/all"])
 
     def test_none_names_nothing(self):
         job = guarded.options(retry_failed=None, timeout=None,

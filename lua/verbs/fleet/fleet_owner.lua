@@ -128,10 +128,10 @@ local function write_owner(owner, token, seen, places)
 end
 
 -- Returns the text of the error if the synchronization must not begin, or nil.
-local function refusal_of(owner, wanted, others, flags)
-    if #wanted > SCHEDULES_MAX then
+local function refusal_of(owner, wanted, kept, others, flags)
+    if #wanted + #kept > SCHEDULES_MAX then
         return 'INVALID an owner can have at most ' .. num(SCHEDULES_MAX) .. ' schedules'
-    elseif #wanted + #others > PLACES_MAX then
+    elseif #wanted + #kept + #others > PLACES_MAX then
         return 'STATE too many earlier schedules of this owner have yet to be removed'
     elseif #wanted == 0 and #others > 0 and not flags.empty and not flags.dry then
         return 'INVALID no schedule is declared, which would remove all of this owner'
@@ -179,7 +179,7 @@ function steps.begin(owner, argv, now_us, now)
         owner.sources = concat(lines, '\n')
     end
     others = without(concat(others, ' '), head)
-    local refusal = refusal_of(owner, words_of(argv[8] .. kept), others, flags)
+    local refusal = refusal_of(owner, words_of(argv[8]), words_of(kept), others, flags)
     if refusal then
         return redis.error_reply(refusal)
     end
