@@ -453,12 +453,14 @@ class Rules(Table, WithServer):
     def test_the_options_of_the_row_win_over_those_of_the_function(self):
         self.insert({"id": "a"}, {"id": "b", "retry_failed": 1, "group": "g"},
                     {"id": "c", "function": "unknown"})
-        self.commit(ship.options(id="d", retry_failed=None))
+        self.commit(ship.options(id="d", retry_failed=0))
+        self.commit(ship.options(id="e", retry_failed=None))
         self.relay()
         self.assertEqual(
             [(task["retry_failed"], task["priority"], task["group_name"])
-             for task in map(self.client.task_status, "abcd")],
-            [(3, 5, "main"), (1, 5, "g"), (0, 0, "main"), (0, 5, "main")])
+             for task in map(self.client.task_status, "abcde")],
+            [(3, 5, "main"), (1, 5, "g"), (0, 0, "main"), (0, 5, "main"),
+             (3, 5, "main")])
 
     def test_the_task_of_a_schedule_runs_once(self):
         sweep = stint.task(name="sweep", period=5, repeats=0)(lambda: None)
