@@ -119,8 +119,8 @@ class Shop(Site):
         id = self.ask("""insert into stint_outbox (task) values ('{"function":
             "none", "group_name": "unserved"}') returning id""")
         until("a row is sent while " + what, lambda: not self.ask(
-            "select count(*) from stint_outbox where sent_ms is null and id = %d"
-            % id))
+            "select count(*) from stint_outbox "
+            "where sent_ms is null and id = %d" % id))
 
     def fill_workers(self):
         naps = [self.stint("queue-task", "nap") for _ in range(SLOTS * 2)]

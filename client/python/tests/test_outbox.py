@@ -25,7 +25,8 @@ import psycopg_pool
 import pymysql
 import sqlalchemy
 import stint
-from alembic.autogenerate import compare_metadata, produce_migrations, render_python_code
+from alembic.autogenerate import (compare_metadata, produce_migrations,
+                                  render_python_code)
 from alembic.migration import MigrationContext
 from alembic.operations import Operations
 from asgiref.sync import async_to_sync
@@ -242,8 +243,9 @@ class OnEachDatabase(Table):
             context = MigrationContext.configure(db)
             code = render_python_code(produce_migrations(
                 context, metadata).upgrade_ops, migration_context=context)
-            exec("if True:\n" + code, {"op": Operations(context), "sa": sqlalchemy,
-                                      "mysql": sqlalchemy.dialects.mysql})
+            exec("if True:\n" + code, {
+                "op": Operations(context), "sa": sqlalchemy,
+                "mysql": sqlalchemy.dialects.mysql})
         self.insert({"args": [3]})
         self.relay()
         self.assertEqual(self.queued(), [1, 2, 3])
@@ -378,7 +380,8 @@ class PostgreSQL(WithOpenTransactions, WithServer):
 
     def test_django_keeps_its_connection(self):
         self.use(self.django(), period=0.01)
-        with mock.patch.object(psycopg, "connect", wraps=psycopg.connect) as made:
+        with mock.patch.object(psycopg, "connect",
+                               wraps=psycopg.connect) as made:
             self.duties()
             for n in (1, 2, 3):
                 self.commit(ship, n)
@@ -505,7 +508,8 @@ class Rules(Table, WithServer):
             until(lambda: "encrypted with key 1, which" in self.doctor())
             duty.leave()
             self.assertEqual(self.queued(), ["plain"])
-            self.assertIn("outbox of main: encrypted with key 1", check().stdout)
+            self.assertIn("outbox of main: encrypted with key 1",
+                          check().stdout)
         with self.keys("2", "1"):
             self.duties()
             until(lambda: check().returncode == 0)
@@ -516,7 +520,8 @@ class Rules(Table, WithServer):
                          self.server.redis.hget("{stint:main}:task", job.id))
 
     def test_a_pass_reads_each_row_once_and_few_bytes_at_a_time(self):
-        self.insert(*[{"args": ["x" * 1000]}] * 9, *[{"depends_on": ["no"]}] * 9)
+        self.insert(*[{"args": ["x" * 1000]}] * 9,
+                    *[{"depends_on": ["no"]}] * 9)
         read = []
 
         def adapter(sql, params):
@@ -585,7 +590,8 @@ class Rules(Table, WithServer):
 
         def connect():
             opened.append(1)
-            return self.connect() if len(opened) > 1 else lambda *_: answers.wait()
+            return (self.connect() if len(opened) > 1
+                    else lambda *_: answers.wait())
 
         self.use(connect)
         self.commit(ship, 1)
@@ -725,8 +731,11 @@ class Workers(Table, WithWorker):
     def start(self, period, *options):
         with mock.patch.dict(os.environ, PERIOD=str(period)):
             worker = self.worker(*options, serves=("--python", "outbox_tasks"))
-        until(lambda: self.server.redis.hget("{stint:main}:settings", "outbox"))
+        until(self.leases)
         return worker
+
+    def leases(self):
+        return self.server.redis.hget("{stint:main}:settings", "outbox")
 
     def get(self, path):
         if not hasattr(self, "port"):
@@ -774,10 +783,9 @@ class Workers(Table, WithWorker):
 
     def test_a_worker_drains_and_gives_up_its_lease(self):
         self.assertEqual(self.start(0.2, "--drain").wait(100), 0)
-        self.assertEqual(self.server.redis.hget(
-            "{stint:main}:settings", "outbox").split()[2], b"0")
+        self.assertEqual(self.leases().split()[2], b"0")
         self.server.stint("outbox", "forget")
-        self.assertFalse(self.server.redis.hget("{stint:main}:settings", "outbox"))
+        self.assertFalse(self.leases())
 
     def test_doctor_and_the_metric(self):
         def age():
@@ -790,9 +798,9 @@ class Workers(Table, WithWorker):
         self.start(0.2)
         until(lambda: "has rows that Stint has refused: 2" in self.doctor())
         self.server.stint("outbox", "pause")
-        noted = partial(self.server.redis.hget, "{stint:main}:settings", "outbox")
         for _ in range(3):  # A pass that has begun before the pause ends.
-            until(lambda before=noted(): noted() != before)  # noqa: B008
+            before = self.leases()
+            until(lambda: self.leases() != before)  # noqa: B023
         self.sql("""insert into stint_outbox (task, created_ms)
             select '{"function": "ship"}',
             max(created_ms) - 3600000 from stint_outbox""")

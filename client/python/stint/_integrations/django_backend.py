@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The backend for Django's tasks. docs/guides/django.md is its manual. Except for
-the outbox, it uses only the public names of the package."""
+"""The backend for Django's tasks. docs/guides/django.md is its manual. Except
+for the outbox, it uses only the public names of the package."""
 from __future__ import annotations
 
 import contextlib

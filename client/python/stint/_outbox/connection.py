@@ -121,7 +121,8 @@ class Connection:
             self._release = partial(opened.__exit__, None, None, None)
         else:
             self._db = db = self._value(opened)
-            self.is_lent = is_sqlalchemy(db)
+            self.is_lent = is_sqlalchemy(db) or is_django(db) and bool(
+                db.settings_dict["OPTIONS"].get("pool"))
             if hasattr(db, "close") and not self._is_of_a_test():
                 self._release = db.close
 
@@ -146,7 +147,8 @@ class Connection:
 
     def _leave(self, has_failed: bool) -> None:
         db = self._db.connection if is_django(self._db) else self._db
-        ends = [getattr(db, name) for name in ("invalidate", "terminate", "close")
+        ends = [getattr(db, name)
+                for name in ("invalidate", "terminate", "close")
                 if has_failed and hasattr(db, name)]
         for end in (*ends[:1], self._release):
             with contextlib.suppress(Exception):

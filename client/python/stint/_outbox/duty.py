@@ -202,6 +202,6 @@ class Duty:
         self._has_left = True
         if self._database != "unknown":
             with contextlib.suppress(Error):
-                link = default_client()._link
-                with link.deadline.call(max(0, link.deadline.timeout_s - TURN_S)):
+                deadline = default_client()._link.deadline
+                with deadline.call(max(0, deadline.timeout_s - TURN_S)):
                     self._tell("leave")

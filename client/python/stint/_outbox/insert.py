@@ -40,10 +40,10 @@ def insert(db: Any, options: Mapping[str, Any], instead: str) -> Job[Any]:
 
 
 async def ainsert(db: Any, options: Mapping[str, Any]) -> Job[Any]:
-    job: Job[Any]
     if adapters.is_django(db):  # Its thread has the request's connection.
         alias, all = db.alias, importlib.import_module("django.db").connections
-        job = await importlib.import_module("asgiref.sync").sync_to_async(
+        sync_to_async = importlib.import_module("asgiref.sync").sync_to_async
+        job: Job[Any] = await sync_to_async(
             lambda: insert(all[alias], options, ""))()
         return job
     with _inserting(db, options) as (job, result):

@@ -87,7 +87,8 @@ def relayed_check(db: Any) -> None:
 
 def duties_start(wait: Wait) -> list[Duty]:
     """A process that is about to run tasks calls this."""
-    return [Duty(one._open, wait, one._group, one._period_s) for one in outboxes]
+    return [Duty(one._open, wait, one._group, one._period_s)
+            for one in outboxes]
 
 
 def outbox(connect: Any, *, group: str = "main",

@@ -72,8 +72,8 @@ def _by_bytes(page: list[list[Any]]) -> Iterator[list[int]]:
 
 
 class Relay:
-    """`execute` has to commit each statement. `renew` is called before each, and
-    raises if the pass must end. With True, it has to ask Redis."""
+    """`execute` has to commit each statement. `renew` is called before each,
+    and raises if the pass must end. With True, it has to ask Redis."""
 
     _client: Client  # of the pass
 
@@ -87,7 +87,8 @@ class Relay:
         self._sent: list[int] = []
         self._safe: list[int] = []
 
-    def _sql(self, name: str, *params: str, **numbers: object) -> list[list[Any]]:
+    def _sql(self, name: str, *params: str, **numbers: object
+             ) -> list[list[Any]]:
         self._renew(name == "delete")
         sql = re.sub(r"{(\w+)}", lambda m: str(numbers[m[1]]),
                      STATEMENTS[self._database][name])
