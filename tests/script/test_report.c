@@ -321,7 +321,8 @@ TEST(test_onward)
 TEST(test_onward_ends)
 {
     /* With so many successes; a run that fails is none of them. */
-    rules_queue("a", "repeats=1 period=0 onward=1 retry=5");
+    rules_queue("a", "repeats=2 period=0 onward=1 retry=5");
+    rules_run_once("a", "COMPLETED");
     for (int i = 0; i < 3; i++) {
         rules_assign("w1", 1, 0, "f");
         EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "FAILED !never",

@@ -297,7 +297,7 @@ TEST(test_each_run_of_a_series_has_its_own_journal)
     ENDS("COMPLETED");
     JOURNAL_IS("");
     FIELD_IS("gen", "1");
-    FIELD_IS("kept", "1");
+    FIELD_IS("kept", ""); /* The unread signal has gone with its round. */
     TAKES("a");
     DONE("x");
     flow_queue("main", "k", flow_call("c"));

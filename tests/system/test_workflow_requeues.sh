@@ -81,9 +81,15 @@ for interface in command dependents terminal python node route; do
     equal "a detached child is on its own" "detach flight" "$(did detached)"
 done
 
+dry_run=("$STINT" requeue-task --matching --status FAILED --function does --dry-run)
+exits "a dry run" 0 "${dry_run[@]}"
+contains "also counts them" "7 lone children" "$errout"
+child=$(of undone 'steps["book"]["children"][0]')
 s delete-task undone
-exits "a dry run" 0 "$STINT" requeue-task --matching --status FAILED --function does --dry-run
-contains "also counts the child of a workflow that is gone" "7 lone children" "$errout"
+is_gone() { ! "$STINT" why "$1" >/dev/null 2>&1; }
+until_true 10 "a deleted workflow takes its child with it" is_gone "$child"
+exits "another dry run" 0 "${dry_run[@]}"
+contains "counts one less" "6 lone children" "$errout"
 
 child=$(of half 'steps["book"]["children"][0]')
 contains "why leads to a failed undo" "has a compensation to finish" "$("$STINT" why half)"

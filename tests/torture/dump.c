@@ -183,12 +183,14 @@ static int key_is_known(const char *key)
         ":task",       ":state",  ":finished", ":ids",       ":run",
         ":run:*",      ":ended",  ":wake",     ":wake:*",    ":large",
         ":children:*", ":levels", ":measures", ":history:*", ":kept:*",
-        ":settings",   ":batch*", ":after:*",  ":schedules"};
-    /* Starts of the last moments count for the rate; a breaker closes slowly. */
+        ":settings",   ":batch*", ":after:*",  ":schedules", ":failed",
+        ":functions"};
+    /* Starts of the last moments count for the rate; a breaker closes slowly.
+     * fsck checks that each journal and set of children has its workflow. */
     static const char *const of_rounds[] = {
-        ":events", ":limits",   ":spent:pace", ":gates",  ":ready",
-        ":timers", ":breakers", ":failures",   ":step:*", ":unset",
-        ":known",  ":unknown",  ":journal:*"};
+        ":events", ":limits",   ":spent:pace", ":gates",   ":ready",
+        ":timers", ":breakers", ":failures",   ":step:*",  ":unset",
+        ":known",  ":unknown",  ":journal:*",  ":called:*"};
     static const char rounds[] = "{stint:" ROUNDS_GROUP "}";
     if (strncmp(key, "{stint}", 7) == 0)
         return 1;
