@@ -361,6 +361,14 @@ class PostgreSQL(WithOpenTransactions, WithServer):
 
         asyncio.run(main())
 
+    def test_a_page_does_not_read_the_rest_of_a_new_table(self):
+        self.sql("insert into stint_outbox (task) "
+                 "select '{}' from generate_series(1, 20000)")
+        page = relay.STATEMENTS["postgresql"]["list"]
+        for name, value in dict(after=0, last=20000, page=500, again=1).items():
+            page = page.replace("{%s}" % name, str(value))
+        self.assertNotIn("Sort", str(self.sql("explain " + page)))
+
     def test_django_without_autocommit(self):
         self.use(db := connections["manual"])
         self.addCleanup(db.close)
