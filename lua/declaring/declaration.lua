@@ -102,7 +102,7 @@ end
 
 -- Adds the defaults of a declared schedule to its rules. Returns nil if the period may also mean the
 -- delay before a retry. That is never so in a synchronization, whose list has only schedules.
-local function with_defaults(rules, named, has_owner)
+function declaration.with_defaults(rules, named, has_owner)
     if names(named, 'cronline') or not declaration.is_schedule(rules, named) then
         return rules
     elseif not names(named, 'repeats') then
@@ -117,7 +117,7 @@ end
 -- Calls queue_task, and notes its answer in the job. Returns false if that ends the job.
 local function queue(p, job, words, more, is_dry)
     local s = p.state
-    local rules = with_defaults(words[RULES], words[NAMED], s.owner)
+    local rules = declaration.with_defaults(words[RULES], words[NAMED], s.owner)
     if not rules then
         refuse(p, job, 'INVALID', 'period', 'may mean a schedule or the delay before a retry: '
                .. 'name repeats, which is 0 for a schedule without end, or write retry_delay')

@@ -41,23 +41,30 @@ local SUPERSEDED = 'later schedules of %s have replaced these, or workers have d
     .. 'another group. Earlier schedules come back when a worker declares them, and no live worker has '
     .. 'later ones. To go back at once, first run: stint schedules forget --owner %s'
 
--- Returns the places of the schedules, the set of their ids, and a digest of all that is declared. The
--- rule seal is left out, so that a new encryption key does not make old schedules look new.
+-- Returns all that is declared about a schedule. Redis keeps digests of these lines, so another form
+-- would make replaced schedules look new. For the same reason the rule seal is left out, which changes
+-- with the encryption key.
+local function line_of(place, named, meaning, stop, rules)
+    rules = declaration.with_defaults(' ' .. rules, named, true)
+    local start, repeats = match(rules, ' declare=(%S*)') or '', match(rules, ' repeats=%S*') or ''
+    rules = format('%s%s', repeats, (string.gsub(string.gsub(rules, ' declare=%S*', ''), ' repeats=%S*', '')))
+    return format('%s %s %s %s%s\n', place, start, stop, meaning, (string.gsub(rules, 'seal=%d+', '')))
+end
+
+-- Returns the places of the schedules, the set of their ids, and a digest of all that is declared.
 local function read_heads(heads)
     local places, is_wanted, lines = {}, {}, {}
     for i, head in ipairs(heads) do
-        local id, group, named, rules = match(head, '^(%S+) (%S+) %d+ (%S*) (.*)$')
+        local id, group, named, meaning, stop, rules = match(head, '^(%S+) (%S+) %d+ (%S*) (%S*) (%S*) (.*)$')
         if not declaration.is_schedule(rules, named) then
             error({err = format('INVALID %s: it has no cronline, and does not repeat', id)})
         elseif is_wanted[id] then
             error({err = format('INVALID %s: two schedules have this id', id)})
         end
         places[i], is_wanted[id] = id .. '/' .. group, true
-        lines[i] = find(named, 'on_failure', 1, true) and rules .. ' named' or rules
+        lines[i] = line_of(places[i], named, meaning, stop, rules)
     end
-    places = concat(places, ' ')
-    lines[#lines + 1] = places
-    return places, is_wanted, redis.sha1hex((string.gsub(concat(lines, '\n'), ' seal=%d+', '')))
+    return concat(places, ' '), is_wanted, redis.sha1hex(concat(lines))
 end
 
 local function add_to_page(s, heads)
