@@ -231,7 +231,8 @@ class Together(Case):
                  for i in range(2, len(call), 6)}
         for n, job in enumerate(jobs):
             self.assertEqual(texts[job.id], b'echo {"args":[%d],"context":'
-                             b'{"caller":"c%d"}}' % (n, n))
+                             b'{"caller":"c%d"},"module":"test_gather"}'
+                             % (n, n))
         self.assertEqual(self.queued(), list(range(300)))
 
     def test_a_call_is_bounded_in_bytes(self):
