@@ -50,7 +50,7 @@ def steps_of(pages):
         for path in SEARCHES:
             get(path, PAGE)
         post("/groups/g/pause", {"new": True})  # somebody else's change
-    return len(re.findall(r"(?im)^fcall\w*\n.*search",
+    return len(re.findall(r"(?im)^fcall\w*\n.*find_tasks",
                           redis("SLOWLOG", "GET", "-1")))
 
 

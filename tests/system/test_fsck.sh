@@ -82,7 +82,7 @@ fsck_clean
 
 # A setting may be the first thing that a group has.
 n=0
-for setting in "--events 100" "--retention 60" "--breaker 5/60" --pause; do
+for setting in "--events 100" "--retention 60" "--breaker 5/60" "--pause --new"; do
     # shellcheck disable=SC2086
     exits "a new group gets $setting" 0 "$STINT" group "fresh$((n++))" $setting
     fsck_clean

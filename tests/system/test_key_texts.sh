@@ -12,6 +12,7 @@ long=$(printf 'ü%.0s' $(seq 255))
 keys=('Müller & Söhne, "AG"' 'M%C3%BCller' 'Müller' "${long}a" "${long}b")
 
 "$STINT" limit mail --running 1 >/dev/null || fail "no limit"
+"$STINT" limit db --running none >/dev/null || fail "no limit db"
 for i in "${!keys[@]}"; do
     key=${keys[i]}
     limits=$(as_json "mail/$key" "api/$long" "db/$key")

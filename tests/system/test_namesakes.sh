@@ -22,6 +22,7 @@ release() {
     until_true 10 "$1 serves" logged "$1" functions=3
 }
 
+"$STINT" embedded start >/dev/null || fail "no Redis" # It must not get the wrong clock.
 head -c 4096 /dev/zero >clock
 ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$CLOCK_SHIM \
     STINT_TEST_CLOCK=$tmp/clock release old 1 other alone

@@ -33,17 +33,21 @@ mapfile -t routes < <(sed -n 's/.*{"GET", "\([^"]*\)".*/\1/p' "$here/../../broke
          s/next/&?expression=@daily/; s|^|-o/dev/null\n$url|")
 [ ${#routes[@]} -gt 50 ] || fail "the routes were not found"
 
-look() {
+look() { # WHAT [STATUS]: of a dry run
     local command
     equal "$1: routes that fail" "" "$(curl -s -m 120 -b jar \
         -w '%{http_code} %{url_effective}\n' "${routes[@]}" | grep -v ^200)"
     for command in 'task-status t --runs --group main' 'list --group main' errors \
         'wait t' 'why waits' 'graph t' batch 'batch b' workers 'stats --functions' \
         groups 'group main' limits events 'top --once --interval 0.1' fsck \
-        'fsck --quarantine' 'library status' 'group main --purge --dry-run' \
-        'requeue-task --matching --status COMPLETED --dry-run'; do
+        'fsck --quarantine' 'library status'; do
         # shellcheck disable=SC2086
         exits "$1: $command" 0 "$STINT" $command
+    done
+    # A dry run stores its selection, which it may do in a full Redis.
+    for command in 'group main --purge' 'requeue-task --matching --status COMPLETED'; do
+        # shellcheck disable=SC2086
+        exits "$1: $command --dry-run" "${2:-3}" "$STINT" $command --dry-run
     done
     exits "$1: doctor" 1 "$STINT" doctor
     exits "$1: a wait runs out" 1 "$STINT" wait waits --timeout 0.1
@@ -52,7 +56,7 @@ a_write_gets() { [[ $(R SET x 1) == "$1"* ]]; }
 
 R CONFIG SET maxmemory 1
 login
-look "memory"
+look "memory" 0
 
 R ZINCRBY '{stint}:sessions' -600000 "$(R ZRANGE '{stint}:sessions' 0 0)"
 R CONFIG SET min-replicas-to-write 1

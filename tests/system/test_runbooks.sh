@@ -85,7 +85,7 @@ gate
 cat gates.json >"$sys/etc/stint/main.json"
 
 # The older release lacks rights and the functions.
-sed -i 's/ +fcall_ro//; s/ +hlen//; /^user default/s/+@all/-@all/' "$sys/etc/redis/users.acl"
+sed -i 's/ +fcall_ro//; /^user default/s/+@all/-@all/' "$sys/etc/redis/users.acl"
 equal "older users" OK "$(operator ACL LOAD)"
 contains "doctor warns of them" "a restart may lose tasks" "$(stint doctor)"
 equal "no functions" OK "$(operator FUNCTION FLUSH)"
@@ -95,7 +95,7 @@ doc=$tmp/upgrading.md
 sed -n '/^## Upgrading/,/^## /p' "$manual" | to_sys >"$doc"
 doc_run
 let_through
-exits "the new right" 0 stint why "$id"
+equal "the new right" OK "$(operator ACL DRYRUN stint-client FCALL_RO stint_counts 1 '{stint:main}')"
 contains "the default user stays off" NOAUTH "$(redis-cli -s "$socket" DBSIZE)"
 
 # ---- Sizing, logs, hidden fields ----------------------------------------------

@@ -110,7 +110,8 @@ withClient('calls of one moment go together', async (client, queued) => {
     assert.deepEqual(calls.map((call) => call.size), [50, 250, 10]);
     const words = calls.flatMap((call) => call.args.slice(1));
     jobs.forEach((job, n) => assert.deepEqual(
-        [words[6 * n], words[6 * n + 5]], [job.id, `echo {"args":[${n}],"context":{"of":${n}}}`]));
+        [words[6 * n], words[6 * n + 5]],
+        [job.id, `echo {"args":[${n}],"context":{"of":${n}},"module":"stint.test.gather.test"}`]));
     assert.deepEqual(await queued(), range(310));
     calls = [];
     await Promise.all(range(3).map(() => echo.delay('x'.repeat(200000))));

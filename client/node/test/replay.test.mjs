@@ -12,7 +12,8 @@ scenario('a retry that can only replay a bad value warns', async () => {
         const job = await queue(async (run) => assert.equal(await run.step('get', () => 503), 200),
                                 {retry_failed: retries});
         await failureOf(job);
-        assert.equal((await outputOf(job)).split('--from-step runs').length - 1, retries);
+        // Of the runs that have failed alike, only the last keeps its output.
+        assert.equal((await outputOf(job)).split('--from-step runs').length - 1, retries && 1);
     }
 });
 

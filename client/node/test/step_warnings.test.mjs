@@ -74,7 +74,10 @@ test('waitAny refuses a span behind its list', async () => {
 });
 
 test('a missing await is named, in a result and behind the return', async (context) => {
-    assert.match(await outputOf((run) => ({receipt: run.step('a', () => 1)})), /holds a Promise/);
+    const t = await testing();
+    const job = await task('unawaited', (run) => ({receipt: run.step('a', () => 1)})).delay();
+    await assert.rejects(job.result(), /Promise/);
+    await t.close();
     const {mock} = context.mock.method(process, 'emitWarning', () => {});
     let late;
     await outputOf(async (run) => {

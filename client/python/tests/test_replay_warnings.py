@@ -108,8 +108,9 @@ class Warnings(Case):
         for retries in 0, 2:
             job = self.queue(poll, retry_failed=retries)
             self.failure(job)
+            # Of the runs that have failed alike, the last keeps its output.
             self.assertEqual(self.output(job).count("--from-step runs"),
-                             retries)
+                             retries and 1)
 
     def test_a_save_warns_after_a_pause_and_not_after_a_shutdown(self):
         def saves(leaves, run):

@@ -176,11 +176,10 @@ class Steps(Case):
             job.get()
         self.assertEqual((len(done), len(set(done))), (12, 6))
         self.assertEqual(self.steps(job, "attempts"), ["2"] * 3)
-        first = self.runs(job)[0]
-        self.assertEqual((first["status"], first["error"]),
-                         ("FAILED", "OSError: not yet"))
-        self.assertIn("in flaky", first["output"])
-        self.assertNotIn("Paused", first["output"])
+        *_, last = (run for run in self.runs(job) if run["status"] == "FAILED")
+        self.assertEqual(last["error"], "OSError: not yet")
+        self.assertIn("in flaky", last["output"])
+        self.assertNotIn("Paused", last["output"])
 
     def test_retry_no_retry_and_retry_on_count(self):
         def later():
