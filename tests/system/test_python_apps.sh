@@ -125,7 +125,7 @@ survives() {
     all_complete 30 deployed
 
     lock
-    some 1 late ',"timeout":1'
+    some 1 late ',"timeout":1,"retry_failed":0'
     until_true 30 "a task times out" has_status TIMEOUT late1
     unlock
     some 1 after

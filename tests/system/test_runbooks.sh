@@ -41,6 +41,7 @@ quoted() {
 follow() {
     quoted "$1"
     quote=${quote/ ID/ $id} quote=${quote/ G / main } quote=${quote/NAME/other}
+    quote=${quote/--function other/--function mended}
     exits "$quote" "$2" sh -c "$quote ${3:-}"
 }
 

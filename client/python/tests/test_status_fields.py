@@ -81,6 +81,7 @@ class Fields(unittest.TestCase):
                                  for id in ids])
 
     def test_a_plain_task_needs_no_record_for_it(self):
+        self.client.stats()  # loads the library
         # Until a worker has declared the function, a record says to inherit.
         self.server.redis.execute_command(
             "FCALL", "stint_declare_functions", 1, "{stint:main}", 1, 0,
