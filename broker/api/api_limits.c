@@ -43,7 +43,7 @@ int api_limit_set(stint *s, struct http_call *c, struct stint_err *err)
         return 0;
     const char *wrong = limit_settings_read(body, &o, &why);
     if (wrong != NULL)
-        return input_refuse(c, wrong, why), 0;
+        return input_refuse(c, wrong, "%s", why), 0;
     if (limit == NULL)
         return input_refuse(c, "limit", "is required"), 0;
     if (stint_set_limit(s, call_segment(c, "group"), limit, &o, err))

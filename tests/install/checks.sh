@@ -29,7 +29,10 @@ redis_reset() {
     no_embedded
     quietly "$STINT" embedded start
     quietly redis-cli -s "$STINT_HOME/redis/redis.sock" FUNCTION FLUSH
-    quietly "$STINT" embedded stop
+    local pid
+    pid=$(redis_pid)
+    kill "$pid" # After `embedded stop`, no client would start it again.
+    until_true 20 "the embedded Redis has ended" gone "$pid"
 }
 
 # application_run WHAT own|system: runs "${main[@]}" and "${serve[@]}" on an empty

@@ -51,7 +51,7 @@ ok "both have the licences"
 
 # ---- The program ---------------------------------------------------------------------
 
-exits "without Redis" 1 "${inside[@]}" "$stint" stats
+exits "without Redis" 1 "${inside[@]}" "$stint" embedded start
 contains "it says how to get one" "apk add redis" "$errout"
 
 python3 -c 'import socket

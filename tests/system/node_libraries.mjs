@@ -165,7 +165,7 @@ test('Sentry gets one event for a failed run, in a scope of its own', async (t) 
     const {result: trace} = await end('queues');
     await Promise.all([client.wait('many'),
         ...['fine', 'throws', 'nan', 'retries', 'late'].map((how) =>
-            end('f', [how], {id: how, timeout: how === 'late' ? 0.5 : 60}))]);
+            end('f', [how], {id: how, retry_failed: 0, timeout: how === 'late' ? 0.5 : 60}))]);
     await end('f', ['stray'], {id: 'stray'}); // beside later runs it would run again
     await stop();
     const events = readFileSync('events', 'utf8').trim().split('\n').map(JSON.parse)
