@@ -96,7 +96,7 @@ completes back 0
 # ---- A timeout ----------------------------------------------------------------
 
 confirm beside 3
-confirm slow 600 '"timeout": 0.5'
+confirm slow 600 '"timeout": 0.5, "retry_failed": 0'
 until_true 10 "a task times out" has_status TIMEOUT slow
 until_true 10 "it has cleaned up" has_logged worker '"slow"' '"cancelled":true'
 completes beside 0
