@@ -52,7 +52,9 @@ bool api_filter_query(struct http_call *c, struct stint_search_options *o)
         text_set(o, i, text);
     }
     return query_time(c, "from") && query_time(c, "until") &&
-           query_flag(c, "scheduled", &o->scheduled);
+           query_flag(c, "scheduled", &o->scheduled) &&
+           (o->scheduled || !call_query(c, "scheduled") ||
+            empty_refuse(c, "scheduled"));
 }
 
 static bool filter_check(struct http_call *c, const json_t *filter)

@@ -32,7 +32,7 @@ int audit_wants(const struct http_call *c)
     const char *dry = call_query(c, "dry_run");
     if (dry != NULL && (strcmp(dry, "1") == 0 || strcmp(dry, "true") == 0))
         return 0;
-    return c->route->role == ROLE_ADMIN &&
+    return (c->route->role == ROLE_ADMIN || c->route->run == api_task_signal) &&
            strcmp(c->route->method, "GET") != 0 &&
            !json_is_true(json_object_get(c->body, "dry_run"));
 }
@@ -105,7 +105,7 @@ static json_t *settings_of(stint *s, const struct http_call *c)
 {
     const char *id = call_segment(c, "id"), *group = call_segment(c, "group");
     handler_fn run = c->route->run;
-    if (call_segment(c, "owner") != NULL)
+    if (call_segment(c, "owner") != NULL || run == api_task_signal)
         return NULL;
     if (json_is_array(json_object_get(c->body, "ids")))
         return named_read(s, json_object_get(c->body, "ids"));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The audit log: every change that needs the role admin, in Redis and in the
+/* The audit log: every signal and every change that needs the role admin, in Redis and in the
  * broker's own log. Handlers need not know of it. */
 #ifndef STINT_BROKER_AUDIT_H
 #define STINT_BROKER_AUDIT_H

@@ -175,7 +175,7 @@ export async function actOnSome(action, chosen) {
 
 /* Says which tasks an action leaves out, and which others it would end. */
 export function othersText({lone_children: lone, skipped, others_ended: others}, isPurge = false) {
-    const why = isPurge ? 'they are schedules or workflows that have begun' : 'they wait for a signal';
+    const why = isPurge ? 'they are schedules, workflows that have begun, or their children' : 'they wait for a signal';
     return (lone ? ` Left out, because their workflows have gone on without them: ${tasks(lone)}.` : '')
         + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '')
         + (others ? ` This also ends or deletes ${tasks(others)} that depend on them or were called by them.` : '');

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "handle/audit.h"
 #include "queue/declare.h"
 #include "sized.h"
 #include "text/json_text.h"
@@ -156,5 +157,6 @@ int stint_forget_owner(stint *s, const char *owner, struct stint_err *err)
     struct redisReply *r = client_call(s, SCRIPT_FLEET_OWNER, NULL, &a, err);
     args_close(&a);
     client_reply_free(r);
-    return r != NULL ? 0 : -1;
+    return audit_change(s, r != NULL ? 0 : -1,
+                        (struct audited){"forget", "owners", .name = owner});
 }

@@ -20,6 +20,8 @@ local PAGE, NAMES = 100, 200 -- how many tasks are read at once, and how many id
 local SCAN_US, SELECT_US, DOOM_US, BYTES_PER_US = 2, 10, 12, 500
 -- The actions whose order does not matter.
 local AT_ONCE = {stop = true, delete = true, disable = true, priority = true}
+local UNDECIDED = {unknown = 'STATE only a client can tell whether it fits, as it is encrypted or too large',
+                   locked = 'STATE it is encrypted, and only a client with its key can tell whether it fits'}
 
 local choosing = {}
 
@@ -31,11 +33,12 @@ local function is_passed(c, r)
         or c.f.priority and math.floor(tonumber(r.priority or 0)) == tonumber(c.f.priority)
 end
 
--- Returns a true value if the action's narrow meaning leaves the task out.
+-- Returns a true value if the action's narrow meaning leaves the task out. A purge that took a
+-- workflow's children would fail the workflow that it leaves.
 local function is_skipped(c, r)
     if c.f.purge then
         return r.status == 'QUEUED' and not c.f.kind
-            and (recent.is_schedule(r) or r.awaits or r.step_count or r.has_state)
+            and (recent.is_schedule(r) or r.awaits or r.step_count or r.has_state or r.caller and not r.detached)
     end
     return c.name == 'run-now' and r.awaits == '2' and r.next > c.now
 end
@@ -136,7 +139,7 @@ end
 -- ---- By a filter ---------------------------------------------------------------------------
 
 -- Takes the client's verdicts on the doubtful rows of the last call: 1 or 0, `later` for a row that
--- has to come again, or `unknown`.
+-- has to come again, `unknown`, or `locked` if the client lacks the key.
 local function hear_verdicts(c, doubts, verdicts)
     local s = c.s
     for i, doubt in ipairs(doubts) do
@@ -147,9 +150,8 @@ local function hear_verdicts(c, doubts, verdicts)
         local row = verdict == '1' and candidates.one(c.base, c.f, c.now, doubt[1])
         if row then
             choose(c, row)
-        elseif verdict == 'unknown' then
-            applying.refuse(c, {id = doubt[1], role = 'match', index = '0'},
-                            'STATE only a client can tell whether it fits, as it is encrypted or too large')
+        elseif UNDECIDED[verdict] then
+            applying.refuse(c, {id = doubt[1], role = 'match', index = '0'}, UNDECIDED[verdict])
         end
         s.cursor = doubt[2]
     end

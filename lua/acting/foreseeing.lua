@@ -6,6 +6,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
+local batches = require 'features.batches'
 local callers = require 'features.callers'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
@@ -71,33 +72,44 @@ end
 -- ---- What would end with a task ------------------------------------------------------------
 
 function foreseeing.has_followers(r)
-    return r.has_children and not ENDED[r.status] or r.life
+    return (r.has_children or r.batch or r.caller) and not ENDED[r.status] or r.life
 end
 
--- Answers an errand: counts the task if it would end with its parent or its workflow, or be deleted
--- with that workflow.
+-- Answers an errand: counts the task if it would end with its parent, its workflow or its child, or be
+-- deleted with that workflow. With the link `batch`, the id is @NAME, and the batch is followed like a
+-- parent. An entry has the TIE `-` if the task's children go with it.
 function foreseeing.follows(c, id, link)
-    local r = not selection.entry(c, id) and record_of(c, id)
+    local r = not selection.entry(c, id) and (link == 'batch' and {status = 'QUEUED'} or record_of(c, id))
     local ends = r and (not ENDED[r.status] or link == 'called' and c.name == 'delete')
-        and (link == 'called' and not r.detached
+        and (link == 'batch' or link == 'caller' or link == 'called' and not r.detached
              or link == 'parent' and r.open_parents and not r.run_if_parent_failed and not r.joins)
     if ends then
-        local e = {id = id, stage = 'left', status = r.status, role = 'other', index = '0', tie = '-'}
-        applying.count(c, 'others_ended')
+        local e = {id = id, stage = 'left', status = r.status, role = 'other', index = '0',
+                   tie = link == 'called' and '-' or '~'}
+        applying.count(c, 'others_ended', link == 'batch' and 0 or 1)
         selection.save(c, e)
-        if r.has_children or link == 'called' and r.life then
+        if link == 'batch' or foreseeing.has_followers(r) then
             selection.push(c, 'follow', e, 0)
         end
     end
     return {}
 end
 
+-- Follows the task's batch, and the workflow that waits for it. That workflow fails unless it catches
+-- the failure, which only a run could show.
+local function follow_up(c, r)
+    local part, id = match(not (r.detached or r.is_released) and callers.option(r) or '', '^([^/ ]+)/([^/ @]+)')
+    local is_known = not part or errands.ask(c, part, 'follows', id, 'caller')
+    return (not r.batch or errands.ask(c, batches.HOME, 'follows', '@' .. r.batch, 'batch')) and is_known
+end
+
 -- Looks at a page of the dependent tasks, and of the tasks that a workflow has called. Returns true
 -- after the last page.
 function foreseeing.follow(c, e)
-    local s, r, is_known, has_more = c.s, record_of(c, e.id) or {}, true, false
+    local s, r, has_more = c.s, record_of(c, e.id) or {has_children = match(e.id, '^@')}, false
+    local is_known = s.offset > 0 or ENDED[r.status] or follow_up(c, r) or false
     local sets = {{'parent', not ENDED[r.status] and r.has_children and c.base .. keys.CHILDREN_OF .. e.id},
-                  {'called', r.life and callers.key(c.base, e.id, r.life)}}
+                  {'called', r.life and (e.role ~= 'other' or e.tie == '-') and callers.key(c.base, e.id, r.life)}}
     for _, set in ipairs(sets) do
         local refs = set[2] and redis.call('ZRANGE', set[2], num(s.offset), num(s.offset + PAGE - 1)) or {}
         has_more = has_more or #refs == PAGE

@@ -149,9 +149,10 @@ local function parents_of(c, task)
 end
 
 -- Returns the rule for requeue_task, or nil if the task has to wait. c.s.part then says where the
--- action goes on. A child must not run because its parent was left as it is.
+-- action goes on. Only its id lets a task run although a parent has failed and stays as it is.
 local function rule_for(c, e, refs)
-    local rule, place, is_known, first = e.role == 'other' and 'all' or 'requeued', nil, true, nil
+    local rule = (e.role == 'match' or e.role == 'other') and 'all' or 'requeued'
+    local place, is_known, first = nil, true, nil
     for _, ref in ipairs(refs) do
         local part, id = match(ref, '^(.*)/(.*)$')
         if c.s.parts[part] then

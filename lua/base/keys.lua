@@ -137,7 +137,7 @@ keys.UNLOADED = ':unloaded'         -- hash: the last workers that could not loa
 keys.RELEASES = ':releases'         -- zset: release -> when its first worker started
 keys.MEMORY = ':memory'             -- hash: when ended tasks give way, and where memory is short
 keys.AUDIT = ':audit'               -- zset: changes by administrators
-keys.DECLARED = ':audit:declared'   -- zset: the same for declarations and synchronizations
+keys.DECLARED = ':audit:declared'   -- zset: the same for what applications do often
 
 -- Returns a table with the full names of the most used keys of `base`: keys.of(base).STATE is
 -- base .. keys.STATE. Joining nine names costs as much as a command.

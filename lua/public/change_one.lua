@@ -31,6 +31,9 @@ end
 local function signal(here, id, order)
     local data = '{"signal":' .. (order.data or 'true') .. '}'
     local reply = place.call(here, signal_task, id, order.key or num(here.now_us), data, order.name)
+    if not reply.err and reply[2] ~= 'AGAIN' then
+        audit.record(here, order, 1)
+    end
     return reply.err and reply or request.object({
         'id', quote(id), 'signal', quote(reply[2]), 'waits_for', text_or_false(reply[3])})
 end

@@ -115,6 +115,100 @@ equal "a filter over HTTP" 'status: ["STOPPED"] -> "QUEUED"' "$(changes)"
 synchronize ''
 contains "the old values of a removed schedule" 'cronline: "0 7 * * *" -> null' "$(changes)"
 contains "a schedule that it removes" "sync-remove  /tasks/s" "$("$STINT" audit --limit 1)"
+
+# ---- Programs, redis-cli and signals -----------------------------------------------
+
+# newest N: the method, the action, the path and the other details of the last entries
+newest() {
+    "$STINT" audit --json --limit "$1" | tac | python3 -c 'import json, sys
+for e in map(json.loads, sys.stdin):
+    print(e["method"], e["details"].pop("action", "-"), e["path"], *("%s=%s" % p for p in sorted(e["details"].items())))'
+}
+expected="pause /groups/main
+resume /groups/main
+events /groups/main keep=9
+breaker /groups/main failures=3 window=5
+close-breaker /groups/main function=f
+change /limits/l/k group_name=far running=4
+pause /limits/l
+resume /limits/l
+delete /limits/l
+signal /tasks/w1
+stop /batches/c
+requeue /batches/c
+delete /batches/c"
+cat >"$tmp/changes.py" <<'END'
+import stint
+c = stint.Client()
+c.queue_task("noop", id="w1", batch="c")
+c.close_batch("c")
+c.pause_group("main"), c.resume_group("main"), c.keep_events(9), c.set_breaker(3, 5), c.close_breaker("f")
+c.set_limit("l/k", running=4, group="far"), c.pause_limit("l"), c.resume_limit("l"), c.delete_limit("l")
+c.signal_task("w1", "private", key="k"), c.signal_task("w1", "private", key="k")
+c.stop_batch("c"), c.requeue_batch("c"), c.delete_batch("c")
+END
+cat >"$tmp/changes.mjs" <<END
+import {Client} from '$here/../../client/node/index.js';
+const c = new Client();
+await c.queueTask('noop', [], {id: 'w1', batch: 'c'});
+for (const [name, ...args] of [
+    ['closeBatch', 'c'], ['pauseGroup', 'main'], ['resumeGroup', 'main'], ['keepEvents', 9], ['setBreaker', 3, 5],
+    ['closeBreaker', 'f'], ['setLimit', 'l/k', {running: 4, group: 'far'}], ['pauseLimit', 'l'], ['resumeLimit', 'l'],
+    ['deleteLimit', 'l'], ['signalTask', 'w1', 'private', {key: 'k'}], ['signalTask', 'w1', 'private', {key: 'k'}],
+    ['stopBatch', 'c'], ['requeueBatch', 'c'], ['deleteBatch', 'c']])
+    await c[name](...args);
+await c.close();
+END
+STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
+export STINT_LIBRARY PYTHONPATH=$here/../../client/python NODE_PATH=/usr/share/nodejs
+entries=$(R ZCARD '{stint}:audit')
+exits "Python" 0 /usr/bin/python3 -B "$tmp/changes.py"
+equal "has one entry for each change" "Python ${expected//$'\n'/$'\n'Python }" "$(newest 13)"
+exits "Node.js" 0 node "$tmp/changes.mjs"
+equal "has the same" "Node.js ${expected//$'\n'/$'\n'Node.js }" "$(newest 13)"
+queue 1 w noop ',"tags":["cli"]'
+"$STINT" signal w1 --data '"private"'
+http POST tasks/w1/signal '{"data":"private"}'
+for order in '"signal","id":"w1","data":"private"' '"disable","id":"w1"' \
+    '"stop","filter":{"tag":"cli"},"dry_run":true' '"stop","filter":{"tag":"cli"}'; do
+    R FCALL stint_act 1 '{stint:main}' "{\"action\":$order}"
+done
+equal "signals, and redis-cli" "CLI signal /tasks/w1
+POST - /tasks/w1/signal data=(hidden)
+FCALL signal /tasks/w1
+FCALL disable /tasks/w1
+FCALL stop /tasks filter={'tag': 'cli'}" "$(newest 5)"
+equal "signals and the limits of programs push out no other entry" "$((entries + 18))" "$(R ZCARD '{stint}:audit')"
+
+# ---- A long action has an entry for its first tasks, and one for the others --------
+
+cat >"$tmp/long.py" <<'END'
+import json, sys, urllib.request
+body = {"action": "delete", "filter": {"tag": "long"}}
+while body.get("cursor", True):
+    request = urllib.request.Request(sys.argv[1], json.dumps(body).encode(), {"Content-Type": "application/json"})
+    body["cursor"] = json.load(urllib.request.urlopen(request))["cursor"]
+END
+for way in command http python node; do
+    queue 1500 long noop ',"tags":["long"]'
+    entries=$(R ZCARD '{stint}:audit')
+    case $way in
+    command) "$STINT" delete-task --matching --tag long --yes ;;
+    http) python3 "$tmp/long.py" "$url/api/v1/tasks/actions" ;;
+    python) /usr/bin/python3 -B -c "import stint; stint.Client().act('delete', tag='long')" ;;
+    node) node -e "const c = new (require('$here/../../client/node').Client)();
+        c.act('delete', {tag: 'long'}).then(() => c.close());" ;;
+    esac
+    equal "$way writes two entries" "$((entries + 2))" "$(R ZCARD '{stint}:audit')"
+    equal "which count all tasks" "1500 True False" "$("$STINT" audit --json --limit 2 | python3 -c 'import json, sys
+a, b = map(json.loads, sys.stdin)
+print(a["tasks"] + b["tasks"], a["continues"], b["continues"])')"
+done
+queue 2 n noop
+/usr/bin/python3 -B -c "import stint; stint.Client().act('delete', ids=['n1', 'n2'])"
+equal "named tasks" "Python delete /tasks ids=['main/n1', 'main/n2']" "$(newest 1)"
+equal "HTTP refuses a filter that is false" 400 "$(curl -s "$url/api/v1/tasks?scheduled=false" | json_field status)"
+
 equal "no secret is in the log" 0 \
     "$(R ZUNION 2 '{stint}:audit' '{stint}:audit:declared' | grep -c 'classified\|confidential\|private')"
 equal "--json has all entries" "$(R ZUNION 2 '{stint}:audit' '{stint}:audit:declared' | wc -l)" \

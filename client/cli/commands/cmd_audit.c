@@ -8,9 +8,9 @@
 const char cmd_audit_usage[] =
     "usage: stint audit [options]\n"
     "\n"
-    "Shows the changes that were made with the command line, the dashboard\n"
-    "or HTTP, and the declarations of programs, the newest first. They come\n"
-    "with their old and new values. Arguments of tasks are never shown.\n"
+    "Shows the changes that were made with the command line, the dashboard,\n"
+    "HTTP or a program, the newest first. Most come with their old and new\n"
+    "values. Arguments of tasks are never shown.\n"
     "\n"
     "  --limit N         Show at most N entries, or all with 0. Default:\n"
     "                    20.\n";

@@ -100,11 +100,11 @@ int cmd_errors_run(const struct command *c, int argc, char **argv)
     struct common common = {0};
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     const struct option_row rows[] = {
-        {"group", OPTION_TEXT, &o.group},
-        {"function", OPTION_TEXT, &o.function},
-        {"tag", OPTION_TEXT, &o.tag},
-        {"batch", OPTION_TEXT, &o.batch},
-        {"error", OPTION_TEXT, &o.error},
+        {"group", OPTION_FILTER, &o.group},
+        {"function", OPTION_FILTER, &o.function},
+        {"tag", OPTION_FILTER, &o.tag},
+        {"batch", OPTION_FILTER, &o.batch},
+        {"error", OPTION_FILTER, &o.error},
         {"from", OPTION_TIME, &o.from},
         {"until", OPTION_TIME, &o.until},
     };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "record.h"
 
 const char cmd_signal_usage[] =
     "usage: stint signal ID [options]\n"
@@ -32,6 +33,9 @@ static int signal_send(const struct common *common, const char *group,
     struct stint_err err = {0};
     char awaited[STINT_STEP_NAME_LEN + 1];
     int what = stint_signal_named(s, group, id, name, data, key, awaited, &err);
+    if (what >= 0 && what != STINT_SIGNAL_AGAIN)
+        record_change(
+            s, (struct record){"signal", "tasks", id, 1, .group = group});
     stint_close(s);
     if (err.code == STINT_NOT_FOUND || err.code == STINT_STATE) {
         message("%s: %s", id,

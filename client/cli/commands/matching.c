@@ -21,10 +21,11 @@ struct sum {
 struct going {
     struct progress bar;
     size_t failed, done;
-    const struct matching *m;
+    struct matching *m;
     json_t *kinds;
-    json_t *old_values; /* for the audit log; NULL in a dry run */
-    json_t *warned;     /* the schedules that the change ends, or NULL */
+    json_t *old_values;  /* for the audit log; NULL in a dry run */
+    uint64_t n_recorded; /* the tasks that the audit log has */
+    json_t *warned;      /* the schedules that the change ends, or NULL */
 };
 
 int matching_check(const struct command *c, const struct matching *m)
@@ -82,6 +83,19 @@ static void on_kind(const char *kind, int64_t tasks, void *arg)
     kinds_json_add(kind, tasks, g->kinds);
 }
 
+/* Records the changed tasks that the audit log lacks. */
+static void rest_record(stint *s, struct going *g, uint64_t n_done)
+{
+    if (n_done > g->n_recorded)
+        record_change(
+            s, (struct record){g->m->change->name, "tasks",
+                               .n_tasks = (int64_t)(n_done - g->n_recorded),
+                               .filter = &g->m->filter,
+                               .bulk_changes = g->old_values,
+                               .continues = g->n_recorded > 0});
+    g->n_recorded = n_done;
+}
+
 /* Changes all tasks that fit, step by step. It sets *all, and adds to
  * old_values. If old_values is NULL, it only counts. `total` is the number of
  * tasks, or 0 if that is not known. */
@@ -121,7 +135,10 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         sum->skipped += step.skipped;
         sum->others_ended += step.others_ended;
         progress_update(g.done, g.done, &g.bar);
+        if (g.n_recorded == 0) /* The process may be killed before the end. */
+            rest_record(s, &g, sum->done);
     } while (!rc && cursor);
+    rest_record(s, &g, sum->done);
     free(cursor);
     json_decref(g.warned);
     progress_end(&g.bar);
@@ -161,8 +178,8 @@ static void others_print(const struct matching *m,
         message(
             "%" PRIu64 " %s", sum->skipped,
             m->is_purge
-                ? "schedules and workflows that have begun are left out. To "
-                  "delete them, name them with --kind"
+                ? "schedules, workflows that have begun and their children are "
+                  "left out. To delete them, name them with --kind"
                 : "tasks that wait for a signal are left out. To end such a "
                   "wait, name the task's id");
     if (sum->others_ended)
@@ -255,11 +272,6 @@ static int change_run(stint *s, struct matching *m, struct sum *sum,
         return rc;
     json_t *old_values = json_new_object();
     rc = all_steps(s, m, old_values, sum->tasks.matched, sum, err);
-    if (sum->tasks.done)
-        record_change(s, (struct record){m->change->name, "tasks",
-                                         .n_tasks = (int64_t)sum->tasks.done,
-                                         .filter = &m->filter,
-                                         .bulk_changes = old_values});
     json_decref(old_values);
     return rc;
 }

@@ -47,6 +47,7 @@ void record_change(stint *s, struct record r)
                  filter_json(r.filter));
     if (r.n_tasks)
         json_put(entry, "tasks", json_of_number(r.n_tasks));
+    json_put(entry, "continues", json_boolean(r.continues));
     if (json_object_size(r.bulk_changes) > 0)
         json_put(entry, "changes", json_incref(r.bulk_changes));
     json_t *now = r.old ? record_settings(s, &r) : NULL;

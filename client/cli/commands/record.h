@@ -8,7 +8,7 @@
 
 struct record {
     const char *action; /* such as "delete" */
-    /* "tasks", "groups", "workers", "batches", "limits" or "memory" */
+    /* "tasks", "groups", "workers", "batches", "limits", "owners" or "memory" */
     const char *kind;
     const char *name; /* The name of one of these, or NULL for several. */
     int64_t n_tasks;  /* 0 if it is not known, or not about tasks */
@@ -17,6 +17,7 @@ struct record {
     json_t *old;             /* see record_begin */
     const struct words *ids; /* of several tasks, or NULL */
     json_t *bulk_changes;    /* see settings_bulk_note; borrowed, or NULL */
+    bool continues; /* An earlier entry has the first tasks of this change. */
 };
 
 /* Call it before a change of named tasks, a group or a limit. It returns `r` with the

@@ -156,7 +156,10 @@ int schedules_forget_run(const struct command *c,
     stint *s = common_open(&o->common, &status);
     if (!s)
         return status;
-    if (stint_forget_owner(s, o->owner, &err)) {
+    int rc = stint_forget_owner(s, o->owner, &err);
+    if (!rc)
+        record_change(s, (struct record){"forget", "owners", .name = o->owner});
+    if (rc) {
         status = error_print(&err);
     } else if (o->common.json) {
         json_t *told = json_new_object();

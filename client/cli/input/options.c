@@ -348,6 +348,10 @@ int options_parse(const struct command *c, const struct option_row *rows,
             return unknown_fail(c, word, rows, n_rows, all, n_all);
         int used_next = 0;
         const char *next = argc - i > 1 ? argv[i + 1] : NULL;
+        /* In `--tag $EMPTY --dry-run`, the second option is not the tag. */
+        if (next && !strncmp(next, "--", 2) &&
+            option_find(rows, n_rows, next + 2, strcspn(next + 2, "=")))
+            next = NULL;
         if (row->kind == OPTION_MAYBE &&
             !is_value(common, argv + i + 1, argc - i - 1))
             next = NULL;

@@ -7,6 +7,7 @@
 
 #include "change_matching.h"
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/parts.h"
 #include "links/batch_join.h"
 #include "links/parents.h"
@@ -266,14 +267,18 @@ int stint_change_batch(stint *s, const char *name, const char *action,
     ERR_OWN(err);
     if (s == NULL || name == NULL || action == NULL)
         return err_null(err, "s, name, action");
-    if (strcmp(action, "close") == 0)
+    if (strcmp(action, "close") == 0) /* It is a part of queueing. */
         return home_change(s, name, action, err);
+    int rc;
     if (strcmp(action, "stop") == 0)
-        return batch_stop(s, name, err) < 0 ? -1 : 0;
-    if (strcmp(action, "requeue") == 0)
-        return members_change(s, name, action, err) < 0 ? -1 : 0;
-    if (strcmp(action, "delete") == 0)
-        return batch_delete(s, name, err);
-    return err_set(err, STINT_INVALID,
-                   "action: must be close, stop, requeue or delete");
+        rc = batch_stop(s, name, err);
+    else if (strcmp(action, "requeue") == 0)
+        rc = members_change(s, name, action, err);
+    else if (strcmp(action, "delete") == 0)
+        rc = batch_delete(s, name, err);
+    else
+        rc = err_set(err, STINT_INVALID,
+                     "action: must be close, stop, requeue or delete");
+    return audit_change(s, rc < 0 ? -1 : 0,
+                        (struct audited){action, "batches", .name = name});
 }

@@ -39,7 +39,12 @@ static int act_answer(struct procedure *p, const struct redisReply *ask,
         struct task_state st;
         rc = search_row_read(&b, &st, reply_at(ask, 1));
         rc = rc ? rc : search_texts_fit(&a->filter, &b.pub);
-        rc = rc < 0 ? rc : procedure_add(words, rc ? "1" : "0");
+        rc = rc < 0
+                 ? rc
+                 : procedure_add(words, rc ? "1"
+                                        : search_is_locked(&a->filter, &b.pub)
+                                            ? "locked"
+                                            : "0");
         status_box_clear(&b);
     }
     return rc ? err_set(err, STINT_NOMEM, "out of memory") : 0;
@@ -174,7 +179,7 @@ int act_on_refs(stint *s, struct acting *a, struct stint_err *err)
     change_audit(s, &(struct change_entry){
                         a->o.action,
                         .ref = json_array_size(a->refs) == 1 ? first : NULL,
-                        .n_tasks = a->sum.done});
+                        .refs = a->refs, .n_tasks = a->sum.done});
     return rc ? err_set(err, why.code, "%s", why.text) : 0;
 }
 
@@ -236,7 +241,9 @@ static int act_run(stint *s, struct acting *a, const struct group_list *groups,
     struct change_entry entry = {
         a->o.action, .filter = &a->filter, .continues = unrecorded >= 0,
         .n_tasks = a->sum.done + (unrecorded > 0 ? (uint64_t)unrecorded : 0)};
-    if (entry.n_tasks > 0 && (unrecorded < 0 || rc || a->t.p.is_done)) {
+    /* A batch, which passes `groups`, has an entry of its own. */
+    if (groups == NULL && entry.n_tasks > 0 &&
+        (unrecorded < 0 || rc || a->t.p.is_done)) {
         change_audit(s, &entry);
         unrecorded = 0;
     } else if (unrecorded >= 0) {

@@ -10,11 +10,11 @@
 #include <sys/random.h>
 
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/parts.h"
 #include "look/search_filter.h"
 #include "look/status.h"
 #include "names/task_name.h"
-#include "task/audit_entry.h"
 #include "time/clock.h"
 
 /* Returns 1 if `text` ends in one of the states. In `states`, each has a blank
@@ -45,6 +45,9 @@ void change_mark(char mark[static CHANGE_MARK_CAP])
     snprintf(mark, CHANGE_MARK_CAP, "%" PRIu64, random & 0xffffffffffff);
 }
 
+/* An entry of the audit log has room for so many. */
+enum { IDS_RECORDED = 6 };
+
 static json_t *filter_json(const struct stint_search_options *filter)
 {
     json_t *words = json_array(), *o = json_object();
@@ -65,26 +68,23 @@ static json_t *filter_json(const struct stint_search_options *filter)
 
 void change_audit(stint *s, const struct change_entry *e)
 {
-    const char *method = s->learnt->audit_as, *ref = e->ref ? e->ref : "main";
-    /* The command line writes entries of its own, which have the old values. */
-    if (e->n_tasks == 0 || *method == '\0' || strcmp(method, "CLI") == 0)
+    const char *slash = e->ref != NULL ? strchr(e->ref, '/') : NULL;
+    if (e->n_tasks == 0)
         return;
-    char path[TASK_REF_CAP + 8];
-    group_name group;
-    struct stint_err ignored = {0};
-    snprintf(group, sizeof(group), "%.*s", (int)strcspn(ref, "~/"), ref);
-    snprintf(path, sizeof(path), "/tasks%s", ref + strcspn(ref, "/"));
-    json_t *entry = audit_entry_new(method, e->action, path, group);
-    json_object_set_new(entry, "tasks", json_integer((json_int_t)e->n_tasks));
-    json_object_set_new(entry, "continues", json_boolean(e->continues));
-    if (e->filter != NULL)
-        json_object_set_new(json_object_get(entry, "details"), "filter",
-                            filter_json(e->filter));
-    char *text = entry != NULL ? json_dumps(entry, JSON_COMPACT) : NULL;
-    int rc = text != NULL ? stint_add_audit(s, text, &ignored) : -1;
-    (void)rc;
-    free(text);
-    json_decref(entry);
+    json_t *details = e->filter != NULL
+                          ? json_pack("{s:o}", "filter", filter_json(e->filter))
+                          : NULL;
+    if (json_array_size(e->refs) > 1) {
+        json_t *ids = json_array();
+        for (size_t i = 0; i < IDS_RECORDED && i < json_array_size(e->refs);
+             i++)
+            json_array_append(ids, json_array_get(e->refs, i));
+        details = json_pack("{s:o}", "ids", ids);
+    }
+    audit_change(s, 0,
+                 (struct audited){e->action, "tasks",
+                                  slash != NULL ? slash + 1 : NULL, e->ref,
+                                  details, e->n_tasks, e->continues});
 }
 
 struct change_order {

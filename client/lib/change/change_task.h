@@ -3,6 +3,8 @@
 #ifndef STINT_LIB_CHANGE_TASK_H
 #define STINT_LIB_CHANGE_TASK_H
 
+#include <jansson.h>
+
 #include "task/changes.h"
 
 enum { CHANGE_MARK_CAP = 20 };
@@ -14,12 +16,12 @@ struct change_entry {
     const char *action;
     const char *ref; /* PART/ID of the only task, or NULL */
     const struct stint_search_options *filter; /* may be NULL */
+    const json_t *refs; /* PART/ID of each named task, or NULL */
     uint64_t n_tasks;
     int continues; /* An earlier entry has the first tasks of this action. */
 };
 
-/* Records an action in the audit log, if it has changed tasks. It never fails,
- * because the change is done, and not every user of Redis may write the log. */
+/* Records an action in the audit log, if it has changed tasks. */
 void change_audit(stint *s, const struct change_entry *e);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "change_task.h"
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/parts.h"
 #include "look/status.h"
 #include "names/task_name.h"
@@ -140,5 +141,9 @@ int stint_edit_task(stint *s, const char *group, const char *id,
     if (rc < 0 && parts_look_again(s, group, err))
         rc = edit_run(&e, group, err);
     json_decref(e.changes);
+    if (rc > 0)
+        audit_change(
+            s, rc,
+            (struct audited){"edit", "tasks", e.id, e.part, .n_tasks = 1});
     return rc;
 }

@@ -8,6 +8,7 @@
 #include "bounds.h"
 #include "change_task.h"
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/parts.h"
 #include "look/status.h"
 #include "names/task_name.h"
@@ -34,6 +35,9 @@ static int signal_send(stint *s, const char *group, const char *id,
                                            : STINT_SIGNAL_AGAIN;
     snprintf(awaited, STINT_STEP_NAME_LEN + 1, "%s", reply_str(r, 2, &len));
     client_reply_free(r);
+    if (what != STINT_SIGNAL_AGAIN)
+        audit_change(s, 0,
+                     (struct audited){"signal", "tasks", id, in, .n_tasks = 1});
     return what;
 }
 

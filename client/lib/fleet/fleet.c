@@ -10,6 +10,7 @@
 #include "array.h"
 #include "bounds.h"
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/client.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
@@ -370,7 +371,10 @@ int stint_command(stint *s, const char *verb,
                        "have got the command");
     if (rc >= 0 && c.told == 0)
         return err_set(err, STINT_NOT_FOUND, "there is no such live worker");
-    return rc < 0 ? -1 : 0;
+    return audit_change(
+        s, rc < 0 ? -1 : 0,
+        (struct audited){verb, "workers", full.worker,
+                         .details = json_pack("{s:s*}", "group", full.group)});
 }
 
 /* ---- Counts -------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 
 #include "err.h"
 #include "handle/ask.h"
+#include "handle/audit.h"
 #include "sized.h"
 
 enum { SHARE = 1, BUDGET, FIRST_ROW };         /* in the reply */
@@ -94,5 +95,6 @@ int stint_set_memory(stint *s, int share, int64_t budget_bytes,
         client_call(s, SCRIPT_FLEET_SET_MEMORY, NULL, &a, err);
     args_close(&a);
     client_reply_free(r);
-    return r != NULL ? 0 : -1;
+    return audit_change(s, r != NULL ? 0 : -1,
+                        (struct audited){"set", "memory", .name = "all"});
 }

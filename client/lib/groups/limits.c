@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/client.h"
 #include "handle/parts.h"
 #include "names/key_text.h"
@@ -37,6 +38,23 @@ static int settings_send(stint *s, const char *group, struct args *a,
     return r != NULL ? 0 : -1;
 }
 
+/* Returns the settings for the audit log, as users write them. */
+static json_t *words_json(const struct limit_word *words, int n)
+{
+    json_t *o = json_object();
+    for (int i = 0; i < n; i++) {
+        const char *name = words[i].name;
+        json_int_t value = strtoll(words[i].value, NULL, 10);
+        bool is_time = strcmp(name, "per") == 0 || strcmp(name, "hold") == 0;
+        json_object_set_new(o, name,
+                            is_time ? json_real((double)value / 1000)
+                            : strcmp(words[i].value, "0") == 0
+                                ? json_string("none")
+                                : json_integer(value));
+    }
+    return o;
+}
+
 int stint_set_limit(stint *s, const char *group, const char *limit,
                     const struct stint_limit_options *o, struct stint_err *err)
 {
@@ -65,7 +83,10 @@ int stint_set_limit(stint *s, const char *group, const char *limit,
                              ? "none"
                              : words[i].value);
     }
-    return settings_send(s, group, &a, err);
+    return audit_change(s, settings_send(s, group, &a, err),
+                        (struct audited){n > 0 ? "change" : "delete", "limits",
+                                         limit, group,
+                                         .details = words_json(words, n)});
 }
 
 static int pause_set(stint *s, const char *group, const char *limit,
@@ -80,7 +101,9 @@ static int pause_set(stint *s, const char *group, const char *limit,
     args_add_str(&a, limit);
     args_add_str(&a, "paused");
     args_add_i64(&a, is_paused);
-    return settings_send(s, group, &a, err);
+    return audit_change(s, settings_send(s, group, &a, err),
+                        (struct audited){is_paused ? "pause" : "resume",
+                                         "limits", limit, .part = group});
 }
 
 int stint_pause_limit(stint *s, const char *group, const char *limit,

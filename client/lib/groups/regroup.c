@@ -19,6 +19,7 @@
 
 #include "bounds.h"
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/parts.h"
 #include "links/parents.h"
 #include "redis/part.h"
@@ -336,5 +337,8 @@ int stint_set_parts(stint *s, const char *group, int parts,
     why = (struct stint_err){0};
     if (settings_spread(s, group, &why) && rc == 0) /* parts that were open */
         rc = err_set(err, why.code, "%s", why.text);
-    return rc;
+    return audit_change(
+        s, rc,
+        (struct audited){"parts", "groups", group,
+                         .details = json_pack("{s:i}", "parts", parts)});
 }

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "handle/audit.h"
 #include "handle/parts.h"
 #include "redis/part.h"
 #include "task/task.h"
@@ -144,7 +145,10 @@ static int pause_change(struct stint *s, enum script_id script,
              part_tell(s, script, group, 0, &a, err) ||
              client_register(s, group, err) || settings_spread(s, group, err);
     args_close(&a);
-    return rc ? -1 : 0;
+    return audit_change(
+        s, rc ? -1 : 0,
+        (struct audited){script == SCRIPT_PAUSE_GROUP ? "pause" : "resume",
+                         "groups", .name = group});
 }
 
 int stint_pause_group(stint *s, const char *group, struct stint_err *err)
@@ -187,7 +191,11 @@ int stint_keep_events(stint *s, const char *group, int64_t keep,
     for (int k = 1; rc == 0 && k < parts_of(s, group); k++)
         rc = part_tell(s, SCRIPT_KEEP_EVENTS, group, k, &a, err);
     args_close(&a);
-    return rc ? -1 : 0;
+    return audit_change(
+        s, rc ? -1 : 0,
+        (struct audited){"events", "groups", group,
+                         .details =
+                             json_pack("{s:I}", "keep", (json_int_t)keep)});
 }
 
 int stint_set_retention(stint *s, const char *group, int64_t seconds,
@@ -203,7 +211,11 @@ int stint_set_retention(stint *s, const char *group, int64_t seconds,
              part_tell(s, SCRIPT_SET_RETENTION, group, 0, &a, err) ||
              client_register(s, group, err) || settings_spread(s, group, err);
     args_close(&a);
-    return rc ? -1 : 0;
+    return audit_change(
+        s, rc ? -1 : 0,
+        (struct audited){
+            "retention", "groups", group,
+            .details = json_pack("{s:I}", "seconds", (json_int_t)seconds)});
 }
 
 int stint_retention(stint *s, const char *group, int64_t *seconds,
@@ -237,7 +249,12 @@ int stint_set_breaker(stint *s, const char *group, int64_t failures,
              part_tell(s, SCRIPT_SET_BREAKER, group, 0, &a, err) ||
              client_register(s, group, err) || settings_spread(s, group, err);
     args_close(&a);
-    return rc ? -1 : 0;
+    return audit_change(
+        s, rc ? -1 : 0,
+        (struct audited){"breaker", "groups", group,
+                         .details = json_pack("{s:I, s:f}", "failures",
+                                              (json_int_t)failures, "window",
+                                              window_s)});
 }
 
 int stint_close_breaker(stint *s, const char *group, const char *function,
@@ -256,5 +273,8 @@ int stint_close_breaker(stint *s, const char *group, const char *function,
     for (int k = 0; rc == 0 && k < parts_of(s, group); k++)
         rc = part_tell(s, SCRIPT_CLOSE_BREAKER, group, k, &a, err);
     args_close(&a);
-    return rc;
+    return audit_change(
+        s, rc,
+        (struct audited){"close-breaker", "groups", group,
+                         .details = json_pack("{s:s}", "function", function)});
 }

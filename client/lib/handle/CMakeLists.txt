@@ -2,6 +2,7 @@
 # A handle: how it calls Redis, and what it knows of groups.
 target_sources(stintcore PRIVATE
   ask.c
+  audit.c
   client.c
   missing.c
   parts.c

@@ -171,9 +171,9 @@ static void window_clear(struct window *w, struct procedure *p)
 }
 
 /* Passes the rows that fit to fn. Returns 1 if the page is full, and then sets
- * *position to that of its last row. Returns -1 without memory. */
+ * *position to that of its last row. Errors: NOMEM, and STATE if a key is missing. */
 static int window_show(struct search *q, struct window *w,
-                       const char **position)
+                       const char **position, struct stint_err *err)
 {
     int rc = 0;
     qsort(w->rows, w->n, sizeof(*w->rows), by_rank);
@@ -184,6 +184,13 @@ static int window_show(struct search *q, struct window *w,
         rc = search_row_read(&b, &st, w->rows[i].row)
                  ? -1
                  : search_texts_fit(&q->o, &b.pub);
+        if (rc < 0)
+            err_set(err, STINT_NOMEM, "out of memory");
+        else if (rc == 0 && search_is_locked(&q->o, &b.pub))
+            rc = err_set(err, STINT_STATE,
+                         "the filters text and error need the key of encrypted "
+                         "tasks, such as %.64s. Other filters do not",
+                         b.pub.id);
         if (rc == 1) {
             q->n++;
             rc = q->fn(&b.pub, q->arg) != 0 || q->n == q->o.limit;
@@ -209,9 +216,10 @@ static int search_steps(struct search *q, struct tour *t, struct window *w,
         int rc = window_add(w, &t->p, told);
         if (rc == 0 && *position == '\0' && !t->p.is_done)
             continue;
-        rc = rc ? rc : window_show(q, w, &position);
         if (rc < 0)
             return err_set(err, STINT_NOMEM, "out of memory");
+        if (rc == 0 && (rc = window_show(q, w, &position, err)) < 0)
+            return -1;
         if (rc > 0 || t->p.is_done || q->scanned >= q->o.scan) {
             snprintf(q->cursor, sizeof(q->cursor), "%s",
                      strcmp(position, "end") != 0 ? position : "");

@@ -224,3 +224,9 @@ int search_texts_fit(const struct stint_search_options *o,
         fits = text_fits(lower_copy(text, o->text), t);
     return fits;
 }
+
+int search_is_locked(const struct stint_search_options *o,
+                     const struct stint_status *t)
+{
+    return t->locked != NULL && (o->text != NULL || o->error != NULL);
+}

@@ -20,4 +20,8 @@ int search_filter_add(json_t *request, const struct stint_search_options *o,
 int search_texts_fit(const struct stint_search_options *o,
                      const struct stint_status *t);
 
+/* Call it for a task that does not fit. Returns 1 if it might fit with its key. */
+int search_is_locked(const struct stint_search_options *o,
+                     const struct stint_status *t);
+
 #endif

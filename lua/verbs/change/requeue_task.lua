@@ -26,7 +26,7 @@
 --                   already failed make the task fail again. HOLD matters for a task that waits
 --                   for a batch. Such a task asks the batch, by a message, whether the batch has
 --                   ended. Without HOLD it asks at once.
---                   - RULE `all`: each failed parent fails the task.
+--                   - RULE `all`: each failed parent fails the task, and so does a failed batch.
 --                   - RULE `requeued`: only parents that were requeued with the same mark do.
 --                   - HOLD `hold`: the caller will requeue more tasks, which may be members of
 --                     that batch. So the message is held back for ten minutes.
@@ -274,6 +274,9 @@ return function(KEYS, ARGV)
     r.batch_requeue_mark = batch and (mark or '0')
     local failed_parent = (ARGV[FIRST_PARENT] or batch)
         and wait_for_parents(w, id, r, ARGV, batch, rule == 'all' and 'all' or mark, now, now_us)
+    if batch and mark and rule == 'all' then -- The batch's old failure counts as that of this requeue.
+        batches.send(w, now, 'again', batches.HOME, match(batch, '@(.*)$'), mark)
+    end
     local note = batch and ask_batch(w, id, r, batch, hold, now)
     if not r.start_time then -- Then r.next stands for it, and is about to change.
         queued.keep(id, r)

@@ -16,8 +16,9 @@ const {Caller, replyMs} = require('../connection/scripts.js');
 const {memory} = require('../connection/testing_switch.js');
 const {STATS_REPLY: AT} = require('../connection/verbs.js');
 const {ACTIONS} = require('../control/actions.js');
+const {record} = require('../control/audit.js');
 const {Batch} = require('../control/batches.js');
-const {act, actionRecord} = require('../control/change_matching.js');
+const {act} = require('../control/change_matching.js');
 const {declaration, declare, synchronize} = require('../control/declaring.js');
 const {eventsRead} = require('../control/events.js');
 const {backlogRead, commandSend, countsRead, settingsChange} = require('../control/fleet.js');
@@ -293,6 +294,7 @@ class Client {
 
     async forgetOwner(owner) {
         await this.#groups.timed().caller.call('fleet_owner', null, ['forget', owner]);
+        await record(this.#caller, 'forget', `/owners/${owner}`);
     }
 
     async schedules(options = {}) {
@@ -671,15 +673,20 @@ class Client {
     }
 
     async command(verb, options = {}) {
-        return commandSend(this.#caller, await this.workers(), verb, options);
+        const told = await commandSend(this.#caller, await this.workers(), verb, options);
+        await record(this.#caller, verb, options.worker ? `/workers/${options.worker}` : '/workers',
+                     {group: options.group, limit: options.limit});
+        return told;
     }
 
-    pauseGroup(group, options = {}) {
-        return settingsChange(this.#caller, this.#groups, group, 'pause_group', [options.new ? '1' : '0']);
+    async pauseGroup(group, options = {}) {
+        await settingsChange(this.#caller, this.#groups, group, 'pause_group', [options.new ? '1' : '0']);
+        await record(this.#caller, 'pause', `/groups/${group}`);
     }
 
-    resumeGroup(group) {
-        return settingsChange(this.#caller, this.#groups, group, 'resume_group');
+    async resumeGroup(group) {
+        await settingsChange(this.#caller, this.#groups, group, 'resume_group');
+        await record(this.#caller, 'resume', `/groups/${group}`);
     }
 
     async keepEvents(keep, options = {}) {
@@ -687,10 +694,13 @@ class Client {
         await settingsChange(this.#caller, this.#groups, group, 'keep_events', args);
         for (const part of this.#groups.partsNamed(group).slice(1))
             await this.#caller.call('keep_events', part, args); // trims at once
+        await record(this.#caller, 'events', `/groups/${group}`, {keep});
     }
 
-    setParts(parts, options = {}) {
-        return regroup(this.#caller, this.#groups, options.group ?? 'main', parts);
+    async setParts(parts, options = {}) {
+        const group = options.group ?? 'main';
+        await regroup(this.#caller, this.#groups, group, parts);
+        await record(this.#caller, 'parts', `/groups/${group}`, {parts});
     }
 
     // Returns what `stint group GROUP --json` prints.
@@ -707,31 +717,32 @@ class Client {
 
     // ---- Limits -------------------------------------------------------------
 
-    async #limitSet(limit, words, group = 'main') {
+    async #limitSet(action, limit, words, group = 'main', values = {}) {
         if (typeof limit !== 'string')
             throw new TypeError('pass the name of a limit');
         const groups = this.#groups.timed();
         await groups.wanted(group);
         await groups.register(group);
         await groups.caller.call('set_limit', group, [limit, ...words]);
+        await record(this.#caller, action, `/limits/${limit}`, {...values, part: group});
     }
 
     // Sets values of the limit NAME or NAME/KEY, as `stint limit` does.
     async setLimit(limit, options = {}) {
         const {group, ...values} = options;
-        await this.#limitSet(limit, limitWords(values), group);
+        await this.#limitSet('change', limit, limitWords(values), group, values);
     }
 
     async deleteLimit(limit, options = {}) {
-        await this.#limitSet(limit, [], options.group);
+        await this.#limitSet('delete', limit, [], options.group);
     }
 
     async pauseLimit(limit, options = {}) {
-        await this.#limitSet(limit, ['paused', '1'], options.group);
+        await this.#limitSet('pause', limit, ['paused', '1'], options.group);
     }
 
     async resumeLimit(limit, options = {}) {
-        await this.#limitSet(limit, ['paused', '0'], options.group);
+        await this.#limitSet('resume', limit, ['paused', '0'], options.group);
     }
 
     // Returns all limits that are set, or options.limit, as `stint limits --json`.
@@ -754,10 +765,12 @@ class Client {
         await this.#callParts('set_breaker', options,
                               [String(failures), String(Math.round(window * 1000))]);
         await this.#groups.register(options.group ?? 'main');
+        await record(this.#caller, 'breaker', `/groups/${options.group ?? 'main'}`, {failures, window});
     }
 
     async closeBreaker(name, options = {}) {
         await this.#callParts('close_breaker', options, [String(name)]);
+        await record(this.#caller, 'close-breaker', `/groups/${options.group ?? 'main'}`, {function: name});
     }
 
     async breakers(options = {}) {
@@ -777,18 +790,21 @@ class Client {
     }
 
     // Lets nobody add more, and stops its tasks.
-    stopBatch(name) {
-        return new Batch(this.#caller, name).stop(this.#groups);
+    async stopBatch(name) {
+        await new Batch(this.#caller, name).stop(this.#groups);
+        await record(this.#caller, 'stop', `/batches/${name}`);
     }
 
     // Queues its FAILED and TIMEOUT tasks again.
-    requeueBatch(name) {
-        return new Batch(this.#caller, name).requeue(this.#groups);
+    async requeueBatch(name) {
+        await new Batch(this.#caller, name).requeue(this.#groups);
+        await record(this.#caller, 'requeue', `/batches/${name}`);
     }
 
     // Stops it, and removes it with its tasks.
-    deleteBatch(name) {
-        return new Batch(this.#caller, name).delete(this.#groups);
+    async deleteBatch(name) {
+        await new Batch(this.#caller, name).delete(this.#groups);
+        await record(this.#caller, 'delete', `/batches/${name}`);
     }
 
     // ---- Changing -----------------------------------------------------------
@@ -805,8 +821,8 @@ class Client {
             if (verb === 'signal_task' && reply[2])
                 process.emitWarning(`task ${id} keeps this signal for later, and waits for ` +
                                     `one with the name ${reply[2]}`);
-            if (action)
-                await actionRecord(groups.caller, action, 1, {}, `${part}/${id}`);
+            if (action || verb === 'signal_task' && reply[1] !== 'AGAIN')
+                await record(groups.caller, action ?? 'signal', `/tasks/${id}`, {part, tasks: 1});
             return reply[1];
         } catch (err) {
             if (err instanceof StintError && err.code === 'NOTFOUND')

@@ -6,22 +6,20 @@ const {randomBytes} = require('node:crypto');
 const {StintError} = require('../base/errors.js');
 const {procedureRun} = require('../connection/procedure.js');
 const {deliver} = require('../queueing/parents.js');
-const {who} = require('./audit.js');
+const {record} = require('./audit.js');
 const {requestOf, taskIfFits} = require('./search.js');
 
-/** Adds an entry to the audit log. It throws nothing: the change is done, and not every user of Redis
- * may write the log.
- * @param {import('../connection/scripts.js').Caller} caller @param {string} action @param {number} tasks
- * @param {Record<string, any>} filter @param {string} [ref] PART/ID of the only task */
-async function actionRecord(caller, action, tasks, filter, ref = 'main') {
-    const [method, user, address] = who(), group = ref.split(/[~/]/)[0];
-    const details = {action, group_name: group === 'main' ? undefined : group,
-                     filter: Object.keys(filter).length > 0 ? filter : undefined};
-    const entry = {id: randomBytes(8).toString('hex'), user, address, method,
-                   path: ref.replace(/^[^/]*/, '/tasks'), details, status: 200, tasks, continues: false};
-    // These two filters may hold what is encrypted in the tasks.
-    const text = JSON.stringify(entry, (name, v) => name === 'text' || name === 'error' ? '(hidden)' : v);
-    await caller.call('fleet_add_audit', null, [text]).catch(() => {});
+const IDS_RECORDED = 6; // An entry of the audit log has room for so many.
+
+/** @param {Record<string, any>} filter @param {string[]} row */
+function verdictOn(filter, row) {
+    try {
+        return taskIfFits(filter, row) ? '1' : '0';
+    } catch (err) {
+        if (err instanceof StintError && err.code === 'STATE')
+            return 'locked';
+        throw err;
+    }
 }
 
 /** @typedef {object} How
@@ -40,13 +38,25 @@ async function act(groups, action, filter, options, {refs, names, onTask} = {}) 
             words.push(name, value === true ? '1' : String(value));
     const frees = options['dry_run'] || !['requeue', 'resume'].includes(action);
     /** @param {any[]} ask */
-    const answer = ([question, a, b]) => question === 'test' ? [taskIfFits(filter, a) ? '1' : '0']
+    const answer = ([question, a, b]) => question === 'test' ? [verdictOn(filter, a)]
         : question === 'ids' ? refs?.slice(Number(a), Number(a) + Number(b)) ?? []
             : deliver(groups.caller, a).then(() => [], () => []); // Otherwise the reaper delivers.
     const counts = {matched: 0, done: 0, failed: 0, scanned: 0};
+    const only = refs?.length === 1 ? refs[0] : 'main';
+    let nRecorded = 0;
+    const recordRest = async () => {
+        const before = nRecorded;
+        nRecorded = counts.done;
+        // A batch, which passes `names`, has an entry of its own.
+        if (nRecorded > before && !options['children'] && !names)
+            await record(groups.caller, action, only.replace(/^[^/]*/, '/tasks'), {
+                part: only.split('/')[0], tasks: nRecorded - before, continues: before > 0,
+                ids: refs?.length === 1 ? undefined : refs?.slice(0, IDS_RECORDED),
+                filter: Object.keys(filter).length > 0 ? filter : undefined});
+    };
     try {
         for await (const told of procedureRun(groups.caller, frees ? 'change_tasks' : 'requeue_tasks',
-                                              refs?.[0]?.split('/')[0] ?? part, words, answer))
+                                              refs?.[0]?.split('/')[0] ?? part, words, answer)) {
             for (const [kind, ...row] of told)
                 if (kind === 'count')
                     Reflect.set(counts, row[0], (Reflect.get(counts, row[0]) ?? 0) + Number(row[1]));
@@ -54,12 +64,13 @@ async function act(groups, action, filter, options, {refs, names, onTask} = {}) 
                     process.emitWarning(row[0]);
                 else if (kind === 'task')
                     onTask?.(row[3], row[4] ? new StintError(row[4], row[5]) : undefined, row[5]);
+            if (nRecorded === 0 && !refs)
+                await recordRest(); // The process may be killed before the end.
+        }
     } finally {
-        if (counts.done > 0 && !options['children'])
-            await actionRecord(groups.caller, action, counts.done, filter,
-                               refs?.length === 1 ? refs[0] : undefined);
+        await recordRest();
     }
     return counts;
 }
 
-module.exports = {act, actionRecord};
+module.exports = {act};

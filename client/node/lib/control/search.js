@@ -52,16 +52,21 @@ function has(value, text) {
         .some((one) => has(one, text));
 }
 
-/** Decrypts a row, and returns its task if that has the filter's texts.
+/** Decrypts a row, and returns its task if that has the filter's texts. Throws STATE if only a missing
+ * key could tell.
  * @param {Filter} f @param {string[]} row */
 function taskIfFits({text, error, error_digest: digest}, [nowUs, id, record, task, due, outcome, part]) {
+    const run = outcomeRead(outcome || '{}');
     /** @type {Record<string, any>} */
     const t = {...statusMake(id, part, stateRead(record, due), task, null, Math.floor(Number(nowUs) / 1000)),
-               error: outcomeRead(outcome || '{}').error};
+               error: run.error};
     const places = [t.id, t.function, t.task_name, t.error, t.args, t.vars, t.unique];
     const fits = (!error || has(t.error ?? '', lower(error))) &&
         (!digest || digest === errorDigest(t.error ?? '')) &&
         (!text || has(places.filter(Boolean), lower(text)));
+    if (!fits && (t.locked || run.locked) && (text || error))
+        throw new StintError('STATE',
+            `the filters text and error need the key of encrypted tasks, such as ${id}. Other filters do not`);
     return fits ? t : null;
 }
 

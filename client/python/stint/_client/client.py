@@ -20,6 +20,7 @@ from .._connection.verbs import Verb
 from .._control import (batches, change_matching, declaring, fleet,
                         search as _search, status as _status)
 from .._control.actions import ACTIONS
+from .._control.audit import record
 from .._control.declaring import Declared
 from .._control.events import Events
 from .._control.fleet import backlog_read
@@ -121,8 +122,8 @@ def _ids_told(queued: Tasks, duplicate: Duplicate | None) -> Texts:
 def _ended(found: dict[str, Texts]) -> dict[str, str]:
     """Returns the end states among the records that Link.look found."""
     ended = {}
-    for id, (record, text) in found.items():
-        st = _status.State(record)
+    for id, (stored, text) in found.items():
+        st = _status.State(stored)
         if st.has_ended() or text == "-":
             ended[id] = st.status if st.has_ended() else "GONE"
     return ended
@@ -294,6 +295,7 @@ class Client:
         be synchronized again without `rollback`. It changes no schedule."""
         with self._link.deadline.call():
             self._link.call("fleet_owner", None, "forget", owner)
+        record(self._link, "forget", f"/owners/{owner}")
 
     def schedules(self, *, group: str | None = None, trouble: bool = False
                   ) -> Schedules:
@@ -470,7 +472,10 @@ class Client:
         if not (worker or group or limit or all):
             raise Error("which workers? Pass worker, group, limit or all=True",
                         "INVALID")
-        return fleet.command(self._link, verb, worker, group, limit)
+        told = fleet.command(self._link, verb, worker, group, limit)
+        record(self._link, verb, f"/workers/{worker}" if worker else "/workers",
+               group=group, limit=limit)
+        return told
 
     def stats(self, *, group: str | None = None) -> fleet.Rows:
         """Returns the counts of each group, as `stint stats --json`."""
@@ -495,10 +500,12 @@ class Client:
         used, unless you say that the group is `new`."""
         fleet.setting_change(self._link, "pause_group", group,
                              "1" if new else "0")
+        record(self._link, "pause", f"/groups/{group}")
 
     def resume_group(self, group: str) -> None:
         """Lets workers take the tasks of a paused group again."""
         fleet.setting_change(self._link, "resume_group", group)
+        record(self._link, "resume", f"/groups/{group}")
 
     def keep_events(self, keep: int, *, group: str = "main") -> None:
         """Makes the group keep about `keep` entries of events. With 0, the
@@ -506,6 +513,7 @@ class Client:
         fleet.setting_change(self._link, "keep_events", group, str(keep))
         for part in self._link.parts([group])[1:]:  # trims their streams
             self._link.call("keep_events", part, str(keep))
+        record(self._link, "events", f"/groups/{group}", keep=keep)
 
     # ---- Limits -------------------------------------------------------------
 
@@ -519,23 +527,28 @@ class Client:
         `per` seconds cost at most `rate`, and `burst` of that starts at once. A
         key gets `weight` turns for one. No task starts in the next `hold`
         seconds. None keeps a setting, "none" lifts it, and 0 allows nothing."""
-        limit_set(self._link, group, limit, limit_words(
-            {"running": running, "rate": rate, "per": per, "burst": burst,
-             "waiting": waiting, "weight": weight, "hold": hold}))
+        values: dict[str, Any] = {
+            "running": running, "rate": rate, "per": per, "burst": burst,
+            "waiting": waiting, "weight": weight, "hold": hold}
+        limit_set(self._link, group, limit, limit_words(values))
+        record(self._link, "change", f"/limits/{limit}", group, **values)
 
     def delete_limit(self, limit: str, *, group: str = "main") -> None:
         """Removes all settings of the limit, which then lets all tasks
         through."""
         limit_set(self._link, group, limit, [])
+        record(self._link, "delete", f"/limits/{limit}", group)
 
     def pause_limit(self, limit: str, *, group: str = "main") -> None:
         """Lets no task start that names the limit. Runs that are under way go
         on. The pause of NAME holds all its keys."""
         limit_set(self._link, group, limit, ["paused", "1"])
+        record(self._link, "pause", f"/limits/{limit}", group)
 
     def resume_limit(self, limit: str, *, group: str = "main") -> None:
         """Ends the pause of the limit."""
         limit_set(self._link, group, limit, ["paused", "0"])
+        record(self._link, "resume", f"/limits/{limit}", group)
 
     def limits(self, limit: str | None = None, *,
                group: str = "main") -> Limits:
@@ -637,11 +650,15 @@ class Client:
         call_parts(self._link, "set_breaker", group, str(failures),
                    "%.0f" % (window * 1000))
         self._link.register(group)
+        record(self._link, "breaker", f"/groups/{group}", failures=failures,
+               window=window)
 
     def close_breaker(self, function: str, *, group: str = "main") -> None:
         """Closes the breaker of a function, which then releases its tasks at a
         growing rate."""
         call_parts(self._link, "close_breaker", group, function)
+        record(self._link, "close-breaker", f"/groups/{group}",
+               function=function)
 
     def breakers(self, *, group: str = "main") -> dict[str, Any]:
         """Returns the settings of `set_breaker`, and the functions whose
@@ -664,15 +681,18 @@ class Client:
     def stop_batch(self, name: str) -> None:
         """Stops all tasks of a batch, and lets nobody add members."""
         batches.Batch(self._link, name).stop()
+        record(self._link, "stop", f"/batches/{name}")
 
     def requeue_batch(self, name: str) -> None:
         """Queues the FAILED and TIMEOUT tasks of a batch again."""
         batches.Batch(self._link, name).requeue()
+        record(self._link, "requeue", f"/batches/{name}")
 
     def delete_batch(self, name: str) -> None:
         """Stops a batch, and removes it with its tasks. Raises StateError if
         some still run after ten seconds."""
         batches.Batch(self._link, name).delete()
+        record(self._link, "delete", f"/batches/{name}")
 
     # ---- Changing -----------------------------------------------------------
 
@@ -705,7 +725,9 @@ class Client:
 
         word: str = self._looking(group, change)
         for name in (name for name in ACTIONS if ACTIONS[name].verb == verb):
-            change_matching.record(self._link, name, 1, {}, f"{part}/{id}")
+            record(self._link, name, f"/tasks/{id}", part, 1)
+        if verb == "signal_task" and word != "AGAIN":
+            record(self._link, "signal", f"/tasks/{id}", part, 1)
         return word
 
     def stop_task(self, id: TaskId, *, group: str | None = None) -> str:

@@ -4,40 +4,19 @@ lua/acting/action.lua."""
 from __future__ import annotations
 
 import contextlib
-import json
 import logging
-import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
-from .._base.errors import Error, error
+from .._base.errors import Error, StateError, error
 from .._base.ids import random_digits
 from .._connection.routing import Link
 from .._connection.scripts import Failed
 from .._queueing.parents import deliver
-from .audit import who
+from .audit import record
 from .search import carry, request_of, task_if_fits
 
-
-def record(link: Link, action: str, n_tasks: int, filter: Mapping[str, Any],
-           ref: str | None) -> None:
-    """Adds an entry to the audit log. `ref` is PART/ID of the only task. It
-    raises nothing: the change is done, and not every user of Redis may write
-    the log."""
-    part, slash, id = (ref or "main").partition("/")
-    details: dict[str, Any] = {"action": action}
-    if part.partition("~")[0] != "main":
-        details["group_name"] = part.partition("~")[0]
-    if filter:  # These two may hold what is encrypted in the tasks.
-        details["filter"] = {k: "(hidden)" if k in ("text", "error") else v
-                             for k, v in filter.items()}
-    method, user, address = who()
-    with contextlib.suppress(Error):
-        link.call("fleet_add_audit", None, json.dumps({
-            "id": os.urandom(8).hex(), "user": user, "address": address,
-            "method": method, "path": "/tasks" + slash + id, "details": details,
-            "status": 200, "tasks": n_tasks, "continues": False},
-            separators=(",", ":"), default=str))
+IDS_RECORDED = 6  # An entry of the audit log has room for so many.
 
 
 def act(link: Link, action: str, filter: Mapping[str, Any],
@@ -58,14 +37,34 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
 
     def answer(ask: list[Any], _: int) -> Sequence[str]:
         if ask[0] == "test":
-            return ["1" if task_if_fits(filter, ask[1]) else "0"]
+            try:
+                return ["1" if task_if_fits(filter, ask[1]) else "0"]
+            except StateError:
+                return ["locked"]
         if ask[0] == "ids":
             return (refs or ())[int(ask[1]):int(ask[1]) + int(ask[2])]
         with contextlib.suppress(Failed):  # Otherwise the reaper delivers.
             deliver(link, ask[1])
         return ()
 
-    counts = {"matched": 0, "done": 0, "failed": 0}
+    counts, n_recorded = {"matched": 0, "done": 0, "failed": 0}, 0
+
+    def record_rest() -> None:
+        nonlocal n_recorded
+        before, n_recorded = n_recorded, counts["done"]
+        # A batch, which passes `groups`, has an entry of its own.
+        if (before == n_recorded or options.get("children")
+                or groups is not None):
+            return
+        only = refs[0] if refs and len(refs) == 1 else ""
+        part, slash, id = only.partition("/")
+        # These two filters may hold what is encrypted in the tasks.
+        record(link, action, "/tasks" + slash + id, part, n_recorded - before,
+               continues=before > 0,
+               ids=refs[:IDS_RECORDED] if refs and not only else None,
+               filter={k: "(hidden)" if k in ("text", "error") else v
+                       for k, v in filter.items()} or None)
+
     try:
         for told in carry(
                 link, "change_tasks" if frees else "requeue_tasks",
@@ -78,8 +77,8 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
                 elif kind == "task" and on_task:
                     on_task(row[3], error(row[4], row[5]) if row[4] else None,
                             row[5])
+            if counts["done"] and not n_recorded and refs is None:
+                record_rest()  # The process may be killed before the end.
     finally:
-        if counts["done"] and not options.get("children"):
-            record(link, action, counts["done"], filter,
-                   refs[0] if refs and len(refs) == 1 else None)
+        record_rest()
     return counts

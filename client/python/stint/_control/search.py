@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import Any, TypedDict
 
 from .._base import json as _json
-from .._base.errors import Error, Refused
+from .._base.errors import Error, Refused, StateError
 from .._connection import procedure
 from .._connection.routing import Link
 from .._connection.verbs import Verb
@@ -95,15 +95,21 @@ def _has(v: Any, text: bytes) -> bool:
 
 
 def task_if_fits(f: Mapping[str, Any], row: list[str]) -> dict[str, Any] | None:
-    """Decrypts a row, and returns its task if that has the filter's texts."""
+    """Decrypts a row, and returns its task if that has the filter's texts.
+    Raises StateError if only a missing key could tell."""
     now_us, id, record, text, due, outcome, part = row[:7]
     t = status_dict(id, part, State(record, due), text, int(now_us) // 1000)
-    t["error"] = error = _outcome(outcome)["error"]
+    run = _outcome(outcome)
+    t["error"] = error = run["error"]
     fits = (("error" not in f or _has(error or "", _lower(f["error"])))
             and ("error_digest" not in f
                  or f["error_digest"] == error_digest(error or ""))
             and ("text" not in f
                  or _has([t[k] for k in _PLACES if t[k]], _lower(f["text"]))))
+    if not fits and (t.get("locked") or run["locked"]) and (
+            "text" in f or "error" in f):
+        raise StateError("the filters text and error need the key of encrypted "
+                         f"tasks, such as {id}. Other filters do not")
     return t if fits else None
 
 

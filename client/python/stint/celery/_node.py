@@ -20,6 +20,7 @@ from celery.utils.time import RATE_MODIFIER_MAP, rate
 from celery.worker.request import Request
 
 from .. import NotFound, current_run, task
+from .._control.limits import limit_set, limit_words
 from .._functions.registry import handlers
 from . import (
     _beat,
@@ -254,14 +255,11 @@ class Node:
         count = round(per_second * seconds, 6)
         if count % 1:
             count, seconds = 1, 1 / per_second
-        for group in self.groups[:-1]:
-            if count:
-                self.broker.client.set_limit(
-                    _names.limit_of(name), rate=int(count), per=seconds,
-                    burst=1, group=group)
-            else:
-                self.broker.client.delete_limit(_names.limit_of(name),
-                                                group=group)
+        words = limit_words({"rate": int(count), "per": seconds, "burst": 1}
+                            ) if count else []
+        for group in self.groups[:-1]:  # without an entry in the audit log
+            limit_set(self.broker.client._link, group, _names.limit_of(name),
+                      words)
 
     def _declare_rates(self) -> None:
         """A rate that has left the code, or that this worker has disabled, must
