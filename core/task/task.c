@@ -26,7 +26,7 @@
 
 /* ---- Rules -------------------------------------------------------------- */
 
-/* `key` is the task's unique key, and `former` the one that older clients make.
+/* `key` is the task's unique key, and `former` the one that stored tasks have.
  * Each may be "". `seal` is the id of the key that encrypts the task, or 0.
  * Returns -1 without memory. */
 static int task_write_rules(struct stint_task *t, const struct task_fields *f,
