@@ -204,13 +204,16 @@ int stint_worker_register(stint_worker *sw, const char *name,
     if (sw->base != NULL)
         return err_set(err, STINT_STATE, "the worker runs already");
     struct stint_function_options full = STINT_FUNCTION_OPTIONS_INIT;
-    if (sized_read(&full, o, "stint_function_options", err) ||
-        config_add_function(sw->config, name, fn, arg, &full, err) < 0)
+    if (sized_read(&full, o, "stint_function_options", err))
         return -1;
-    if (registered_keep(sw, name, fn, arg, &full) == 0)
+    if (registered_keep(sw, name, fn, arg, &full) < 0)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    if (config_add_function(sw->config, name, fn, arg, &full, err) == 0)
         return 0;
-    sw->config->n_types--; /* takes it back */
-    return err_set(err, STINT_NOMEM, "out of memory");
+    struct registered *refused = sw->registered;
+    sw->registered = refused->next;
+    registered_free(refused);
+    return -1;
 }
 
 void word_write(int fd, char word)
