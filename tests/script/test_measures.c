@@ -247,7 +247,7 @@ TEST(test_samples_once_a_step_and_when_it_is_another)
 /* Forgotten, or Redis was emptied: the reaper may remember the group. */
 TEST(test_a_group_that_has_nothing_keeps_no_samples)
 {
-    rules_redis("DEL {stint:main}:workers");
+    rules_redis("DEL {stint:main}:workers {stint:main}:known");
     EXPECT("0", "sample");
     REDIS("", "KEYS {stint:main}*");
     rules_queue("a", ""); /* a group that nobody serves has tasks */

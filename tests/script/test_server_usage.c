@@ -72,6 +72,13 @@ TEST(an_older_caller_gets_its_bytes_only)
     assert_true(u.used_memory_bytes < 0x5555555555555555);
 }
 
+/* The data's version stays, and so do the audit entries of the stops. */
+static void assert_only_the_fleet_is_left(void)
+{
+    assert_int_equal(redis_number("DBSIZE"), 2);
+    assert_int_equal(redis_number("EXISTS {stint}:format {stint}:audit"), 2);
+}
+
 TEST(ended_tasks_are_forgotten_live_ones_not)
 {
     struct stint_err err = {0};
@@ -91,8 +98,7 @@ TEST(ended_tasks_are_forgotten_live_ones_not)
     assert_int_equal(stint_stop_task(s, "g", "stays", &err), 0);
     assert_int_equal(stint_forget_group(s, "g", &n, &err), 0);
     assert_int_equal(n, 2);
-    assert_int_equal(redis_number("DBSIZE"), 1); /* the data's version */
-    assert_int_equal(redis_number("EXISTS {stint}:format"), 1);
+    assert_only_the_fleet_is_left();
     queue("again", NULL); /* the name is registered anew */
     assert_int_equal(redis_number("ZCARD {stint}:groups"), 1);
 }
@@ -113,7 +119,7 @@ TEST(kept_ids_are_forgotten)
     assert_int_equal(stint_ids_exist(s, "g", &id, 1, &exists, &err), 0);
     assert_int_equal(exists, 1);
     assert_int_equal(stint_forget_group(s, "g", NULL, &err), 0);
-    assert_int_equal(redis_number("DBSIZE"), 1); /* the data's version */
+    assert_only_the_fleet_is_left();
     queue(id, NULL);
 }
 
