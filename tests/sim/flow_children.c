@@ -93,6 +93,11 @@ static int is_needed(const struct sim_task *t)
 
 /* ---- Stopping ------------------------------------------------------------ */
 
+static int may_delete(const struct sim_call_view *c)
+{
+    return strstr("delete_task settle deliver", c->verb) != NULL;
+}
+
 int flow_child_is_moved(struct sim *s, const struct sim_call_view *c,
                         struct sim_task *t)
 {
@@ -104,6 +109,8 @@ int flow_child_is_moved(struct sim *s, const struct sim_call_view *c,
     if (is_same && t->ended != NULL && t->flow.caller != NULL &&
         strcmp(c->verb, "deliver") == 0)
         return 1; /* Its caller has answered that it is not needed. */
+    if (is_same && was->stopping && t->flow.is_doomed && may_delete(c))
+        return 1; /* It is marked, and is deleted when its run ends. */
     int is_stopped = (is->stopping && !was->stopping) ||
                      (has_status(t, "STOPPED") && strchr("QA", *was->status));
     if (t->flow.caller == NULL || !is_stopped ||
@@ -136,7 +143,7 @@ int flow_child_is_deleted(struct sim *s, const struct sim_call_view *c,
                           struct sim_task *t)
 {
     if (!t->flow.is_doomed || strcmp(t->rec.status, "RUNNING") == 0 ||
-        strstr("delete_task settle deliver", c->verb) == NULL)
+        !may_delete(c))
         return 0;
     enum { STOPPED = 3 };
     s->n_ended[t->group][STOPPED] += t->ended == NULL;

@@ -372,7 +372,10 @@ void sim_check_fate(struct sim *s, const struct sim_call_view *c,
             is_unfinished(s, life, before))
             sim_fail(s, "%s released %s, which it should have finished",
                      life->worker.name, t->id);
-        if (before->status[0] == 'A' && s->now_ms >= r->given_ms + WAIT_MS)
+        /* A worker that has lost the reply to start takes it for ASSIGNED. */
+        int is_waiting = before->status[0] == 'A' ||
+                         (r->start_ms == 0 && is_excused(s, life));
+        if (is_waiting && s->now_ms >= r->given_ms + WAIT_MS)
             return; /* It has waited too long in the worker. */
         if (life->worker.stop.n_asked == 0 && life->n_commands == 0)
             sim_fail(s, "%s released %s, but stays", life->worker.name, t->id);

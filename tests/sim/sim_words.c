@@ -207,6 +207,11 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
          (strstr(c->argv[3], "release") || strstr(c->argv[3], "refused"))) ||
         change_is_again(c, t))
         return;
+    /* A plain requeue accepts that somebody has requeued a child since the action
+     * selected it. */
+    if (t->ended == NULL && t->flow.caller != NULL &&
+        strcmp(c->argv[1], "0") == 0)
+        return;
     if (t->ended == NULL)
         sim_fail(s, "%s was requeued, but is %s", t->id, t->rec.status);
     if (strcmp(c->argv[1], "1") == 0 ||
