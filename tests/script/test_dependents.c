@@ -678,10 +678,17 @@ TEST(test_an_id_means_one_task_to_the_end)
     assert_string_equal(status("main", "c10"), "QUEUED");
 }
 
+/* Tasks wait at a limit that nobody has set. This one restricts nothing. */
+static void limit_make_known(const char *name)
+{
+    assert_int_equal(stint_set_limit(s, "main", name, NULL, &err), 0);
+}
+
 TEST(test_a_key_is_requeued_in_its_order)
 {
     struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
     char *cursor = NULL, *next = NULL;
+    limit_make_known("one");
     for (int i = 0; i < 60; i++)
         add("{'function':'f','id':'t%d','limits':['one'],'start_time':'+1h'}",
             i * 7 % 60);
@@ -728,6 +735,7 @@ static void queue_key(void)
 {
     freeReplyObject(redisCommand(
         redis, "FCALL stint_set_limit 1 {stint:main} 1 0 one running 1"));
+    limit_make_known("x");
     for (int i = 0; i < 300; i++)
         add("{'function':'f','id':'t%d','limits':['one'%s],'retry_failed':1,"
             "'retry_delay':0}",
