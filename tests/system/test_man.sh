@@ -116,7 +116,7 @@ find "$here"/../../worker -name '*.c' ! -path '*/worker/calls/*' ! -path '*/work
     >"$tmp/words"
 for place in "${!places[@]}"; do
     sed -n "/^\.Sh $place/,/^\.S[hs]/!d; s/^\.It Ic //p" \
-        "$docs/stint-worker.json.5" | sort >"$tmp/keys"
+        "$docs/stint-worker.json.5" | sed 's/ , /\n/g' | sort >"$tmp/keys"
     [ -s "$tmp/keys" ] || fail "stint-worker.json.5: no keys below $place"
     ! is_known "$place" no_such_key || fail "no_such_key is known"
     while read -r key; do
