@@ -336,7 +336,7 @@ function action.step(p, state)
     held.calls = s.calls
     local reply = reply_for(p, c, part)
     selection.flush(c)
-    redis.call('HSET', selection.key(c), '', table.concat({num(s.calls), digest, procedure.pack(reply)}, ' '))
+    redis.call('HSET', selection.key(c), '', table.concat({num(s.calls), digest, procedure.pack_reply(reply)}, ' '))
     selection.keep(c)
     return reply, c.spent
 end

@@ -20,9 +20,16 @@ local procedure = {}
 
 -- ---- States --------------------------------------------------------------------------------
 
-local function pack_into(out, value)
+local ROW_MIN = 6 -- the length of a reply
+
+-- With `has_rows`, each list of more than ROW_MIN values that begins with a string holds only strings.
+local function pack_into(out, value, has_rows)
     local kind = type(value)
-    if kind == 'string' then
+    if has_rows and kind == 'table' and #value > ROW_MIN and type(value[1]) == 'string'
+        and not string.find(table.concat(value), '\1', 1, true) then
+        local row = table.concat(value, '\1')
+        out[#out + 1], out[#out + 2] = string.format('r%d:', #row), row
+    elseif kind == 'string' then
         out[#out + 1], out[#out + 2] = string.format('s%d:', #value), value
     elseif kind == 'number' then
         out[#out + 1] = string.format('n%.17g:', value)
@@ -31,7 +38,7 @@ local function pack_into(out, value)
     else
         out[#out + 1] = string.format('a%d:', #value)
         for i = 1, #value do
-            pack_into(out, value[i])
+            pack_into(out, value[i], has_rows)
         end
         for key, member in pairs(value) do
             if type(key) == 'string' then
@@ -50,11 +57,22 @@ function procedure.pack(state)
     return table.concat(pack_into({}, state))
 end
 
+-- Does the same for a reply. It joins the words of each row, which is much quicker.
+function procedure.pack_reply(reply)
+    return table.concat(pack_into({}, reply, true))
+end
+
 -- Returns the value at `at` and the position after it. The value is nil at the end of a table.
 local function unpack_at(text, at)
     local kind, word, after = match(text, '^(%l)([^:]*):()', at)
     if kind == 's' then
         return sub(text, after, after + word - 1), after + word
+    elseif kind == 'r' then
+        local row = {}
+        for one in string.gmatch(sub(text, after, after + word - 1) .. '\1', '([^\1]*)\1') do
+            row[#row + 1] = one
+        end
+        return row, after + word
     elseif kind == 'n' then
         return tonumber(word), after
     elseif kind == 't' or kind == 'f' then
@@ -74,7 +92,7 @@ local function unpack_at(text, at)
     return value, after
 end
 
--- Takes what pack() has returned.
+-- Takes what pack() or pack_reply() has returned.
 function procedure.unpack(text)
     return (unpack_at(text, 1))
 end

@@ -41,4 +41,17 @@ TEST(test_a_repeated_call_gets_the_first_reply)
     assert_string_equal(DELETE_ALL(), first);
 }
 
+#define STOP_AND_TELL()                                                        \
+    ASK_ALL("change_tasks", "", "10", "action", "stop", "token", "7", "parts", \
+            "main", "function", "f", "tell", "found")
+
+TEST(test_also_with_its_rows)
+{
+    rules_queue("a", "");
+    char first[2048];
+    snprintf(first, sizeof(first), "%s", STOP_AND_TELL());
+    assert_non_null(strstr(first, "[task,main,a,0,match,,STOPPED,"));
+    assert_string_equal(STOP_AND_TELL(), first);
+}
+
 RULES_MAIN()
