@@ -224,6 +224,18 @@ static void memory_read(enum kind kind, const struct str *key,
     memory_call(both.m, n[kind], reads[kind], &out);
 }
 
+/* The field `walk` of :ended tells how far a scan has come (features/indexes.lua).
+ * Each server has its own cursors, and pages of its own size. */
+static void walk_hide(const char *key, const redisReply *hash)
+{
+    const char *kind = strrchr(key, '}');
+    if (kind == NULL || strcmp(kind, "}:ended") != 0)
+        return;
+    for (size_t i = 0; i + 1 < hash->elements; i += 2)
+        if (strcmp(hash->element[i]->str, "walk") == 0)
+            hash->element[i + 1]->len = strcspn(hash->element[i + 1]->str, " ");
+}
+
 static void data_compare(void)
 {
     uint32_t at = 0;
@@ -243,6 +255,10 @@ static void data_compare(void)
                      e->key->bytes, type->str, kind_words[o->kind]);
         redisReply *r = redis_ask(kind_reads[o->kind], e->key->bytes);
         memory_read(o->kind, e->key, &reply);
+        if (o->kind == KIND_HASH) {
+            walk_hide(e->key->bytes, r);
+            walk_hide(e->key->bytes, reply.root);
+        }
         if (o->kind == KIND_STREAM)
             entries_compare(e->key->bytes, r, reply.root);
         else

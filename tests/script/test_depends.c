@@ -494,6 +494,9 @@ TEST(test_pruned_before_settled)
     ASK("settle", "9");
     REDIS("0", "ZCARD {stint:main}:waiting");
     rules_now += 14 * DAY;
+    /* One call cannot look at all who may read its result, and says so. */
+    for (int i = 0; i < 2; i++)
+        assert_non_null(strstr(ASK("prune", "1000", "1000"), " 1"));
     ASK("prune", "1000", "1000");
     assert_string_equal(rules_status("p"), "");
 }

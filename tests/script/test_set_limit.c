@@ -556,6 +556,11 @@ TEST(test_many_keys_are_recovered_in_steps)
     rules_assign("w1", 250, 0, "f");
     EXPECT("40 1", "recover", "150", "0", "w1", "");
     EXPECT("2 0", "recover", "150", "0", "w1", "");
+    /* Their order is by chance, so they must not stay for both.c to compare. */
+    rules_is_quick = 1;
+    for (int i = 0; i < 42; i++)
+        EXPECT("OK", "delete_task", rules_text("t%03d", i));
+    REDIS("0", "EXISTS {stint:main}:lines {stint:main}:task");
 }
 
 TEST(test_a_line_is_listed_behind_a_task_that_stays_out_of_it)

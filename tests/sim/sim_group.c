@@ -74,8 +74,9 @@ static void group_read(struct sim *s, const char *part, char text[static 200])
         qsort(r->element, reply_n(r) / 2, 2 * sizeof(r->element[0]), by_name);
     for (size_t i = 0; i + 1 < reply_n(r) && n < 200; i += 2) {
         const char *name = r->element[i]->str, *value = r->element[i + 1]->str;
-        if (strcmp(name, "ids") == 0)
-            continue; /* no setting: which ids this part keeps */
+        /* No settings: which ids this part keeps, and how far it has pruned. */
+        if (strcmp(name, "ids") == 0 || strcmp(name, "passed") == 0)
+            continue;
         /* Each part has been paused at a time of its own. */
         n += snprintf(text + n, 200 - (size_t)n, " %s %s", name,
                       strcmp(name, "paused") == 0 ? "-" : value);
