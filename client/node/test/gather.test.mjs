@@ -185,8 +185,7 @@ withClient('Redis hears of a waiter only while the program waits', async (client
     Object.defineProperty(performance, 'now', {value: () => 0, configurable: true});
     const result = job.result();
     delete performance.now;
-    await client.stopTask(job.id);
-    await assert.rejects(result, {status: 'STOPPED'});
+    await Promise.all([client.stopTask(job.id), assert.rejects(result, {status: 'STOPPED'})]);
     const next = await lone.delay(2);
     await lone.delay(3);
     assert.match(calls.map((call) => call.args[5]).join(), /^retry=3,retry=3 watch=\d+,retry=3$/);

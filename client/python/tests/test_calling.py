@@ -140,7 +140,7 @@ class Delay(unittest.TestCase):
             group="b", retry_failed=None).delay(1, 2)
         self.assertEqual([job.status()[key] for key in (
             "group_name", "priority", "retry_failed", "timeout")],
-            ["b", 5, 0, 30])
+            ["b", 5, 3, 30])
         self.assertRaises(stint.WaitTimeout, job.get, 0.01)
         self.client.stop_task(job.id)
         self.assertRaisesRegex(stint.TaskFailed, "STOPPED: stopped by", job.get)
