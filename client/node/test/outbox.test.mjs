@@ -233,7 +233,7 @@ describe('the outbox', () => {
         await relay();
         const tasks = await Promise.all([...'abcdef'].map((id) => client.taskStatus(id)));
         assert.deepEqual(tasks.map((t) => [t.retry_failed, t.group_name, t.repeats].join()),
-                         ['3,main,1', '1,g,1', '0,main,1', '0,main,1', '0,h,1', '0,g,1']);
+                         ['3,main,1', '1,g,1', '0,main,1', '3,main,1', '0,h,1', '0,g,1']);
     });
 
     it('counts a relative time from the insert, and calls the hooks there', async () => {

@@ -466,12 +466,13 @@ class Rules(Table, WithServer):
                     {"id": "c", "function": "unknown"})
         self.commit(ship.options(id="d", retry_failed=0))
         self.commit(ship.options(id="e", retry_failed=None))
+        self.insert({"id": "f", "retry_failed": None, "priority": None})
         self.relay()
         self.assertEqual(
             [(task["retry_failed"], task["priority"], task["group_name"])
-             for task in map(self.client.task_status, "abcde")],
+             for task in map(self.client.task_status, "abcdef")],
             [(3, 5, "main"), (1, 5, "g"), (0, 0, "main"), (0, 5, "main"),
-             (3, 5, "main")])
+             (3, 5, "main"), (3, 5, "main")])
 
     def test_the_task_of_a_schedule_runs_once(self):
         sweep = stint.task(name="sweep", period=5, repeats=0)(lambda: None)

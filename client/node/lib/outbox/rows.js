@@ -26,6 +26,11 @@ function withGroupName({group, ...others}) {
     return group === undefined ? others : {group_name: group, ...others};
 }
 
+/** @param {Record<string, any>} options */
+function withoutNulls(options) {
+    return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== null));
+}
+
 /** Adds the options of the function. If these declare a schedule, the task is one run of it.
  * @param {import('../tasks/settings.js').Definition} definition
  * @param {Record<string, any>} own @returns {Record<string, any>} */
@@ -40,8 +45,7 @@ function withDefaults(definition, own) {
 /** Returns a task whose id is made of the token, unless it has its own. Throws Refused.
  * @param {Record<string | symbol, any>} options @param {string} token */
 function taskOf(options, token, keys, callHooks = null) {
-    const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== null));
-    const task = taskMake({...given, [UNIQUE_ARGS]: options[UNIQUE_ARGS]}, 0, keys, callHooks);
+    const task = taskMake({...withoutNulls(options), [UNIQUE_ARGS]: options[UNIQUE_ARGS]}, 0, keys, callHooks);
     const {id, unique} = task.options;
     task.id = id ?? (typeof unique === 'string' ? idJoin(token, unique) : token);
     return task;
@@ -54,8 +58,8 @@ function rowMake(options) {
     return {task: taskOf(options, token, keysLoad(), hooksQueue), token};
 }
 
-/** Returns the JSON of a task. An option that the task has dropped is null, so that the relay adds
- * no default.
+/** Returns the JSON of a task. An option that the task has dropped is null, so that a relay of
+ * 0.3.0 adds no default.
  * @param {any} task @param {Record<string, any>} options @param {string} token */
 function rowWrite(task, options, token) {
     const f = {...task.options, vars: task.options.vars ?? '{}'};
@@ -104,7 +108,7 @@ function taskRead(token, text, ageMs, keys) {
     const row = objectRead(text);
     if (row === null)
         throw new Refused('INVALID', {task: 'must be a JSON object'});
-    const own = 'sealed' in row ? unsealed(row, keys) : row;
+    const own = withoutNulls('sealed' in row ? unsealed(row, keys) : row);
     const defaults = withGroupName(registry.tasks.get(own.function)?.defaults ?? {});
     for (const name of OF_THE_SCHEDULE)
         delete defaults[name];

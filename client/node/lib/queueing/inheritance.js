@@ -2,7 +2,7 @@
 // The options that a task has from its function, however it is queued. Workers declare them, and
 // lua/features/functions.lua gives them to tasks.
 'use strict';
-const {DECLINED, FIELDS, INHERITED} = require('../base/generated.js');
+const {DECLINED, INHERITED} = require('../base/generated.js');
 const {valuesRead} = require('./options.js');
 const {rulesWrite} = require('./record.js');
 
@@ -39,16 +39,11 @@ function limitName(limit) {
 }
 
 /** Returns the options `own` of a task whose function has `defaults`. Its limits are added to the
- * function's. An option that a row of the outbox drops by null gets its default, since the task
- * would otherwise inherit it again.
+ * function's.
  * @param {Record<string, any>} defaults @param {Record<string, any>} own
  * @returns {Record<string, any>} */
 function over(defaults, own) {
     const options = {...own};
-    const usual = {timeout: 60, retry_delay: {...defaults, ...own}.period ?? 60};
-    for (const name of ['timeout', ...INHERITED])
-        if (own[name] === null && name in defaults && name !== 'period' && name !== 'on_duplicate')
-            options[name] = usual[name] ?? FIELDS[name].usual;
     if (Array.isArray(own.limits) && own.limits.length > 0 && Array.isArray(defaults.limits)) {
         const names = own.limits.map(limitName);
         options.limits = [...defaults.limits.filter((one) => !names.includes(limitName(one))),

@@ -41,7 +41,8 @@ def _given(options: Mapping[str, Any]) -> dict[str, Any]:
 
 def row_write(options: Mapping[str, Any]) -> tuple[Task, str, str]:
     """Checks a task, and calls the hooks. Returns the task, its token and its
-    JSON. An option that is None stays, so that the relay adds no default."""
+    JSON. An option that is None stays, so that a relay of 0.3.0 adds no
+    default."""
     (given, context), token = hooked(_given(options)), ids.id_make()
     t = Task(given, 0, keys := keys_load(), context, new_id=token)
     row = {**dict.fromkeys(options), **t.form.options}
@@ -87,6 +88,7 @@ def task_read(token: str, text: str, age_ms: int, keys: Keys | None) -> Task:
         raise Refused({"task": "must be a JSON object"})
     if "sealed" in own:
         own = _unsealed(own, keys)
+    own = _given(own)
     if "group" in own:
         own.setdefault("group_name", own["group"])
     handler = handlers.get(str(own.get("function")))

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from .._base.generated import DECLINED, FIELDS, INHERITED
+from .._base.generated import DECLINED, INHERITED
 from .options import each_read
 from .record import rules_write
 
@@ -41,14 +41,8 @@ def _limit_name(limit: object) -> str:
 
 def over(defaults: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, Any]:
     """Returns the options `own` of a task whose function has `defaults`. Its
-    limits are added to the function's. An option that it drops by None gets its
-    default, since the task would otherwise inherit it again."""
+    limits are added to the function's."""
     options, inherited = dict(own), of_function(defaults)
-    usual = {"timeout": 60,
-             "retry_delay": {**defaults, **own}.get("period") or 60}
-    for name in inherited.keys() - {"period", "on_duplicate"}:
-        if name in own and own[name] is None:
-            options[name] = usual.get(name, FIELDS[name].default)
     if (limits := own.get("limits")) and isinstance(limits, (list, tuple)):
         names = set(map(_limit_name, limits))
         options["limits"] = [*(one for one in inherited.get("limits", ())
