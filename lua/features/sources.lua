@@ -1,51 +1,80 @@
--- Knows from which modules workers synchronize the schedules of an owner, for this rule: workers
--- that have none of these modules in common leave each other's schedules alone. It does not matter
--- whether they are alive, so a worker that restarts loses nothing.
+-- Tells kinds of workers apart, for this rule: a worker removes only the schedules of the kinds that
+-- it *covers*. It does not matter whether they are alive, so a worker that restarts loses nothing.
 --
--- The field "NAME sources" of the hash :owners has a line "MODULE,... ID/GROUP ..." for each such
--- kind of worker. The line of the set in force is the first.
+-- A kind is "CALLER,...;START,...": the modules that ask for the synchronization, and those that the
+-- worker was started with. The modules that define functions do not count, because releases add and
+-- delete them.
+--
+-- The field "NAME sources" of the hash :owners has a line "KIND ID/GROUP ..." for each kind. The line
+-- of the set in force is the first.
 local concat, find, gmatch, match = table.concat, string.find, string.gmatch, string.match
 
 local LINES_MAX = 100
 
 local sources = {}
 
-local function have_common(modules, others)
-    for name in gmatch(modules, '[^,]+') do
-        if find(',' .. others .. ',', ',' .. name .. ',', 1, true) then
+local function has(modules, name)
+    return find(',' .. modules .. ',', ',' .. name .. ',', 1, true) ~= nil
+end
+
+-- Returns true if the kinds have a caller in common, and `kind` names all that `other` was started with.
+local function covers(kind, other)
+    local callers, starts = match(kind, '^([^;]*);?(.*)$')
+    local their_callers, their_starts = match(other, '^([^;]*);?(.*)$')
+    for name in gmatch(their_starts, '[^,]+') do
+        if not has(starts, name) and not has(callers, name) then
+            return false
+        end
+    end
+    for name in gmatch(their_callers, '[^,]+') do
+        if has(callers, name) then
             return true
         end
     end
     return false
 end
 
--- Reads the field `text` for a worker that wants the places `wanted`. Returns:
---   * the lines of the other kinds of workers, without the schedules that this worker takes over
---   * the places in those lines, each after a space
---   * true if the set in force shares neither a module nor a schedule with this worker
-function sources.of_others(text, modules, wanted)
-    local is_wanted, lines, all, is_apart = {}, {}, {}, nil
+-- Returns the places of the set in force in the field `text`, each after a space.
+function sources.in_force(text)
+    return match(text, '^[^ \n]*([^\n]*)')
+end
+
+-- Returns true if a worker may apply an older set beside the set in force. That must be of a kind that
+-- does not cover the worker, and must have none of the schedules `wanted` in another group.
+function sources.is_apart(text, kind, wanted)
+    local theirs, group_of = match(text, '^[^ \n]+'), {}
+    for id, group in gmatch(sources.in_force(text), '([^/ ]+)/(%S+)') do
+        group_of[id] = group
+    end
+    for id, group in gmatch(wanted, '([^/ ]+)/(%S+)') do
+        if (group_of[id] or group) ~= group then
+            return false
+        end
+    end
+    return theirs ~= nil and not covers(theirs, kind)
+end
+
+-- Adds a worker that wants the places `wanted` to the field `text`. The worker takes these schedules
+-- over from other kinds, but with `is_old` not from the set in force. Returns the new field, and the
+-- other places that stay, each after a space.
+function sources.with_worker(text, kind, wanted, is_old)
+    local is_wanted, is_kept, lines, kept = {}, {}, {}, {}
     for id in gmatch(wanted, '([^/ ]+)/') do
         is_wanted[id] = true
     end
     for theirs, places in gmatch(text, '([^ \n]+)([^\n]*)') do
-        local is_other, is_shared, left = not have_common(modules, theirs), false, {}
-        for place in gmatch(places, ' %S+') do
-            if is_wanted[match(place, '[^/ ]+')] then
-                is_shared = true
-            else
-                left[#left + 1] = place
+        local is_whole, left = is_old and not lines[1], {}
+        if is_whole or #lines < LINES_MAX and not covers(kind, theirs) then
+            for place, id in gmatch(places, '( ([^/ ]+)%S*)') do
+                left[#left + 1] = (is_whole or not is_wanted[id]) and place or nil
+                kept[#kept + 1] = not is_wanted[id] and not is_kept[place] and place or nil
+                is_kept[place] = true
             end
         end
-        if is_other and left[1] and #lines < LINES_MAX then
-            all[#all + 1] = concat(left)
-            lines[#lines + 1] = theirs .. all[#all]
-        end
-        if is_apart == nil then
-            is_apart = is_other and not is_shared and left[1] ~= nil
-        end
+        lines[#lines + 1] = (is_whole or left[1]) and theirs .. concat(left) or nil
     end
-    return lines, concat(all), is_apart
+    table.insert(lines, is_old and #lines + 1 or 1, kind .. ' ' .. wanted)
+    return concat(lines, '\n'), concat(kept)
 end
 
 return sources

@@ -214,4 +214,26 @@ TEST(test_an_old_worker_undoes_nothing_after_the_call_has_moved)
     assert_string_equal(from("before", "a", "x/main"), "SUPERSEDED");
 }
 
+TEST(test_workers_that_share_the_calling_module_keep_each_others_schedules)
+{
+    from("app;backups,app", "a", "c/main x/main");
+    assert_string_equal(from("app;reports,app", "b", "c/main z/main"), "OK");
+    assert_string_equal(from("app;backups,app", "a", "c/main x/main"), "OK");
+    assert_string_equal(from("app;app", "0", "c/main"), "OK");
+    assert_string_equal(from("app;app,backups", "d", "c/main y/main"),
+                        "OK x/main");
+    assert_string_equal(from("app;app", "0", "c/main"), "SUPERSEDED");
+    assert_string_equal(from("app;reports,app", "e", "c/main w/main"),
+                        "OK z/main x/main");
+}
+
+TEST(test_a_rollback_beside_another_kind_removes_only_its_own)
+{
+    from("app;backups", "a", "c/main");
+    from("app;backups", "b", "c/main x/main");
+    from("app;reports", "c", "c/main z/main");
+    assert_string_equal(from("app;backups", "a", "c/main"), "OK x/main");
+    assert_string_equal(from("app;backups", "d", "y/main"), "OK x/main");
+}
+
 RULES_MAIN()

@@ -32,14 +32,15 @@ END
 }
 # work MODULE...: runs a worker in each language until it has served a task.
 work() {
-    local name options=()
-    : >main.mjs
+    local name options=() main
+    main=main$(printf '_%s' "$@").mjs
+    : >"$main"
     for name in "$@" ping; do
         options+=(--python "$name")
-        echo "await import('./$name.mjs');" >>main.mjs
+        echo "await import('./$name.mjs');" >>"$main"
     done
     serve "${options[@]}"
-    serve --node ./main.mjs
+    serve --node "./$main"
 }
 serve() {
     "$STINT" worker "$@" --concurrency 1 >>worker.log 2>&1 </dev/null &
@@ -78,5 +79,28 @@ module backups copy
 work backups
 equal "a worker removes only what has left its own modules" \
     "js-backups js-reports js-sums py-backups py-reports py-sums" "$(stopped)"
+
+# stop_all: marks the schedules, since one that is made anew is active.
+stop_all() {
+    for id in $("$STINT" schedules --json | grep -oP '"id":"\K[^"]+'); do
+        "$STINT" stop-task "$id" >/dev/null 2>&1
+    done
+}
+stop_all
+before=$(stopped)
+work backups reports
+work backups
+equal "a worker with some of the modules removes nothing" "$before" "$(stopped)"
+
+module mail send
+work mail reports
+stop_all
+before=$(stopped)
+work backups reports
+work mail reports
+equal "workers that share a module remove nothing" "$before" "$(stopped)"
+module mail post
+work mail reports
+equal "but for what has left their modules" "${before// ??-send/}" "$(stopped)"
 fsck_clean
 passed

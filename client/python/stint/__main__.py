@@ -2,6 +2,7 @@
 """python3 -m stint [--django] MODULE... runs tasks for a worker."""
 import sys
 
+from ._client.declared_schedules import started_with
 from ._runs.run import tag_log_records
 from ._worker import import_tasks
 from ._worker.process import flush_lines, run, tell
@@ -33,6 +34,7 @@ def main() -> None:
             print("stint: %s: pass the name of a module, as you would for "
                   "import" % name, file=sys.stderr)
             sys.exit(2)
+    started_with.extend(sys.argv[1:])
     tag_log_records()
     flush_lines()
     try:

@@ -214,6 +214,20 @@ class Schedules(unittest.TestCase):
                 start(self.client, f"shop{at}", f"a{at}")["superseded"])
             self.assertEqual(len(other.schedules()), 2 * at)
 
+    def test_an_old_worker_leaves_a_shared_schedule_to_the_newer_set(self):
+        def start(module, period):
+            with mock.patch.object(declaring, "own_worker", module):
+                return changes(declaring.synchronize(
+                    self.client._link, "shop",
+                    [{"id": id, "function": "f", "period": period, "repeats": 0}
+                     for id in ("common", module)], None, "from=app;" + module))
+
+        start("x", 100)
+        start("x", 200)
+        start("y", 200)
+        self.assertEqual(sorted(start("x", 100).split()),
+                         ["common:kept", "x:changed", "y:kept"])
+
     def test_what_is_refused_changes_nothing(self):
         self.sync({"a": "main"})
         good = {"id": "b", "function": "f", "period": 5}
@@ -224,6 +238,8 @@ class Schedules(unittest.TestCase):
         self.assertRaises(stint.StateError, self.client.sync_schedules, "blog",
                           [{**good, "id": "a"}])
         self.assertEqual(self.places(), {"a": "main"})
+        with self.assertRaisesRegex(stint.Error, r"pass allow_empty \(.*\)$"):
+            self.sync({})
         self.assertEqual(changes(self.sync({}, allow_empty=True)), "a:removed")
 
     def test_a_call_of_a_scheduled_function_is_one_run(self):

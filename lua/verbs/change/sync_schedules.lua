@@ -7,6 +7,7 @@
 --   page        "ID GROUP BYTES" of the schedules from `at` on, as far as they have been asked for
 --   moves       " ID/GROUP ..." of the places that wanted schedules have to leave
 --   removals    the same for the schedules that the owner does not want any more
+--   newer       the same for the schedules that a worker with an older set leaves as they are
 --   tries       how often the synchronization may still begin
 --   wants_page  the last answer has the heads of the schedules that follow the page
 --
@@ -27,6 +28,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local procedure = require 'base.procedure'
 local declaration = require 'declaring.declaration'
+local sources = require 'features.sources'
 local fleet_owner = require 'verbs.fleet.fleet_owner'
 
 local concat, find, format = table.concat, string.find, string.format
@@ -52,14 +54,15 @@ local function line_of(place, named, meaning, stop, rules)
 end
 
 -- Returns the places of the schedules, the set of their ids, and a digest of all that is declared.
+-- Returns nil and an error if the list is wrong.
 local function read_heads(heads)
     local places, is_wanted, lines = {}, {}, {}
     for i, head in ipairs(heads) do
         local id, group, named, meaning, stop, rules = match(head, '^(%S+) (%S+) %d+ (%S*) (%S*) (%S*) (.*)$')
         if not declaration.is_schedule(rules, named) then
-            error({err = format('INVALID %s: it has no cronline, and does not repeat', id)})
+            return nil, format('INVALID %s: it has no cronline, and does not repeat', id)
         elseif is_wanted[id] then
-            error({err = format('INVALID %s: two schedules have this id', id)})
+            return nil, format('INVALID %s: two schedules have this id', id)
         end
         places[i], is_wanted[id] = id .. '/' .. group, true
         lines[i] = line_of(places[i], named, meaning, stop, rules)
@@ -83,23 +86,30 @@ local function tell_kept(p, is_wanted)
     end
 end
 
+-- Returns a refusal, if any. To one that is raised, Redis would add the script's name and line.
 local function begin(p, heads)
     local s, request, moves, removals = p.state, p.request, {''}, {''}
     local places, is_wanted, digest = read_heads(heads)
+    if not places then
+        return redis.error_reply(is_wanted)
+    end
     local reply = declaration.call(p, fleet_owner, 'begin', s.owner, digest, request[RELEASE],
                                    request[FLAGS], places, request[WORKER])
     if reply.err then
-        error(reply)
+        return reply
     end
     s.is_superseded, s.token = reply[2] == 'SUPERSEDED', reply[3]
     for i = 4, #reply do
         table.insert(is_wanted[match(reply[i], '^[^/]*')] and moves or removals, reply[i])
     end
     s.moves, s.removals = concat(moves, ' '), concat(removals, ' ')
-    s.page = {}
+    s.page, s.newer = {}, ''
     add_to_page(s, heads)
     if s.token and not find(s.token, digest, 1, true) then
         tell_kept(p, is_wanted)
+        if request[WORKER] ~= '' then
+            s.newer = sources.in_force(redis.call('HGET', p.base .. keys.OWNERS, format('%s sources', s.owner)))
+        end
     end
 end
 
@@ -117,7 +127,12 @@ local function try_tasks(p)
         end
         s.at = s.at + 1
         table.remove(s.page, 1)
-        local reply = declaration.try(p, job, words)
+        local reply
+        if find(s.newer, format(' %s/', id), 1, true) then
+            declaration.tell(p, job, 'kept')
+        else
+            reply = declaration.try(p, job, words)
+        end
         s.has_changed = reply ~= nil
         if reply then
             return reply
@@ -183,7 +198,7 @@ return function(KEYS, ARGV)
     elseif s.job then
         return declaration.step(p) or go_on(p)
     elseif not s.page then
-        begin(p, table.remove(p.answers))
+        return begin(p, table.remove(p.answers)) or try_tasks(p) or go_on(p)
     elseif s.wants_page then
         s.wants_page = false
         add_to_page(s, table.remove(p.answers))

@@ -19,8 +19,8 @@
 -- caller that lists schedules from its modules is a guest also when those workers are gone, and it
 -- removes nothing at all.
 --
--- Workers that synchronize from different modules keep each other's schedules (features/sources.lua).
--- If the set in force is that of such another worker, an older set is applied beside it.
+-- Workers of different kinds keep each other's schedules (features/sources.lua). If the set in force
+-- is that of another kind, an older set is applied beside it, but for the schedules that both have.
 --
 -- The hash :owners has these fields for each owner:
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
@@ -28,7 +28,7 @@
 --                is also noted without a release, because no name is not a new name
 --   NAME places  "ID/GROUP ...". A line feed follows the places that the owner declares, unless an
 --                older version has written the field
---   NAME sources which modules have declared which places
+--   NAME sources which kinds of workers have declared which places
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -40,8 +40,9 @@
 --   ARGV[6] release  The name of the release that declares the schedules. It may be empty.
 --   ARGV[7] flags    Any of these words. `rollback` applies a set even if a later one has
 --                    replaced it. `empty` allows an empty set to remove all schedules. `dry`
---                    changes nothing. `from=MODULE,...` says that the caller lists the schedules
---                    of its functions, and names the modules that have asked for that.
+--                    changes nothing. `from=MODULE,...;MODULE,...` says that the caller lists the
+--                    schedules of its functions. It names the modules that have asked for that,
+--                    and then those that the process was started with.
 --   ARGV[6] places   `ID/GROUP` of schedules, separated by spaces. For `begin` these are all that
 --                    the owner wants, and for `end` those that are gone.
 --   ARGV[9] worker   The name of the worker whose code declares the schedules, if any. When all
@@ -134,7 +135,8 @@ local function refusal_of(owner, wanted, kept, others, flags)
     elseif #wanted + #kept + #others > PLACES_MAX then
         return 'STATE too many earlier schedules of this owner have yet to be removed'
     elseif #wanted == 0 and #others > 0 and not flags.empty and not flags.dry then
-        return 'INVALID no schedule is declared, which would remove all of this owner'
+        return 'INVALID no schedule is declared, which would remove all schedules of this owner. '
+            .. 'If you want that, pass allow_empty (allowEmpty in Node.js)'
     elseif not owner.digest and redis.call('HLEN', owner.key) >= 3 * OWNERS_MAX then
         return 'STATE there are too many owners'
     end
@@ -155,15 +157,15 @@ function steps.begin(owner, argv, now_us, now)
     local is_known = not flags.rollback and find(owner.seen, identity, 1, true)
     local is_other, others = digest ~= owner.digest, without(owner.places, argv[8])
     local are_alive = declarers.are_alive(owner.base, owner.name, now, worker)
-    local modules = match(argv[7], 'from=(%S+)')
-    local is_import = modules and worker == '' and are_alive ~= nil and not flags.rollback
+    local kind = match(argv[7], 'from=(%S+)')
+    local is_import = kind and worker == '' and are_alive ~= nil and not flags.rollback
     local is_guest = (are_alive and worker == '' or is_import) and owner.digest
     local is_old = is_known and is_other and not declarers.is_newer(identity, owner.digest, owner.seen)
         and (are_alive or are_alive == nil and worker == '')
-    local lines, kept, is_apart = {}, '', false
-    if modules and worker ~= '' then
-        lines, kept, is_apart = sources.of_others(owner.sources, modules, argv[8])
-        table.insert(lines, is_old and #lines + 1 or 1, modules .. ' ' .. argv[8])
+    local lines, kept, is_apart = '', '', false
+    if kind and worker ~= '' then
+        is_apart = sources.is_apart(owner.sources, kind, argv[8])
+        lines, kept = sources.with_worker(owner.sources, kind, argv[8], is_old)
     end
     if is_old and not is_apart or is_guest and is_other and has_move(argv[8], others) then
         if worker ~= '' and not flags.dry then
@@ -176,7 +178,7 @@ function steps.begin(owner, argv, now_us, now)
         head = head_of(owner)
         tail = concat(without(argv[8], head), ' ') .. ' '
     else
-        owner.sources = concat(lines, '\n')
+        owner.sources = lines
     end
     others = without(concat(others, ' '), head)
     local refusal = refusal_of(owner, words_of(argv[8]), words_of(kept), others, flags)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Finds the schedules that functions declare with task(name, {cronline: …}, handler).
 'use strict';
+const path = require('node:path');
+
 const {Refused, StintError} = require('../base/errors.js');
 const {GROUPS, inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {synchronize} = require('../control/declaring.js');
@@ -52,7 +54,7 @@ async function sync(owner, {more, options}) {
     const further = [...more.values()].reduce((all, later) =>
         [...all.filter(({id}) => !later.some((one) => one.id === id)), ...later], []);
     return synchronize(defaultClient()[GROUPS](), owner, [...found, ...further], options,
-                       [...more.keys()]);
+                       `${[...more.keys()]};${moduleName(path.resolve(process.argv[1] ?? 'main'))}`);
 }
 
 /** @param {string} owner @param {Request} request */

@@ -106,13 +106,13 @@ async function declare(groups, task) {
 /** See Client.syncSchedules in index.d.cts.
  * @param {Groups} groups @param {string} owner
  * @param {Iterable<Record<string, any>>} schedules @param {Record<string, any>} options
- * @param {string[]} [modules] those that ask for the schedules of the process's functions */
-async function synchronize(groups, owner, schedules, options, modules) {
+ * @param {string} [kind] of a process that lists its functions: see lua/features/sources.lua */
+async function synchronize(groups, owner, schedules, options, kind) {
     if (typeof owner !== 'string')
         throw new TypeError('syncSchedules: the name of an owner is wanted');
     const {release = process.env.STINT_RELEASE ?? '', rollback, allow_empty: empty, dry_run: dry} = options;
     const tasks = Array.from(schedules, (one, i) => declaration(one, i)).sort((a, b) => a.id < b.id ? -1 : 1);
-    const flags = [rollback && 'rollback', empty && 'empty', dry && 'dry', modules && `from=${modules}`]
+    const flags = [rollback && 'rollback', empty && 'empty', dry && 'dry', kind && `from=${kind}`]
         .filter(Boolean).join(' ');
     const worker = ownWorker.name || (isChild && process.env.STINT_WORKER) || '';
     const rows = await run(groups, 'sync_schedules', '', tasks,

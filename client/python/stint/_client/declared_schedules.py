@@ -33,6 +33,8 @@ class _Request(NamedTuple):
 _requests: dict[str, _Request] = {}  # by owner
 # True in a worker's process, until it has imported all its modules.
 _is_loading = "STINT_CHILD_FD" in os.environ
+# The modules of `python3 -m stint`. They tell kinds of workers apart.
+started_with: list[str] = []
 
 
 def _is_schedule(name: str, options: Mapping[str, Any]) -> bool:
@@ -72,16 +74,21 @@ def not_of_one_run(handler: Handler, given: Collection[str]) -> frozenset[str]:
     return OF_THE_SCHEDULE.difference(given) if is_run else frozenset()
 
 
+def _joined(modules: Iterable[str]) -> str:
+    return ",".join(re.sub(r"[\s,;]", "_", name) for name in modules)
+
+
 def _sync(owner: str, request: _Request) -> dict[str, Any]:
     found = map(_schedule_of, dict.fromkeys(registry.handlers.values()))
     more: list[Mapping[str, Any]] = []
     for later in request.more.values():
         ids = [one.get("id") for one in later]
         more = [*(one for one in more if one.get("id") not in ids), *later]
+    starts = started_with or [os.path.basename(sys.argv[0])]
+    kind = "from=%s;%s" % (_joined(request.more), _joined(starts))
     return synchronize(
         default_client()._link, owner, [*filter(None, found), *more],
-        request.release,
-        " ".join([*request.flags, "from=" + ",".join(request.more)]))
+        request.release, " ".join([*request.flags, kind]))
 
 
 def _sync_or_postpone(owner: str) -> dict[str, Any]:
@@ -110,8 +117,7 @@ def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
 
     `more` has further schedules as dicts, such as those with arguments. For
     these, the other parameters and the result, see Client.sync_schedules."""
-    module = re.sub(r"[\s,]", "_", sys._getframe(1).f_globals.get(
-        "__name__", "__main__"))
+    module = sys._getframe(1).f_globals.get("__name__", "__main__")
     before = _requests[owner].more if owner in _requests else {}
     flags = {"rollback": rollback, "empty": allow_empty, "dry": dry_run}
     request = _Request({**before, module: list(more)}, release,
