@@ -159,12 +159,38 @@ local function is_by_due_time(s)
     return s.kind >= FIRST_QUEUED and s.kind < FINISHED and s.kind ~= NAMING
 end
 
+-- Returns how many ended tasks come up to and including the place with that score and id.
+local function ended_rank(s, score, id)
+    if not s.members then
+        return redis.call('ZCARD', s.key) - ranges.rank_of(s.key, score, id)
+    end
+    score = tonumber(score)
+    for i, member in ipairs(s.members) do
+        if member.score < score or member.score == score and ranges.is_before(member.id, id) then
+            return i - 1
+        end
+    end
+    return #s.members
+end
+
+-- Returns n members of the set from that rank on, each followed by its score.
+local function read_range(s, rank, n)
+    if not s.members then
+        return redis.call(s.kind == FINISHED and 'ZREVRANGE' or 'ZRANGE', s.key, num(rank), num(rank + n - 1), 'WITHSCORES')
+    end
+    local found = {}
+    for i = rank + 1, math.min(rank + n, #s.members) do
+        found[#found + 1], found[#found + 2] = s.members[i].id, s.members[i].text
+    end
+    return found
+end
+
 -- Returns the rank at which the search of a sorted set goes on. The cursor says that the last task
 -- seen has the score `at` and the id `id`. `at` is '' if the search of this set only begins. Ended
 -- tasks come in reverse order.
 local function first_rank(f, s, at, id)
     if s.kind == FINISHED then
-        return at ~= '' and redis.call('ZCARD', s.key) - ranges.rank_of(s.key, s.is_index and format('%.17g', at - DAY) or at, id) or 0
+        return at ~= '' and ended_rank(s, s.is_index and format('%.17g', at - DAY) or at, id) or 0
     elseif at ~= '' then
         local rank, is_there = ranges.rank_of(s.key, at, id)
         return rank + (is_there and 1 or 0)
@@ -188,9 +214,7 @@ end
 
 -- Returns up to n ids of a sorted set, their scores, and the cursor after them or nil at its end.
 local function entries(f, s, at, id, n)
-    local rank = first_rank(f, s, at, id)
-    local found = redis.call(s.kind == FINISHED and 'ZREVRANGE' or 'ZRANGE', s.key,
-                             num(rank), num(rank + n - 1), 'WITHSCORES')
+    local found = read_range(s, first_rank(f, s, at, id), n)
     local ids, scores = {}, {}
     for i = 1, #found, 2 do
         local past = (f.from or f['until']) and is_past_times(f, s, tonumber(found[i + 1]))
@@ -278,11 +302,13 @@ end
 
 -- Returns the sorted set in which a search finds the ended tasks. The index of failed tasks has the
 -- times of their ends. Cursors add a day to these, as the usual scores of keys.FINISHED do. So a cursor
--- holds in both sets, and parts that use different ones can be merged.
+-- holds in both sets, and parts that use different ones can be merged. For a rare tag, `members` stands in
+-- for the set. The filter keeps them in `sorted`, because a merge asks several times in one call.
 local function ended_set(base, f, is_index)
     is_index = is_index or shortcuts.by_failures(base, f)
-    return {kind = FINISHED, key = base .. (is_index and keys.FAILED or keys.FINISHED), is_index = is_index,
-            head = format('%d,,', FINISHED)}
+    local key = base .. (is_index and keys.FAILED or keys.FINISHED)
+    f.sorted = f.sorted or f.merges and shortcuts.sorted_by_tag(base, f, key)
+    return {kind = FINISHED, key = key, is_index = is_index, members = f.sorted, head = format('%d,,', FINISHED)}
 end
 
 -- Returns true if the sets of that row of KINDS may hold tasks that fit.

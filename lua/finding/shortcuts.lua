@@ -7,6 +7,7 @@ local indexes = require 'features.indexes'
 local tags = require 'features.tags'
 
 local FEW = 1000 -- So many tasks are quickly searched without an index.
+local SORTED_MAX = 500 -- So many tasks of a tag are quickly sorted.
 
 local shortcuts = {}
 
@@ -20,6 +21,10 @@ end
 local function count_tagged(base, tag)
     local score = tags.score_of(tag)
     return redis.call('ZCOUNT', base .. keys.TAGS, score, score)
+end
+
+local function count_candidates(base, f)
+    return count_tagged(base, f.tag) + count_tagged(base, tags.ANY)
 end
 
 -- Returns true if the index of tags has all tasks that fit the filter, and has fewer candidates than
@@ -36,7 +41,12 @@ function shortcuts.by_tag(base, f)
     elseif status.FAILED or status.TIMEOUT or status.EXPIRED then
         others = others + redis.call('ZCARD', base .. keys.FAILED)
     end
-    return count_tagged(base, f.tag) + count_tagged(base, tags.ANY) <= math.max(others, FEW)
+    return count_candidates(base, f) <= math.max(others, FEW)
+end
+
+-- Returns true if a search needs the index of tags, and that has too many candidates to sort them.
+function shortcuts.is_too_many_to_sort(base, f)
+    return shortcuts.by_tag(base, f) and count_candidates(base, f) > SORTED_MAX
 end
 
 -- Returns up to n ids that the index has under this tag, in falling order, and whether more may
@@ -54,6 +64,36 @@ function shortcuts.tagged(base, tag, last, n)
         end
     end
     return ids, stop - n > first
+end
+
+-- The order of ZREVRANGE. The ids under one tag are in that order already.
+local function comes_first(a, b)
+    if a.score ~= b.score then
+        return a.score > b.score
+    elseif a.tag == b.tag then
+        return a.rank < b.rank
+    end
+    return ranges.is_before(b.id, a.id)
+end
+
+-- Returns the members of a sorted set that may have the filter's tag, the highest score first. Each has
+-- its `id`, its `score`, and the score as `text`. Returns nil if the index of tags cannot tell that quickly.
+function shortcuts.sorted_by_tag(base, f, key)
+    if not shortcuts.by_tag(base, f) or count_candidates(base, f) > SORTED_MAX then
+        return nil
+    end
+    local members, seen = {}, {}
+    for _, tag in ipairs({f.tag, tags.ANY}) do
+        local ids = shortcuts.tagged(base, tag, '', SORTED_MAX)
+        for i, text in ipairs(ids[1] and redis.call('ZMSCORE', key, unpack(ids)) or {}) do
+            if text and not seen[ids[i]] then
+                seen[ids[i]] = true
+                members[#members + 1] = {id = ids[i], score = tonumber(text), text = text, tag = tag, rank = i}
+            end
+        end
+    end
+    table.sort(members, comes_first)
+    return members
 end
 
 return shortcuts

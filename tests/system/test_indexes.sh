@@ -45,6 +45,29 @@ for filter in "${filters[@]}"; do
 done
 equal "a rare tag" "other t0000 t0500 t1000 t1500 t2000 t2500" "$(head -1 indexed)"
 equal "a customer" 30 "$(tail -1 indexed | wc -w)"
+in_order() { "$STINT" list --json "$@" | python3 -c 'import json, sys
+print(*(json.loads(line)["id"] for line in sys.stdin))'; }
+rare() { in_order "$@" | tr ' ' '\n' | grep -xE 'other|t.[05]00' | xargs; }
+equal "a rare tag keeps the order of all ended tasks" "$(rare)" "$(in_order --tag rare)"
+equal "and that of the failed ones" "$(rare --status FAILED)" "$(in_order --tag rare --status FAILED)"
+equal "also in one group" "$(rare --group main)" "$(in_order --tag rare --group main)"
+# Prints the ids of a list that is read in pages of N tasks.
+paged() {
+    python3 - "$STINT" "$@" <<'END'
+import json, subprocess, sys
+ids, more = [], []
+while more is not None:
+    out = subprocess.check_output([sys.argv[1], "list", "--json", "--page", "--limit", *sys.argv[2:], *more])
+    *tasks, last = map(json.loads, out.splitlines())
+    ids += [task["id"] for task in tasks]
+    more = last["cursor"] and ["--cursor", last["cursor"]]
+print(*ids)
+END
+}
+equal "pages have that order" "$(rare)" "$(paged 2 --tag rare)"
+exits "a frequent tag's tasks end" 0 "$STINT" stop-task t0003 t2999
+equal "pages of a frequent tag give each task once" "$(sed -n 2p indexed)" \
+    "$(paged 400 --tag many | tr ' ' '\n' | sort | xargs)"
 calls >/dev/null
 ids --tag rare --group main >/dev/null
 (($(calls) < 8)) || fail "the search for a rare tag has read the whole group"
