@@ -250,12 +250,14 @@ export async function actOnAll(action, filter) {
     const found = await countFirst('/tasks/actions', body);
     if (found === null) return false;
     const counted = found.matched;
+    const note = (action === 'requeue' && !filter.status
+        ? ' A filter without a state requeues only failed tasks.' : '') + othersText(found);
     if (counted === 0) {
-        toast(`No task matches that this could be done with.${othersText(found)}`);
+        toast(`No task matches that this could be done with.${note}`);
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS, othersText(found));
+    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS, note);
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change')) return false;
     if (!extra) return false;

@@ -114,13 +114,14 @@ function allFacts(task) {
     ].filter(([, v]) => v !== false));
 }
 
-/* Marks the runs whose error stands further up on the page. */
+/* Marks the runs whose error stands further up on the page. A run that has failed like a
+ * later one has no output, so only its message can be compared. */
 function markRepeats(task) {
-    const seen = new Set([apart(task).whole]);
+    const seen = new Set([apart(task).whole, task.error]);
     return (task.runs ?? []).map((run) => {
         const {whole} = apart(run);
         const repeated = seen.has(whole);
-        seen.add(whole);
+        seen.add(whole).add(run.error);
         return {...run, repeated};
     });
 }

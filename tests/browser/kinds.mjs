@@ -32,5 +32,6 @@ export async function kinds() {
     await dialog.getByLabel('To confirm').fill('side');
     await use(dialog.getByRole('button', {name: 'Delete 2 tasks'}));
     await group.getByText('2 tasks deleted. By kind: 2 later.').first().waitFor();
-    equal('the other kinds stay', 2, (await api('POST', '/groups/side/purge', {})).done);
+    for (const kind of ['retrying', 'schedule'])
+        equal(`the kind ${kind} stays`, 1, (await api('POST', '/groups/side/purge', {kind})).done);
 }

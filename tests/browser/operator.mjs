@@ -249,7 +249,7 @@ export async function family() {
     await toast(page, '1 task will follow it.');
     await shipFails('a requeued dependent waits for its parent');
 
-    await go(page, '#/tasks?group_name=main&id=order-', 'Tasks');
+    await go(page, '#/tasks?group_name=main&id_prefix=order-', 'Tasks');
     for (const name of ['order-ship', 'order-charge'])
         await use(page.getByRole('checkbox', {name}));
     const requeue = async (withDependents) => {
@@ -263,7 +263,7 @@ export async function family() {
     };
     await requeue();
     await shipFails('so does a child that was chosen first');
-    await go(page, '#/tasks?status=FAILED&id=order-', 'Tasks');
+    await go(page, '#/tasks?status=FAILED&id_prefix=order-', 'Tasks');
     await choose(page.locator('select[name="scope"]'), 'all');
     await requeue();
     await shipFails('and one of all that failed');

@@ -267,7 +267,10 @@ export async function filtered() {
         .tasks.filter((t) => t.priority === -5).length);
     await all('Stop', 'Stop', '30 tasks stopped.');
     await api('POST', '/groups/side/pause', {}); /* a running task is not deleted */
+    await all('Requeue', null, 'A filter without a state requeues only failed tasks.');
+    await go(page, '#/tasks?group_name=side&tag=batch&status=STOPPED', 'Tasks');
     await all('Requeue', 'Requeue', '30 tasks requeued.');
+    await go(page, '#/tasks?group_name=side&tag=batch', 'Tasks');
     await all('Delete', 'Delete', '30 tasks deleted.');
     await page.getByText('No task matches').waitFor();
     ok('all that matched are gone');
