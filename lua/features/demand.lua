@@ -3,7 +3,8 @@
 --
 -- A task is *startable* if its limits have room for it now. Tasks are *behind* if they stand behind
 -- startable ones, and more workers would get them done. So no task counts if running tasks fill one
--- of its limits, or if one is paused or held. A rate lets only as many count as it has room for.
+-- of its limits, or if one is paused or held. A rate lets only as many count as it has room for,
+-- and none if it keeps that room for a task that does not fit yet.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local limit_totals = require 'features.limit_totals'
@@ -37,7 +38,8 @@ local function room_of(w, name, scale, now)
     if not w.rooms[name] then
         local slots, rate = obstacles.room(w, name, now)
         local part = name == limits.plain_name(name) and 1 / scale or 1
-        w.rooms[name] = {slots = slots * part, rate = rate * part}
+        w.rooms[name] = {slots = slots * part, rate = rate * part,
+                         kept_from = obstacles.band_kept_from(w, name, rate)}
     end
     return w.rooms[name]
 end
@@ -50,7 +52,8 @@ local function count_line(w, line, scale, now)
     for i, name in ipairs(head and line or {}) do
         local room, rate = room_of(w, name, scale, now), limits.of(w, name).rate
         task_costs[i] = rate and min(obstacles.cost_at(w, head, name), rate) or 0
-        tasks = task_costs[i] > 0 and min(tasks, room.rate / task_costs[i]) or tasks
+        local left = line.band < room.kept_from and room.rate or 0
+        tasks = task_costs[i] > 0 and min(tasks, left / task_costs[i]) or tasks
         startable = min(startable, tasks, room.slots)
     end
     if startable * scale < 1 then

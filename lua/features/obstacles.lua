@@ -164,6 +164,20 @@ local function kept_for_others(w, state, head)
     return n_slots, cost
 end
 
+-- Returns the band from which on no line gets anything of the limit's rate, because the first line
+-- that waits there or has a claim costs more than `room`. Returns infinity if there is no such line.
+function obstacles.band_kept_from(w, name, room)
+    local rate, band = limits.of(w, name).rate, huge
+    for _, set in ipairs(rate and {keys.TURNS_OF, keys.CLAIMS_OF} or {}) do
+        local first = rounds.first(rounds.of(w, w.base .. set .. name))
+        local head = first and obstacles.head_of(w, limits.parse_line(first))
+        if head and min(obstacles.cost_at(w, head, name), rate) > room then
+            band = min(band, head.line.band)
+        end
+    end
+    return band
+end
+
 -- Tests one limit. Returns nil, or the values 2 to 4 that are listed at obstacles.find.
 local function obstacle_at(w, state, head, now)
     local name, limit = state.name, state.limit

@@ -83,7 +83,6 @@ limit (all) 10
 limit customer 10
 limit customer/acme 9
 limit customer/tiny 1
-limit gpu 1
 parent (all) 3" "$(late main)"
 equal "a group without a worker" "worker (all) 4
 worker stay 4" "$(late idle)"

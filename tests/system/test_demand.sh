@@ -54,6 +54,33 @@ worker many --group many --concurrency 1
 is_estimated() { [ "$(metric demand_tasks many)" -ge 590 ] && [ "$(metric demand_tasks many)" -le 600 ]; }
 until_true 30 "a sample stands for many keys" is_estimated
 
+task() { # GROUP CUSTOMER COST START_TIME
+    printf '{"function":"stay","group_name":"%s","limits":["api","customer/%s"],' "$1" "$2"
+    printf '"costs":{"api":%s},"start_time":"%s","timeout":3600}\n' "$3" "$4"
+}
+for group in shared kept; do
+    S limit api --rate 1000/3600 --group $group
+    S limit customer --running 2 --group $group
+done
+worker shared --group shared --group kept --concurrency 8
+S limit customer/p --pause --group shared
+{
+    task shared p 1 -10m
+    for _ in 1 2 3 4 5; do task shared good 1 -1s; done
+} | S queue-task --file -
+until_true 30 "a customer runs beside a paused one" is tasks_running shared 2
+contains "doctor names the pause, and no limit with room" "customer/p is paused [limit_clogged]" \
+    "$("$STINT" doctor | grep -F "group shared ")"
+
+task kept a 600 -10m | S queue-task --file -
+until_true 30 "a large task runs" is tasks_running kept 1
+task kept b 600 -10m | S queue-task --file -
+waits_at_rate() { [ "$(test_redis --scan --pattern '*kept*:turns:api' | wc -l)" = 1 ]; }
+until_true 30 "the next one waits for the rate" waits_at_rate
+task kept c 10 -10m | S queue-task --file -
+equal "room that a rate keeps asks for no workers" limit_clogged "$(troubles kept)"
+contains "and doctor names the rate" "api has 2 of 2" "$("$STINT" doctor | grep -F "group kept ")"
+
 test_redis CONFIG SET maxmemory 123456789 >/dev/null
 has_memory() { [[ $(curl -s "$url/metrics") =~ used_bytes\ [1-9].*max_bytes\ 123456789 ]]; }
 until_true 10 "Redis's memory is measured" has_memory

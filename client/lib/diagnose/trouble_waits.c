@@ -20,7 +20,8 @@ struct wait {
     int64_t tasks, wait_ms;
     /* The function or key with the most tasks, or "". */
     char name[LIMIT_TEXT_CAP];
-    int64_t tasks_of_name;
+    int64_t tasks_of_name, wait_of_name_ms;
+    int64_t late_ms; /* From this wait on, a limit's tasks count as late. */
 };
 
 /* Returns 1 if `key` is NAME/KEY of the limit `name`. */
@@ -29,8 +30,17 @@ static int is_key_of(const char *key, const char *name)
     return strncmp(key, name, strlen(name)) == 0 && key[strlen(name)] == '/';
 }
 
-/* Rows come with the largest first. So the fullest key of a limit follows that
- * limit, and says more. */
+/* Returns 1 if the row of a limit says more than the one that `w` has. Rows
+ * come with the largest first, so the fullest key of a limit follows that
+ * limit. A row without late tasks is not to blame for those of another. */
+static int says_more(const struct stint_late *row, const struct wait *w)
+{
+    int is_late = row->wait_ms >= w->late_ms;
+    return is_late == (w->wait_of_name_ms >= w->late_ms)
+               ? is_key_of(row->name, w->name)
+               : is_late;
+}
+
 static int wait_keep(const struct stint_late *row, void *arg)
 {
     static const char *const words[REASONS] = {"worker", "function", "breaker",
@@ -43,10 +53,10 @@ static int wait_keep(const struct stint_late *row, void *arg)
         if (*row->name == '\0') {
             w->tasks += row->tasks;
             w->wait_ms = row->wait_ms > w->wait_ms ? row->wait_ms : w->wait_ms;
-        } else if (*w->name == '\0' ||
-                   (i == LIMIT && is_key_of(row->name, w->name))) {
+        } else if (*w->name == '\0' || (i == LIMIT && says_more(row, w))) {
             snprintf(w->name, sizeof(w->name), "%s", row->name);
             w->tasks_of_name = row->tasks;
+            w->wait_of_name_ms = row->wait_ms;
         }
     }
     return 0;
@@ -209,6 +219,7 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
         t->breakers_open == 0 && (t->due == 0 || t->workers > 0) &&
         (t->waiting == 0 || !l->o.with_parents))
         return 0;
+    waits[LIMIT].late_ms = (int64_t)(late_ms(l) / 2);
     if (stint_backlog(l->s, g->name, wait_keep, waits, l->err))
         return -1;
     waits[WORKER].tasks += behind_limits(t);

@@ -26,6 +26,8 @@ local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local demand = require 'features.demand'
 local limit_totals = require 'features.limit_totals'
+local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
 
 local max = math.max
 
@@ -180,6 +182,24 @@ local function add_parked(rows, base, now, queue_reason)
     return #levels <= LEVELS_READ
 end
 
+-- Returns a table that is true for each NAME that is not to blame: other limits stop the lines of
+-- the `chosen` entries, it is not paused or zero, and no line waits at it.
+local function find_bystanders(base, now, chosen)
+    local w, is_bystander = {base = base}, {}
+    for _, entry in ipairs(chosen) do
+        local line = limits.parse_line(entry.line)
+        local head = line[2] and obstacles.head_of(w, line)
+        local stopper = head and obstacles.find(w, head, now)
+        for _, limit in ipairs((stopper or not line[2]) and line or {}) do
+            local name = limits.plain_name(limit)
+            is_bystander[name] = is_bystander[name] ~= false and stopper and limit ~= stopper
+                and not (limits.of(w, limit).closed_by or limits.are_awaited(base, {limit}))
+                or false
+        end
+    end
+    return is_bystander
+end
+
 -- Adds the tasks that wait for limits. The count `c` (features/limit_totals.lua) may be some
 -- minutes old. It gives the totals and chooses the limits, whose own numbers are read anew. The
 -- total leaves out the tasks for which the limits have room, but the rows of the limits have them.
@@ -191,10 +211,10 @@ local function add_limits(rows, base, now, c, n_startable)
             is_chosen[entry.limit] = true
         end
     end
-    local totals = {}
+    local totals, is_bystander = {}, find_bystanders(base, now, chosen)
     for name, t in pairs(c.totals) do
-        totals[#totals + 1] = t.due > 0 and {reason = 'limit', name = name, tasks = t.due,
-                                              wait = t.wait} or nil
+        totals[#totals + 1] = t.due > 0 and not is_bystander[name]
+            and {reason = 'limit', name = name, tasks = t.due, wait = t.wait} or nil
     end
     add_largest(named, totals)
     local longest, most = c.wait, c.due
@@ -203,7 +223,7 @@ local function add_limits(rows, base, now, c, n_startable)
         local line = entry.line
         local in_line, line_wait = limit_totals.due_in(base .. keys.LINE_OF .. line, now)
         longest, most = max(longest, line_wait), max(most, in_line)
-        if max(tasks, in_line) > 0 then
+        if max(tasks, in_line) > 0 and not is_bystander[entry.limit] then
             add(named, 'limit', texts.limit_shown(entry.limit), max(tasks, in_line),
                 max(wait, line_wait))
         end
