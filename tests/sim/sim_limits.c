@@ -136,8 +136,11 @@ int64_t sim_limits_spent(const struct sim *s, const struct sim_limit *l)
 
 int sim_limits_have_debt(const struct sim *s, const struct sim_limit *l)
 {
+    /* The period begins when the debt is paid, and may have changed since. */
+    int64_t per_ms = sim_limits_value(l->set, "per=");
     for (unsigned i = 0; i < l->n_starts && i < 64; i++)
-        if (s->now_ms <= l->starts[i].paid_ms)
+        if (l->starts[i].paid_ms != 0 &&
+            s->now_ms <= l->starts[i].paid_ms + per_ms)
             return 1;
     return 0;
 }
@@ -169,7 +172,8 @@ static void limit_started(struct sim *s, struct sim_limit *l, const char *name,
     l->starts[l->n_starts % 64].at_ms = s->now_ms;
     l->starts[l->n_starts % 64].paid_ms =
         rate > 0 && cost > rate
-            ? s->now_ms + 1 + sim_limits_value(l->set, "per=") * cost / rate
+            ? s->now_ms + 1 +
+                  sim_limits_value(l->set, "per=") * (cost - rate) / rate
             : 0;
     l->starts[l->n_starts++ % 64].cost = cost;
     if (rate > 0 && before > 0 && cost > 0 && before + cost > rate &&
