@@ -34,6 +34,7 @@ local STRIDE = rounds.STRIDE
 
 local RATE_STRIDE = 2 ^ 30      -- of a start that costs a whole rate
 local RATE_STRIDE_MIN = 2 ^ 13  -- A shorter stride could not be divided by a weight.
+local LAG_MAX = 16       -- Without a rate, no tag is so many strides after the clock.
 local TOUCHES_STEP = 100 -- the budget of a call for what it has touched; the rest goes to :timers
 local TIMERS_STEP = 30   -- how many entries of :timers a call takes
 local LINES_STEP = 25    -- how many lines one entry *LINE looks at
@@ -206,11 +207,24 @@ end
 
 -- ---- What calls have touched, and what :timers brings up ----------------------------
 
+-- Returns true if the line's tag is from a rate that has been lifted. The strides of a rate are so
+-- much longer that other lines would pass it a thousand times.
+local function is_left_behind(w, line, at, rank)
+    if limits.of(w, at).rate then
+        return false
+    end
+    local _, first = rounds.first(lines.turns_at(w, at))
+    local is_comparable = rounds.band_of(first) == line.band and not rounds.is_senior(first)
+    local lag = rank - (is_comparable and first or rounds.clock(lines.turns_at(w, at), line.band))
+    return lag > LAG_MAX * STRIDE and lag > LAG_MAX * lines.stride_at(w, line, at)
+end
+
 -- Returns true if the line's score at the limit no longer fits the settings of its limits.
 local function is_misplaced(w, line, at, rank, now)
     local is_strict = limits.of(w, at).running == 1
     if not rounds.is_senior(rank) then
         return (rank == rounds.FRONT) ~= (is_strict and line.keeps_place == true)
+            or not is_strict and is_left_behind(w, line, at, rank)
     end
     for _, name in ipairs(line) do
         if limits.of(w, name).closed_by or obstacles.held_until(w, name, now) then

@@ -233,6 +233,20 @@ TEST(test_keys_get_equal_parts_of_a_rate)
     assert_in_range(RUN(120)['b'], 18, 22);
 }
 
+TEST(test_keys_take_turns_at_once_when_a_rate_is_lifted)
+{
+    for (int n_before = 3; n_before <= 4; n_before++) {
+        rules_clean(NULL);
+        ASK("set_limit", "llm", "running", "2", "rate", "1", "per", "100");
+        rules_bring("r", "RUNNING", "limit=llm");
+        queue_many("a", 25, "limit=llm limit=tenant/a");
+        queue_many("b", 25, "limit=llm limit=tenant/b");
+        RUN(n_before);
+        ASK("set_limit", "llm", "rate", "none");
+        assert_in_range(RUN(20)['a'], 8, 12);
+    }
+}
+
 TEST(test_a_cost_above_the_rate_starts_alone_and_is_paid_off)
 {
     set_tokens();
