@@ -79,13 +79,37 @@ function mismatch(what, issues) {
         `${[what, ...keysOf(issue).map(String)].join('.')}: ${issue.message}`).join('; '));
 }
 
+// A check is a generator that yields each answer of a schema, and gets it back without its promise.
+// So the same check can run with and without waiting.
+
+/** @template T @param {Generator<any, T>} check @returns {Promise<T>} */
+async function awaited(check) {
+    let step = check.next();
+    while (!step.done)
+        step = await Promise.resolve(step.value).then((answer) => check.next(answer),
+                                                      (err) => check.throw(err));
+    return step.value;
+}
+
+/** Throws TypeError if a schema answers with a promise.
+ * @template T @param {Generator<any, T>} check @param {string} why @returns {T} */
+function atOnce(check, why) {
+    let step = check.next();
+    for (; !step.done; step = check.next(step.value))
+        if (typeof step.value?.then === 'function') {
+            step.value.then(undefined, () => {});
+            throw new TypeError(why);
+        }
+    return step.value;
+}
+
 /** Returns the schema's output for a value of JSON. Throws Mismatch.
  * @param {Schema} schema @param {string} what @param {unknown} json */
-async function valueRead(schema, what, json) {
+function* reading(schema, what, json) {
     const box = {value: travelled(json)}, first = new Map();
     const place = (issue) => keysOf(issue).map(String).join('.');
     for (let round = 1; ; round++) {
-        const {value, issues} = await schema['~standard'].validate(box.value);
+        const {value, issues} = yield schema['~standard'].validate(box.value);
         if (!issues)
             return value;
         // The first complaint about a place speaks of the value that was sent.
@@ -129,24 +153,37 @@ function lossIn(json, depth = 0) {
 
 /** Returns the JSON to send for a value. Throws Mismatch, also if the receiver would.
  * @param {Schema} schema @param {string} what @param {unknown} value */
-async function valueWrite(schema, what, value) {
+function* writing(schema, what, value) {
     const json = travelled(value); // at once: the caller may change its objects
-    const {value: taken, issues} = await schema['~standard'].validate(value);
+    const {value: taken, issues} = yield schema['~standard'].validate(value);
     if (issues)
         throw mismatch(what, issues);
     const loss = lossIn(json);
     if (loss !== undefined)
         throw new Mismatch(`${what} ${loss}`);
-    const read = await valueRead(schema, what, json).catch((err) => {
+    let read;
+    try {
+        read = yield* reading(schema, what, json);
+    } catch (err) {
         throw err instanceof Mismatch
             ? new Mismatch(`${err.message} (after it was converted to JSON and ` +
                            `back)`) : err;
-    });
+    }
     const path = lostAt(value, taken, read);
     if (path !== undefined)
         throw mismatch(what, [{path, message: 'would arrive as another value: ' +
             'let the schema ask for its type alone, or convert it yourself'}]);
     return json;
+}
+
+/** @param {Schema} schema @param {string} what @param {unknown} json */
+function valueRead(schema, what, json) {
+    return awaited(reading(schema, what, json));
+}
+
+/** @param {Schema} schema @param {string} what @param {unknown} value */
+function valueWrite(schema, what, value) {
+    return awaited(writing(schema, what, value));
 }
 
 // As null, a last argument that is undefined would hide its parameter's default.
@@ -164,12 +201,27 @@ function countCheck(schemas, args) {
 
 /** Within a run, Promise.all is watched, and would take longer than most schemas.
  * @param {Schema[]} schemas @param {unknown[]} args */
-async function argsRead(schemas, args) {
+function* argsReading(schemas, args) {
     countCheck(schemas, args);
     const values = [];
     for (let i = 0; i < schemas.length; i++)
-        values.push(await valueRead(schemas[i], `argument ${i + 1}`, args[i]));
+        values.push(yield* reading(schemas[i], `argument ${i + 1}`, args[i]));
     return values;
+}
+
+/** @param {Schema[]} schemas @param {unknown[]} args */
+function argsRead(schemas, args) {
+    return awaited(argsReading(schemas, args));
+}
+
+/** Does what argsWrite does, for one argument after the other.
+ * @param {Schema[]} schemas @param {unknown[]} args */
+function* argsWriting(schemas, args) {
+    countCheck(schemas, args);
+    const json = [];
+    for (let i = 0; i < schemas.length; i++)
+        json.push(yield* writing(schemas[i], `argument ${i + 1}`, args[i]));
+    return json.slice(0, args.length);
 }
 
 /** @param {Schema[]} schemas @param {unknown[]} args */
@@ -182,27 +234,32 @@ async function argsWrite(schemas, args) {
 /** Returns the arguments without the values that the schemas would fill in. So all
  * ways to write one call get one unique key.
  * @param {Schema[]} schemas @param {unknown[]} args as argsWrite returned them */
-async function argsShorten(schemas, args) {
-    const short = travelled(args), full = await argsRead(schemas, args);
+function* argsShortening(schemas, args) {
+    const short = travelled(args), full = yield* argsReading(schemas, args);
     let tries = 0;
-    const shorten = async (holder, keys) => {
+    const shorten = function* (holder, keys) {
         for (const key of Object.keys(holder)) {
             const value = holder[key], at = [...keys, key];
             if (tries++ >= DEFAULTS_TRIED)
                 return;
             delete holder[key];
-            const read = await argsRead(schemas, short).catch(() => null);
+            let read = null;
+            try {
+                read = yield* argsReading(schemas, short);
+            } catch {
+                // The schema needs the value.
+            }
             if (isDeepStrictEqual(read, full) &&
                 isDeepStrictEqual(travelled(at.reduce((o, k) => o?.[k], read)), value))
                 continue;
             holder[key] = value;
             if (value !== null && typeof value === 'object' && !Array.isArray(value))
-                await shorten(value, at);
+                yield* shorten(value, at);
         }
     };
-    await shorten(short, []);
+    yield* shorten(short, []);
     return short;
 }
 
-module.exports = {Mismatch, argsRead, argsShorten, argsTrim, argsWrite, lostAt, revived,
-                  schemaCheck, travelled, valueRead, valueWrite};
+module.exports = {Mismatch, argsRead, argsShortening, argsTrim, argsWrite, argsWriting, atOnce,
+                  awaited, lostAt, revived, schemaCheck, travelled, valueRead, valueWrite};

@@ -11,7 +11,7 @@ const {notOfOneRun} = require('../client/declared_schedules.js');
 const {Job, RowJob, YOUNG_MS} = require('../client/job.js');
 const {memory} = require('../connection/testing_switch.js');
 const {moduleName} = require('../functions/origin.js');
-const {argsRead, argsShorten, argsTrim, argsWrite,
+const {argsRead, argsShortening, argsTrim, argsWrite, argsWriting, atOnce, awaited,
        Mismatch} = require('../functions/typed_values.js');
 const {adapterOf, afterCommit, isSynchronous} = require('../outbox/adapters.js');
 const {wakeAll} = require('../outbox/outbox.js');
@@ -76,7 +76,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         ? checked(args).then((json) => argsRead(schemas, json)).then(callHere) : callHere(args);
     const isShortened = schemas && (options.unique || options.unique_for);
     const withKey = async (args) =>
-        ({...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))});
+        ({...options, [UNIQUE_ARGS]: argsTrim(await awaited(argsShortening(schemas, args)))});
     const withModule = (all) => ({...all, [MODULE]: moduleName(definition.file)});
     const prepared = async (given) => {
         const args = schemas ? await checked(given) : argsTrim(given);
@@ -86,12 +86,24 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         if (given.length > Math.max(handler.length - 1, schemas?.length ?? 0, 1) && !collect)
             optionsRefuse(name, given.at(-1));
     };
-    const insert = (db, args, keyed) => {
+    const checkedAtOnce = (check) => {
+        try {
+            return atOnce(check, `${name} has an asynchronous schema, so delayIn could insert it ` +
+                'after the transaction has ended. Use a synchronous schema, and check the rest in the handler');
+        } catch (err) {
+            return refuse(err);
+        }
+    };
+    // Nothing may be awaited before the INSERT: the transaction could end meanwhile.
+    const insert = (db, given) => {
+        surplusCheck(given);
+        const args = schemas ? checkedAtOnce(argsWriting(schemas, argsTrim(given))) : argsTrim(given);
+        const key = isShortened ? argsTrim(checkedAtOnce(argsShortening(schemas, args))) : undefined;
         const execute = adapterOf(db);
         if (!(options.id || options.unique || options.unique_for))
             currentRun()?.[DELAY_NOTE]?.(name);
         const all = {function: name, args, ...withDefaults(definition, chosen)};
-        const {task, token} = rowMake({...all, [UNIQUE_ARGS]: keyed[UNIQUE_ARGS]});
+        const {task, token} = rowMake({...all, [UNIQUE_ARGS]: key});
         let failure;
         const inserted = traceQueue([task], async (traceparent) => {
             try {
@@ -113,11 +125,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             return new RowJob(clientGet, task.id, task.group, result, token);
         });
     };
-    const delayInLater = async (db, given) => {
-        surplusCheck(given);
-        const [args, keyed] = schemas ? await prepared(given) : [argsTrim(given), options];
-        return insert(db, args, keyed);
-    };
+    const insertOrReject = async (db, given) => insert(db, given);
     const methods = {
         [CALLEE]: {options, schemas, result, direct, async task(given) {
             const [args, keyed] = await prepared(given);
@@ -147,13 +155,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         },
         delayIn(db, ...given) {
             // In a synchronous transaction, only an error that is thrown at once rolls back.
-            if (!isSynchronous(db))
-                return delayInLater(db, given);
-            if (schemas)
-                throw new TypeError(`${name} has schemas, which are checked after a synchronous ` +
-                    'transaction has ended. Use an asynchronous driver, or check in the handler');
-            surplusCheck(given);
-            return insert(db, argsTrim(given), options);
+            return isSynchronous(db) ? insert(db, given) : insertOrReject(db, given);
         },
         async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')
