@@ -28,6 +28,8 @@ static int is_busy(const struct worker *w)
 {
     if (!w->fleet.is_known)
         return 1; /* our groups may have more parts */
+    if (w->rooms.is_growing)
+        return 1; /* a process that starts may relay an outbox */
     if (rooms_keep_tasks_waiting(w))
         return 1;
     for (int i = 0; i < w->groups.n; i++) {

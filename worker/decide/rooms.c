@@ -145,6 +145,7 @@ void rooms_look(struct worker *w)
     int n_unloaded = 0;
     int has_processes = c->n_pools > 0 || c->executors[EXECUTOR_PROGRAM];
     r->is_tight = r->narrowest = r->n_full = r->n_down = r->n_starting = 0;
+    r->is_growing = 0;
     r->widest = r->least = ROOM_DOWN;
     r->ready = INT_MAX;
     r->look++;
@@ -164,6 +165,7 @@ void rooms_look(struct worker *w)
             t->room = room_of(w, &q, claims);
             n_unloaded += q.is_unloaded;
             r->n_starting += q.is_starting;
+            r->is_growing |= q.is_growing;
             has_trouble = has_trouble || trouble_note(w, &q);
         }
         if (was_down != (t->room == ROOM_DOWN)) /* See functions_name. */

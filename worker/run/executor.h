@@ -203,6 +203,7 @@ struct room_query {
     int is_unloaded; /* None of its processes has said hello yet. */
     int is_loading;  /* No process is ready, and their start takes long. */
     int is_starting; /* No process is ready, and none has failed to start. */
+    int is_growing;  /* A process is on its way, and has not taken long. */
     int is_stalled;  /* Retired processes have long kept it from taking runs. */
     int shares;      /* Its runs can share a process. */
     int is_closed;   /* Its only process is being cleared, and takes no runs. */

@@ -443,6 +443,7 @@ struct worker_rooms {
     int n_full;    /* functions that have no room, but are not down */
     int n_down;
     int n_starting; /* functions whose processes are all still loading */
+    int is_growing; /* A process is on its way, and has not taken long. */
     int ready; /* The least `ready` of all functions, also if is_tight is 0. */
     /* The next assign names the functions with at least this room. */
     int least;

@@ -72,6 +72,10 @@ async function errors() {
     return (await sql('select error from stint_outbox order by id')).map(({error}) => error);
 }
 
+function taskWith(name, validate) {
+    return stint.task(name, {schema: [{'~standard': {version: 1, vendor: 'test', validate}}]}, () => {});
+}
+
 function doctor() {
     return server.stint('doctor').catch((err) => err.stdout);
 }
@@ -323,6 +327,8 @@ describe('the outbox', () => {
         dutiesStart();
         await until(async () => /encrypted with key 1, which/.test(await doctor()));
         assert.match(await server.cli('HGET', '{stint:main}:settings', 'outbox'), / 0 1 a row is/);
+        // Its lease has ended, so that a process with the key can take it.
+        await until(async () => /^\w+ \w+ 0 /.test(await server.cli('HGET', '{stint:main}:settings', 'outbox')));
         use('2', '1');
         await until(async () => (await queued()).join() === 'plain,secret');
     });
@@ -340,17 +346,36 @@ describe('the outbox', () => {
         const db = require('drizzle-orm/sql-js').drizzle(new (await require('sql.js')()).Database());
         await begin('sqlite', db);
         db.run(await server.stint('outbox', 'schema', 'sqlite'));
-        const typed = stint.task('typed', {schema: [{'~standard': {
-            version: 1, vendor: 'test', validate: (value) => ({value})}}]}, () => {});
-        for (const [fail, error] of [[(tx) => typed.delayIn(tx, 1), /has schemas/],
+        const typed = taskWith('typed', (value) => value > 0 ? {value} : {issues: [{message: 'no'}]});
+        const slow = taskWith('slow', async (value) => ({value}));
+        for (const [fail, error] of [[(tx) => slow.delayIn(tx, 1), /asynchronous schema/],
+                                     [(tx) => typed.delayIn(tx, 0), {name: 'Refused'}],
                                      [(tx) => ship.delayIn(tx, NaN), {name: 'Refused'}]])
             assert.throws(() => db.transaction((tx) => {
                 ship.delayIn(tx, 'rolled back');
                 fail(tx);
             }), error);
-        db.transaction((tx) => void ship.delayIn(tx, 1));
+        db.transaction((tx) => void typed.options({priority: 5}).delayIn(tx, 1));
         await relay();
         assert.deepEqual(await queued(), [1]);
+    });
+
+    it('inserts a task with a schema before its transaction can end', async () => {
+        await begin();
+        const checked = taskWith('checked', (value) => ({value}));
+        const [, transaction] = drizzle('node-postgres', pool);
+        for (const call of [checked, checked.options({unique: true})]) {
+            let inserted, nStatements = 0;
+            await assert.rejects(transaction((tx) => Promise.all([
+                Promise.reject(new Error('no stock')), inserted = call.delayIn(tx, 1)])), /no stock/);
+            await inserted;
+            inserted = call.delayIn(() => nStatements++, 1);
+            assert.equal(nStatements, 1);
+            await inserted;
+        }
+        await assert.rejects(taskWith('late', () => Promise.reject(new Error('unheard'))).delayIn(pool, 1),
+                             /late has an asynchronous schema/);
+        assert.deepEqual(await errors(), []);
     });
 
     it('throws away a connection that has failed, or is silent', async () => {
@@ -439,6 +464,18 @@ describe('the outbox', () => {
         assert.equal((await eager.client.taskStatus('plain')).status, 'COMPLETED');
         await eager.close();
         assert.deepEqual(await errors(), []);
+    });
+
+    it('has its rows run by a worker that drains', async () => {
+        await begin();
+        process.env.PERIOD = '3600';
+        for (const nProcesses of ['1', '4']) {
+            const job = await ship.options({context: {tenant: 1}}).delayIn(pool, 1);
+            const worker = server.worker('--node', fileURLToPath(new URL('outbox_tasks.mjs', import.meta.url)),
+                                         '--drain', '--processes', nProcesses);
+            await until(() => worker.exitCode !== null);
+            assert.deepEqual([worker.exitCode, (await job.status()).status], [0, 'COMPLETED'], worker.log);
+        }
     });
 
     it('is relayed by a worker, which a commit of Knex wakes', async () => {

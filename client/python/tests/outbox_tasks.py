@@ -6,8 +6,18 @@ import time
 import psycopg
 import stint
 
+
+class SlowCursor(psycopg.Cursor):
+    """The process that has the lease is the last to be ready."""
+
+    def execute(self, sql, *args):
+        time.sleep(0.3 if "token, task" in sql else 0)
+        return super().execute(sql, *args)
+
+
 if "STINT_WORKER" in os.environ:
-    stint.outbox(psycopg.connect, period=float(os.environ["PERIOD"]))
+    stint.outbox(lambda: psycopg.connect(cursor_factory=SlowCursor),
+                 period=float(os.environ["PERIOD"]))
 
     @stint.around
     def needs_a_tenant(run):

@@ -215,6 +215,15 @@ class OnEachDatabase(Table):
                      verbosity=0)
         self.assertNotIn("stint_outbox", db.introspection.table_names())
 
+    def test_the_migration_of_django_keeps_a_table_that_exists(self):
+        db = self.django()
+        self.insert({"args": [1]})
+        call_command("migrate", database=db.alias, verbosity=0)
+        self.relay()
+        call_command("migrate", "django_outbox", "zero", database=db.alias,
+                     verbosity=0)
+        self.assertEqual(self.queued(), [1])
+
     def test_the_model_of_django_without_migrations(self):
         self.sql("drop table stint_outbox")
         with self.django().schema_editor() as editor:
@@ -386,6 +395,43 @@ class PostgreSQL(WithOpenTransactions, WithServer):
         self.relay()
         self.assertEqual(self.queued(), [1])
 
+    def test_testing_relays_only_the_used_database_of_django(self):
+        self.use(db := self.django())
+        stint.outbox(other := connections["sqlite"])
+        with stint.testing() as t, mock.patch.object(
+                other, "cursor", side_effect=AssertionError):
+            ship.delay_in(db, 1)
+            self.assertEqual(t.run(), 1)
+
+    def test_testing_with_a_session_in_an_outer_transaction(self):
+        self.use(engine := self.engine())
+        with stint.testing() as t, engine.connect() as db:
+            outer = db.begin()
+            db.exec_driver_sql("insert into stint_outbox (task, error) "
+                               "values ('{}', 'of the test')")
+            with orm.Session(db, join_transaction_mode="create_savepoint") as s:
+                ship.delay_in(s, "rolled back")
+                s.rollback()
+                ship.delay_in(s, 1)
+                s.commit()
+            self.assertEqual(t.run(), 1)
+            outer.rollback()
+            self.assertEqual(t.run(), 0)
+        self.assertEqual(self.errors(), [])
+
+    def test_testing_with_an_engine_of_the_test(self):
+        self.use(sqlalchemy.create_engine("postgresql+psycopg:///production"))
+        for url in ("sqlite://", "sqlite:///%s-test" % SQLITE):
+            engine = sqlalchemy.create_engine(url)
+            self.addCleanup(engine.dispose)
+            stint.outbox_table(sqlalchemy.MetaData(), "sqlite").create(engine)
+            with stint.testing() as t:
+                with orm.Session(engine) as session, session.begin():
+                    ship.delay_in(session, 1)
+                with engine.begin() as db:
+                    ship.delay_in(db, 2)
+                self.assertEqual(t.run(), 2)
+
     def test_django_keeps_its_connection(self):
         self.use(self.django(), period=0.01)
         with mock.patch.object(psycopg, "connect",
@@ -527,6 +573,17 @@ class Rules(Table, WithServer):
         self.assertEqual(self.errors(), [None] * 3)
         self.assertNotIn(b"secret",
                          self.server.redis.hget("{stint:main}:task", job.id))
+
+    def test_a_relay_that_lacks_a_key_gives_up_its_lease(self):
+        with self.keys("1"):
+            self.commit(ship, 1)
+        with self.keys("2"):
+            self.duties()[0].begin()
+            until(lambda: "encrypted with key 1, which" in self.doctor())
+            other, = self.duties()
+            other.leave()
+            other._has_left = False
+            until(lambda: other._tell("hold") == "YOURS")
 
     def test_a_pass_reads_each_row_once_and_few_bytes_at_a_time(self):
         self.insert(*[{"args": ["x" * 1000]}] * 9,
@@ -784,7 +841,7 @@ class Workers(Table, WithWorker):
 
     def test_it_needs_no_slot_and_obeys_no_group(self):
         self.client.queue_task("nap", id="nap", context={"tenant": 1})
-        self.start(0.2, "--shutdown", "0")
+        self.start(0.2, "--shutdown", "0.1")
         until(lambda: self.client.task_status("nap")["status"] == "RUNNING")
         self.client.pause_group("main")
         self.commit(ship, 1)
@@ -795,6 +852,17 @@ class Workers(Table, WithWorker):
         self.assertEqual(self.leases().split()[2], b"0")
         self.server.stint("outbox", "forget")
         self.assertFalse(self.leases())
+
+    def test_a_worker_that_drains_runs_the_rows(self):
+        for options in ((), ("--concurrency", "2", "--processes", "2"),
+                        ("--concurrency", "2", "--preload")):
+            with self.subTest(options):
+                jobs = [self.commit(ship.options(context={"tenant": 1}), i)
+                        for i in range(3)]
+                worker = self.start(0.2, "--drain", *options)
+                self.assertEqual(worker.wait(100), 0)
+                self.assertEqual([job.status()["status"] for job in jobs],
+                                 ["COMPLETED"] * 3)
 
     def test_doctor_and_the_metric(self):
         def age():

@@ -42,6 +42,7 @@ static void room_count(struct pool *pool)
     if (c.n_vacant > n_idle + c.n_coming)
         n_vacant += MIN(c.n_vacant - n_idle - c.n_coming, c.n_unused);
     pool->room.n_live = c.n_idle + c.n_busy;
+    pool->room.n_coming = c.n_coming;
     pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
     pool->room.shared = c.room + n_vacant * c.each - waiting;
@@ -89,6 +90,7 @@ void pool_room(struct pool *pool, struct room_query *q)
     q->is_unloaded = !pool->has_loaded;
     q->is_loading = pool->noted_ms != 0 && pool->room.n_live == 0;
     q->is_starting = q->fault == NULL && pool->room.n_live == 0;
+    q->is_growing = pool->room.n_coming > 0 && pool->noted_ms == 0;
     q->is_stalled = pool->room.is_stalled;
     q->shares = shares && pool->how->concurrency > 1;
     q->is_closed = pool->clearing != NULL && pool->room.n_live == 1;

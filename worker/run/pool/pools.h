@@ -173,7 +173,7 @@ struct pool {
     struct {                /* the answers to the room_query with this `look` */
         int64_t look;
         int alone, shared, alone_unready, shared_unready;
-        int n_live, is_brisk, is_stalled;
+        int n_live, n_coming, is_brisk, is_stalled;
     } room;
 };
 

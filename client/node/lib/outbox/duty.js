@@ -15,6 +15,7 @@ const {Relay} = require('./relay.js');
 const TURN_MS = 1000; // from one call for the lease to the next
 const REST_MS = 10; // between two passes, at least
 const RETRY_MAX_MS = 5000;
+const START_MS = 5000; // for which a process that starts waits for its first pass
 const LEAVE_MS = 2000; // for which a process that ends lets its pass go on
 const OLD_MS = 5000; // from one look for the relay of 0.3.0 to the next
 
@@ -103,7 +104,8 @@ class Duty {
         return false;
     }
 
-    // A relay that must not send still counts the rows.
+    // Returns false if a row needs a key that this process lacks. A relay that must not send still
+    // counts the rows.
     async #pass() {
         const begun = performance.now();
         let done = {busyMs: 0, fault: ''};
@@ -127,6 +129,7 @@ class Duty {
         const now = performance.now();
         this.#rested = now + Math.max(REST_MS, now - begun - done.busyMs);
         this.#due = begun + (this.#hasOldRelay ? TURN_MS : this.#periodMs);
+        return !done.fault;
     }
 
     // Returns true if this process has the lease.
@@ -135,9 +138,10 @@ class Duty {
             this.#database = await this.#relay.identify();
         if (performance.now() >= this.#told + TURN_MS && await this.#tell('hold') === 'OTHER')
             return false;
-        if (performance.now() >= Math.max(this.#due, this.#rested))
-            await this.#pass();
-        return true;
+        if (performance.now() < Math.max(this.#due, this.#rested) || await this.#pass())
+            return true;
+        await this.#tell('leave'); // Another process may have the key.
+        return false;
     }
 
     #stopListening() {
@@ -184,8 +188,7 @@ class Duty {
             let pauseMs = TURN_MS;
             try {
                 const turn = this.#work = this.#turn();
-                if (await turn)
-                    pauseMs = 0;
+                pauseMs = await turn ? 0 : Math.max(TURN_MS, this.#rested - performance.now());
                 [retryMs, lastText] = [TURN_MS, ''];
             } catch (err) {
                 if (!(err instanceof LeaseLost)) {
@@ -202,6 +205,11 @@ class Duty {
                 await this.#awaitCommit();
             }
         }
+    }
+
+    // Waits for the first pass, so that a worker that drains its groups finds the tasks of the rows.
+    begin() {
+        return within(START_MS, this.#work?.catch(() => {}));
     }
 
     // Ends the duty, so that another process takes over at once. Even a process that lives for one

@@ -74,10 +74,12 @@ function wakeAll() {
     return Promise.all([...outboxes.values()].map((one) => one.wake()));
 }
 
-// A process that is about to run tasks calls this.
+// A process that is about to run tasks calls this. If it has an outbox, it gets a promise of the
+// first passes.
 function dutiesStart() {
     if (duties.length === 0)
         outboxes.forEach((one) => duties.push(one.duty()));
+    return duties.length > 0 ? Promise.all(duties.map((duty) => duty.begin())) : undefined;
 }
 
 // It calls this before its hooks onStop, which may close a pool.

@@ -124,9 +124,11 @@ class Child {
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));
         socket.on('error', (err) => this.end(err.message));
-        if (registry.nAnnounced++ === 0)
-            dutiesStart();
-        this.send(hello);
+        const passes = registry.nAnnounced++ === 0 && dutiesStart();
+        if (passes)
+            passes.then(() => this.send(hello));
+        else
+            this.send(hello);
     }
 
     get isIdle() {

@@ -24,6 +24,7 @@ from .relay import Relay
 TURN_S = 1  # from one call for the lease to the next
 REST_S = 0.01  # between two passes, at least
 RETRY_MAX_S = 5
+START_S = 5  # for which a process that starts waits for its first pass
 LEAVE_S = 2  # for which a process that ends lets its pass go on
 OLD_S = 5  # from one look for the relay of 0.3.0 to the next
 
@@ -48,6 +49,8 @@ class Duty:
         self._told = self._due = self._rested = self._old_due = 0.0
         self._has_old_relay = self._is_sending = False
         self._is_leaving = self._has_left = False
+        self._start_due = time.monotonic() + START_S
+        self._has_begun = threading.Event()
         self._at_work = threading.Lock()
         self._at_work.acquire()
         _thread.start_new_thread(self._run, ())
@@ -101,8 +104,9 @@ class Duty:
             client.delete_task(RELAY, group=group)
         return False
 
-    def _pass(self) -> None:
-        """A relay that must not send still counts the rows."""
+    def _pass(self) -> bool:
+        """Returns False if a row needs a key that this process lacks. A relay
+        that must not send still counts the rows."""
         self._connect()
         begun, busy_s, fault = time.monotonic(), 0.0, ""
         if begun >= self._old_due:
@@ -124,6 +128,7 @@ class Duty:
         now = time.monotonic()
         self._rested = now + max(REST_S, now - begun - busy_s)
         self._due = begun + (TURN_S if self._has_old_relay else self._period_s)
+        return not fault
 
     def _turn(self) -> bool:
         """Returns True if this process has the lease."""
@@ -134,11 +139,13 @@ class Duty:
             self._disconnect()
             self._due = self._told = 0
             return False
-        if time.monotonic() >= max(self._due, self._rested):
-            self._pass()
+        stays = time.monotonic() < max(self._due, self._rested) or self._pass()
+        if not stays:  # Another process may have the key.
+            self._tell("leave")
+            self._due = self._told = 0
         if self._connection is not None and self._connection.is_lent:
             self._disconnect()
-        return True
+        return stays
 
     def _await_commit(self) -> None:
         """Sleeps until the next turn, or until somebody wakes the relay."""
@@ -176,15 +183,17 @@ class Duty:
     def _run(self) -> None:
         retry_s, text = TURN_S, ""
         while True:
-            pause_s = 0
+            pause_s = 0.0
             try:
-                pause_s = 0 if self._turn() else TURN_S
+                pause_s = 0 if self._turn() else max(
+                    TURN_S, self._rested - time.monotonic())
                 retry_s, text = TURN_S, ""
             except _LeaseLost:
                 self._told = 0
             except BaseException as why:  # A cancelled await is no Exception.
                 text = self._fail(why, text)
                 pause_s, retry_s = retry_s, min(2 * retry_s, RETRY_MAX_S)
+            self._has_begun.set()
             self._at_work.release()
             if pause_s:
                 time.sleep(pause_s)
@@ -193,6 +202,11 @@ class Duty:
             if self._is_leaving or not self._at_work.acquire(blocking=False):
                 self._disconnect()
                 return
+
+    def begin(self) -> None:
+        """Waits for the first pass, so that a worker that drains its groups
+        finds the tasks of the rows."""
+        self._has_begun.wait(self._start_due - time.monotonic())
 
     def leave(self) -> None:
         """Ends the duty, so that another process takes over at once. Even a

@@ -12,7 +12,7 @@ from .._client.job import Job
 from .._connection import testing_switch
 from .._runs import tracing
 from . import adapters, rows
-from .outbox import relayed_check, wake_all
+from .outbox import outboxes_in_test, relayed_check, wake_all
 
 
 @contextlib.contextmanager
@@ -20,12 +20,15 @@ def _inserting(db: Any, options: Mapping[str, Any]
                ) -> Iterator[tuple[Job[Any], Any]]:
     """Yields the job, and the result of the statement, which may be awaited."""
     target, execute = adapters.inserter_of(db)
-    relayed_check(target)
+    if test := testing_switch.active:
+        test._use_outboxes(outboxes_in_test(db, target))
+    else:
+        relayed_check(target)
     with tracing.sending((options,)) as (traced,):
         t, token, text = rows.row_write(traced)
         yield Job._of_row(t.id, t.group, token), execute(token, text)
-    if testing_switch.active:
-        testing_switch.active._note_row(token)
+    if test:
+        test._note_row(token)
     adapters.after_commit(db, wake_all)
 
 

@@ -14,7 +14,7 @@ from .._base.errors import Error
 from .._client.default_client import default_client
 from .._connection import testing_switch
 from .._queueing.options import defaults_read
-from .adapters import address_of
+from .adapters import adapter_of, address_of, is_sqlalchemy
 from .connection import Connection, Wait, opener_of
 from .duty import Duty
 from .relay import Relay
@@ -51,7 +51,8 @@ class Outbox:
         it after a commit. With Django and with a session of SQLAlchemy,
         `delay_in` does that for you."""
         if testing_switch.active:
-            testing_switch.active._rows_committed()
+            testing_switch.active._use_outboxes([self])
+            testing_switch.active._queued()
             return
         new = threading.Event()
         bell = _bells.setdefault((os.getpid(), self._group), new)
@@ -70,6 +71,9 @@ class Outbox:
 
 
 def wake_all() -> None:
+    if testing_switch.active:  # It knows which of them the test has used.
+        testing_switch.active._queued()
+        return
     for one in outboxes:
         one.wake()
 
@@ -83,6 +87,28 @@ def relayed_check(db: Any) -> None:
         raise ValueError(
             "no worker relays the database %s, so its task would never run. "
             "Pass it to stint.outbox(), too" % address)
+
+
+def _of_test_bind(bind: Any, is_shared: bool) -> Outbox:
+    """A session may have joined a transaction that the test never commits."""
+    made = Outbox(bind.engine, "main", 1)
+    if is_shared and bind is not bind.engine:
+        made._connect = bind
+        made._open = lambda: (adapter_of(bind) if bind.in_transaction()
+                              else bind.engine.connect())
+    return made
+
+
+def outboxes_in_test(db: Any, target: Any) -> list[Outbox]:
+    """Returns what a test relays for a row that `db` inserts into `target`. A
+    test of SQLAlchemy brings an engine or a connection of its own, and one of
+    Django may use only some of the databases."""
+    if outboxes and is_sqlalchemy(target) and not target.dialect.is_async:
+        return [_of_test_bind(target, is_shared=db is not target)]
+    relayed_check(target)
+    address = address_of(target)
+    return [one for one in outboxes if address[0] and
+            address_of(one._connect) == address] or outboxes
 
 
 def duties_start(wait: Wait) -> list[Duty]:

@@ -26,7 +26,7 @@ from .._client.client import Client
 from .._connection import testing_switch
 from .._connection.scripts import Library
 from .._functions.registry import Handler, handlers
-from .._outbox.outbox import outboxes
+from .._outbox.outbox import Outbox
 from .._queueing.encryption import keys_load
 from .._queueing.options import Wrong, _time
 from .._runs import hooks, outcome, run as _run
@@ -135,7 +135,7 @@ class Testing:
         self._mocked_children: dict[str, Handler] = {}  # by their ids
         self._replayed: str | None = None  # the function whose run has left
         self._far_ms = 0  # the latest time that a workflow has named
-        self._has_rows = False  # The test has used an outbox.
+        self._outboxes: dict[int, Outbox] = {}  # that the test has used
         self._inserted_ms: dict[str, int] = {}  # by the token of each row
         branch_order.install()
         self.skip(now)
@@ -241,11 +241,11 @@ class Testing:
         """Does what the relays of the workers would."""
 
         def relay(loop: Loop) -> None:
-            for outbox in outboxes:
+            for outbox in [*self._outboxes.values()]:
                 outbox._relay(
                     lambda what: loop.wait(what, contextvars.copy_context()))
 
-        if self._has_rows:
+        if self._outboxes:
             was_eager, self._is_eager = self._is_eager, False
             try:
                 self._start()  # A hook may open the pool.
@@ -315,7 +315,6 @@ class Testing:
         return id(mock)
 
     def _note_row(self, token: str) -> None:
-        self._has_rows = True
         self._inserted_ms[token] = self._now_ms()
 
     def _row_age_ms(self, token: str) -> int:
@@ -323,9 +322,8 @@ class Testing:
         now_ms = self._now_ms()
         return now_ms - self._inserted_ms.get(token, now_ms)
 
-    def _rows_committed(self) -> None:
-        self._has_rows = True
-        self._queued()
+    def _use_outboxes(self, used: list[Outbox]) -> None:
+        self._outboxes.update((id(one._connect), one) for one in used)
 
     def _queued(self) -> None:
         if self._is_eager and not self._held:

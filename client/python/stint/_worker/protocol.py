@@ -656,8 +656,17 @@ class Session:
         invoke.start(self._loop, self._context)
         self._duties = duties_start(
             lambda what: self._loop.wait(what, self._context.copy()))
+        for duty in self._duties:
+            self._beside_loop(duty.begin)
         if self._told != (len(handlers), registry.names):
             self._prepare_hello()
+
+    def _beside_loop(self, wait: Callable[[], None]) -> None:
+        """Waits for a relay, whose statements may need the loop."""
+        if self._loop.is_open():
+            self._loop.wait(to_own_thread(wait), self._context)
+        else:
+            wait()
 
     def serve(self, n_threads: int = 0) -> None:
         """Runs tasks until the worker says exit or is gone. n_threads: how
@@ -701,10 +710,7 @@ class Session:
     def stop(self) -> None:
         """Ends the relays, calls the stop hooks, and closes the loop."""
         for duty in self._duties:
-            if self._loop.is_open():  # The relay's statements may need it.
-                self._loop.wait(to_own_thread(duty.leave), self._context)
-            else:
-                duty.leave()
+            self._beside_loop(duty.leave)
         invoke.stop(self._loop, self._context)
         self._loop.close()
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Creates the table that `stint outbox schema` prints."""
+"""Creates the table that `stint outbox schema` prints, unless it exists."""
 from typing import Any
 
 from django.db import migrations
@@ -8,7 +8,8 @@ from ..._outbox.statements import STATEMENTS
 
 
 def create(_apps: Any, editor: Any) -> None:
-    editor.execute(STATEMENTS[editor.connection.vendor]["create"])
+    if "stint_outbox" not in editor.connection.introspection.table_names():
+        editor.execute(STATEMENTS[editor.connection.vendor]["create"])
 
 
 def drop(_apps: Any, editor: Any) -> None:
