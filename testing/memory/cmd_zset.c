@@ -209,6 +209,23 @@ void cmd_zscore(struct command *c)
         out_score(c->out, node->score);
 }
 
+void cmd_zmscore(struct command *c)
+{
+    struct object *o;
+    if (command_look(c, 1, KIND_ZSET, &o))
+        return;
+    out_array(c->out, (size_t)c->argc - 2);
+    for (int i = 2; i < c->argc; i++) {
+        const struct zset_node *node =
+            o != NULL ? zset_find(&o->as.zset, c->argv[i].at, c->argv[i].len)
+                      : NULL;
+        if (node != NULL)
+            out_score(c->out, node->score);
+        else
+            out_nil(c->out);
+    }
+}
+
 void cmd_zrank(struct command *c)
 {
     struct object *o;

@@ -69,6 +69,7 @@ enum command_flag { COMMAND_WRITES = 1, COMMAND_OUTSIDE = 2 /* not in Lua */ };
     X(ZADD, zadd, -4, COMMAND_WRITES)                                          \
     X(ZCARD, zcard, 2, 0)                                                      \
     X(ZCOUNT, zcount, 4, 0)                                                    \
+    X(ZMSCORE, zmscore, -3, 0)                                                 \
     X(ZPOPMIN, zpopmin, -2, COMMAND_WRITES)                                    \
     X(ZRANGE, zrange, -4, 0)                                                   \
     X(ZRANGEBYSCORE, zrangebyscore, -4, 0)                                     \

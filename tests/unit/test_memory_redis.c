@@ -259,6 +259,8 @@ TEST(test_sorted_sets)
     EXPECT("ZRANGE z 0 -1 REV", "-ERR syntax error");
     EXPECT("ZSCORE z c", "3");
     EXPECT("ZSCORE z none", "nil");
+    EXPECT("ZMSCORE z none c", "[nil 3]");
+    EXPECT("ZMSCORE none c", "[nil]");
     EXPECT("ZCARD z", "(3)");
     EXPECT("ZRANK z c", "(2)");
     EXPECT("ZRANK z none", "nil");
