@@ -255,6 +255,7 @@ pkg_check_modules(ncursesw IMPORTED_TARGET ncursesw)
 # It compiles some files of core/ again, because libstint hides their symbols.
 add_executable(stint-cli
   core/err.c
+  core/home.c
   core/system_trust.c
   core/task/audit_entry.c
   core/task/changes.c

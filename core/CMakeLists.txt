@@ -3,6 +3,7 @@
 target_sources(stintcore PRIVATE
   array.c
   err.c
+  home.c
   notify.c
   sized.c
   system_trust.c

@@ -3,6 +3,7 @@
 target_sources(stinthttp PRIVATE
   auth.c
   gate.c
+  own_token.c
   rate.c
   secret.c
   session.c

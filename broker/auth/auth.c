@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "err.h"
 #include "http/http_limits.h"
 #include "secret.h"
 
@@ -74,16 +75,23 @@ static char *word_next(char **line)
     return len > 0 ? word : NULL;
 }
 
+#define TOKEN_FORM "the token must be 20 to 200 of A-Za-z0-9-._~+/="
+
+static int token_is_valid(const char *token)
+{
+    size_t n = strlen(token);
+    return n >= AUTH_TOKEN_MIN && n <= AUTH_TOKEN_LEN &&
+           strspn(token, TOKEN_BYTES) == n;
+}
+
 static const char *token_parse(char *line, struct auth_row *row)
 {
     const char *token = word_next(&line), *role = word_next(&line);
     const char *name = word_next(&line);
     if (role == NULL || word_next(&line) != NULL)
         return "must be TOKEN ROLE [NAME]";
-    size_t n = strlen(token);
-    if (n < AUTH_TOKEN_MIN || n > AUTH_TOKEN_LEN ||
-        strspn(token, TOKEN_BYTES) != n)
-        return "the token must be 20 to 200 of A-Za-z0-9-._~+/=";
+    if (!token_is_valid(token))
+        return TOKEN_FORM;
     if (name != NULL && !name_is_valid(name))
         return "the name must be 1 to 63 of A-Za-z0-9-._@+";
     row->role = role_find(role);
@@ -201,6 +209,26 @@ int auth_load(struct auth *a, const char *users_path, const char *tokens_path,
     return 0;
 }
 
+int auth_own(struct auth *a, const char *name, const char *token,
+             struct stint_err *err)
+{
+    if (!token_is_valid(token))
+        return err_set(err, STINT_INVALID, TOKEN_FORM);
+    struct auth own = {calloc(AUTH_ROWS_MAX, sizeof(*own.users)),
+                       calloc(AUTH_ROWS_MAX, sizeof(*own.tokens)), 1, 1};
+    if (own.users == NULL || own.tokens == NULL) {
+        auth_close(&own);
+        return err_set(err, STINT_NOMEM, "out of memory");
+    }
+    own.users->role = ROLE_ADMIN;
+    snprintf(own.users->name, sizeof(own.users->name), "%s", name);
+    snprintf(own.users->secret, sizeof(own.users->secret), "%s", token);
+    *own.tokens = *own.users;
+    auth_close(a);
+    *a = own;
+    return 0;
+}
+
 void auth_close(struct auth *a)
 {
     struct rows users = {a->users, a->n_users},
@@ -211,11 +239,6 @@ void auth_close(struct auth *a)
 }
 
 /* ---- Looking up ---------------------------------------------------------- */
-
-int auth_is_open(const struct auth *a)
-{
-    return a->n_users == 0 && a->n_tokens == 0;
-}
 
 const struct auth_row *auth_token(const struct auth *a, const char *token)
 {

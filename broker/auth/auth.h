@@ -35,11 +35,13 @@ struct auth {
  * error it stays as it was. Errors: INVALID, NOMEM. */
 int auth_load(struct auth *a, const char *users_path, const char *tokens_path,
               struct stint_err *err);
+/* The same for one token of the role admin. It also makes a user of that name,
+ * whose secret is the token. */
+int auth_own(struct auth *a, const char *name, const char *token,
+             struct stint_err *err);
 void auth_close(struct auth *a);
 /* ROLE_NONE: the word is no role. */
 enum role role_find(const char *word);
-/* There are no users and no tokens, so everybody may do everything. */
-int auth_is_open(const struct auth *a);
 /* NULL: no such token. Takes the same time whatever the tokens are. */
 const struct auth_row *auth_token(const struct auth *a, const char *token);
 const struct auth_row *auth_user(const struct auth *a, const char *name);

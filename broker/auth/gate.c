@@ -147,16 +147,11 @@ static void gate_by_proxy(const struct gate_request *r, struct gate_answer *a)
         gate_refuse(a, 403, "you have no role here: see --proxy-role");
 }
 
-int gate_is_open(const struct gate *g)
-{
-    return auth_is_open(g->auth) && !g->has_proxy_users;
-}
-
 /* A named origin may not act for whoever is logged in: it needs a token. */
 static int page_is_invited(const struct gate *g, const struct gate_request *r)
 {
     return r->is_named_origin && r->proxy_user == NULL &&
-           (r->authorization[0] != '\0' || gate_is_open(g));
+           (r->authorization[0] != '\0' || g->no_login);
 }
 
 void gate_check(const struct gate *g, const struct gate_request *r,
@@ -173,7 +168,7 @@ void gate_check(const struct gate *g, const struct gate_request *r,
         gate_refuse(a, 403, "no changes from pages of others");
         return;
     }
-    if (gate_is_open(g)) {
+    if (g->no_login) {
         a->role = ROLE_ADMIN;
         return;
     }

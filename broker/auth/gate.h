@@ -12,8 +12,8 @@
 
 /* What is fixed while the broker runs. */
 struct gate {
-    const struct auth *auth; /* borrowed */
-    int has_proxy_users;
+    const struct auth *auth;         /* borrowed */
+    int no_login;                    /* Everybody may do everything. */
     const char *cookie;              /* its name, constant */
     char hosts[GATE_HOSTS_MAX][256]; /* names without ports, lower case */
     size_t n_hosts;
@@ -43,8 +43,6 @@ struct gate_answer {
     struct session session; /* Redis has yet to confirm it */
 };
 
-/* May everybody do everything? */
-int gate_is_open(const struct gate *g);
 void gate_check(const struct gate *g, const struct gate_request *r,
                 struct gate_answer *a);
 /* Adds a name, with or without a port. -1: too many, or too long. */

@@ -37,7 +37,7 @@ static int access_gate(struct access *a, struct stint_err *err)
     static const char *const always[] = {"localhost", "127.0.0.1", "[::1]"};
     struct gate *g = &a->gate;
     g->auth = &a->auth;
-    g->has_proxy_users = a->config->user_header != NULL;
+    g->no_login = a->config->login == LOGIN_NONE;
     /* Browsers take these prefixes over TLS only, and __Host- for "/" only. */
     g->cookie = a->tls == NULL          ? "stint_session"
                 : *a->config->base_path ? "__Secure-stint_session"
@@ -51,11 +51,19 @@ static int access_gate(struct access *a, struct stint_err *err)
     return 0;
 }
 
+static int access_load(struct access *a, struct stint_err *err)
+{
+    const struct broker_config *s = a->config;
+    return s->login == LOGIN_OWN_TOKEN
+               ? own_token_load(&a->auth, a->own_token_path, err)
+               : auth_load(&a->auth, s->users_path, s->tokens_path, err);
+}
+
 int access_open(struct access *a, const struct broker_config *s,
                 struct event_base *base, struct stint_err *err)
 {
     *a = (struct access){.config = s};
-    if (auth_load(&a->auth, s->users_path, s->tokens_path, err) < 0)
+    if (access_load(a, err) < 0)
         return -1;
     if (s->certificate_path != NULL) {
         a->tls = https_new(s->certificate_path, s->key_path, err);
@@ -73,11 +81,10 @@ int access_open(struct access *a, const struct broker_config *s,
 int access_listens(struct access *a, const char *host, int is_loopback,
                    int is_any, struct stint_err *err)
 {
-    if (!is_loopback && gate_is_open(&a->gate))
+    if (!is_loopback && a->gate.no_login)
         return err_set(err, STINT_INVALID,
-                       "listen: %.60s is not loopback: "
-                       "everybody who reaches it could do everything. Give "
-                       "--users-file or --token-file",
+                       "listen: %.60s is not loopback: with --no-login, "
+                       "everybody who reaches it could do everything",
                        host);
     a->gate.any_address |= is_any;
     if (!is_any && gate_add_host(&a->gate, host) < 0)
@@ -94,7 +101,7 @@ int access_reload(struct access *a, struct stint_err *err)
         if (tls == NULL)
             return -1;
     }
-    if (auth_load(&a->auth, s->users_path, s->tokens_path, err) < 0) {
+    if (access_load(a, err) < 0) {
         https_free(tls);
         return -1;
     }

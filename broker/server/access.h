@@ -5,6 +5,7 @@
 #define STINT_BROKER_ACCESS_H
 
 #include "auth/gate.h"
+#include "auth/own_token.h"
 #include "auth/rate.h"
 #include "auth/verify.h"
 #include "broker_config.h"
@@ -15,6 +16,7 @@ struct event_base;
 struct access {
     const struct broker_config *config; /* borrowed */
     struct auth auth;
+    char own_token_path[HOME_PATH_CAP]; /* with LOGIN_OWN_TOKEN */
     struct gate gate;
     struct rate *rates;    /* owned, ACCESS_RATES of them */
     struct verify *verify; /* NULL: there are no users */
@@ -29,8 +31,7 @@ enum { RATE_REQUESTS, RATE_PAIR, RATE_ADDRESS, RATE_USER, ACCESS_RATES };
 int access_open(struct access *a, const struct broker_config *s,
                 struct event_base *base, struct stint_err *err);
 /* Tells that the broker will listen on this address. Call it after access_open.
- * Errors: INVALID, the address is not loopback and there are no users or
- * tokens. */
+ * Errors: INVALID, the address is not loopback and nobody has to log in. */
 int access_listens(struct access *a, const char *host, int is_loopback,
                    int is_any, struct stint_err *err);
 /* Reads users, tokens and certificate again. On an error the old ones stay. */

@@ -108,6 +108,12 @@ void admit_gate(struct http_call *c, int is_open)
                log_text("method", c->conn->parsed.method),
                log_text("path", path), log_text("user", answer.user),
                log_text("text", answer.detail));
+    /* By this error, the dashboard knows which form to show. */
+    bool wants_own =
+        answer.status == 401 && c->server->config.login == LOGIN_OWN_TOKEN;
     call_problem(c, answer.status, answer_word(answer.status), answer.detail,
-                 NULL);
+                 wants_own ? json_pack("{ss}", "token",
+                                       "must be the token in the file that "
+                                       "the broker's log names")
+                           : NULL);
 }

@@ -21,6 +21,7 @@
 #include "time/clock.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:7420"
+#define LOGIN_PAGE     "/#/login?token="
 #define BACKLOG        1024
 
 /* ---- Listening ----------------------------------------------------------- */
@@ -118,8 +119,13 @@ static void listen_tell(struct server *s, struct evconnlistener *l)
              is_6 ? "]" : "", ntohs(is_6 ? v6->sin6_port : v4->sin_port),
              s->config.base_path);
     server_say(s, STINT_LOG_INFO, "listen", log_text("url", url));
+    /* A browser does not send the fragment, so no log of a proxy gets it. */
+    char login[sizeof(LOGIN_PAGE) + AUTH_HASH_LEN] = "";
+    if (s->config.login == LOGIN_OWN_TOKEN)
+        snprintf(login, sizeof(login), LOGIN_PAGE "%s",
+                 s->access.auth.tokens->secret);
     if (s->o->listening != NULL)
-        s->o->listening(url);
+        s->o->listening(url, login);
 }
 
 static int server_listen_at(struct server *s, const char *text,
@@ -163,6 +169,11 @@ static int server_listen(struct server *s, struct stint_err *err)
     for (size_t i = 0; i < listen->n; i++)
         if (listen_check(s, listen->at[i], err) < 0)
             return -1;
+    if (s->config.login == LOGIN_OWN_TOKEN)
+        server_say(s, STINT_LOG_INFO, "token",
+                   log_text("file", s->access.own_token_path),
+                   log_text("text", "there are no users: log in with the "
+                                    "token in this file"));
     for (size_t i = 0; i < listen->n; i++)
         if (server_listen_at(s, listen->at[i], err) < 0)
             return -1;

@@ -21,6 +21,7 @@ struct broker_options {
     struct broker_list listen;
     const char *users_path;
     const char *tokens_path;
+    int no_login;
     const char *certificate_path;
     const char *key_path;
     const char *base_path, *user_header, *groups_header;
@@ -29,8 +30,10 @@ struct broker_options {
     stint_log_fn log; /* NULL for no log */
     void *log_arg;
     /* This is called with each URL that it listens on, such as
-     * "http://127.0.0.1:7420". */
-    void (*listening)(const char *url);
+     * "http://127.0.0.1:7420". If the broker has made its own token, `login`
+     * is the secret that follows the URL in an address that logs in. Otherwise
+     * it is "". */
+    void (*listening)(const char *url, const char *login);
 };
 
 /* Serves until SIGTERM or SIGINT. SIGHUP reads users and tokens again. The

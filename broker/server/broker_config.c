@@ -256,6 +256,19 @@ static int config_base(struct broker_config *s, struct stint_err *err)
     return 0;
 }
 
+static int config_login(struct broker_config *s, int no_login,
+                        struct stint_err *err)
+{
+    int has_users = s->users_path || s->tokens_path || s->user_header;
+    if (no_login && has_users)
+        return err_set(err, STINT_INVALID,
+                       "--no-login does not go with users or tokens");
+    s->login = no_login    ? LOGIN_NONE
+               : has_users ? LOGIN_USERS
+                           : LOGIN_OWN_TOKEN;
+    return 0;
+}
+
 int broker_config_read(struct broker_config *s, const struct broker_options *o,
                        struct stint_err *err)
 {
@@ -282,7 +295,8 @@ int broker_config_read(struct broker_config *s, const struct broker_options *o,
         return err_set(err, STINT_INVALID,
                        "TLS takes a certificate and a "
                        "key");
-    return config_lists(s, err) < 0 || config_proxy(s, err) < 0
+    return config_lists(s, err) < 0 || config_proxy(s, err) < 0 ||
+                   config_login(s, o->no_login, err) < 0
                ? -1
                : config_base(s, err);
 }

@@ -21,9 +21,14 @@ struct config_words {
     size_t n;
 };
 
+/* Who gets in: the users and tokens that the configuration names, or those of
+ * a proxy; whoever has the broker's own token; everybody. */
+enum login_kind { LOGIN_USERS, LOGIN_OWN_TOKEN, LOGIN_NONE };
+
 /* Strings are borrowed from the options and from `root`. */
 struct broker_config {
     json_t *root; /* the file; owned, NULL: none */
+    enum login_kind login;
     struct config_words listen, hosts, hide, origins, proxies, proxy_roles;
     const char *user_header, *groups_header; /* of a proxy; NULL: none */
     const char *base_given;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* POST /login and /logout. A thread checks the password (see verify.h), and the
  * answer waits for it. The password of an unknown user is checked against
- * another user's hash, so that the time does not tell which users exist. */
+ * another user's hash, so that the time does not tell which users exist.
+ * A broker that has made its own token takes that token instead. */
 #include <stdio.h>
 #include <string.h>
 
+#include "err.h"
 #include "handle.h"
 #include "http/answer.h"
 #include "http_call.h"
@@ -85,11 +87,41 @@ static void login_on_stored(int rc, const struct stint_err *err, void *arg)
     call_resume(c);
 }
 
+/* Begins a session, whose answer waits for Redis. Returns -1 if it cannot. */
+static int login_begin(struct http_call *c, const struct auth_row *user,
+                       struct stint_err *err)
+{
+    c->role = user->role;
+    snprintf(c->user, sizeof(c->user), "%s", user->name);
+    if (c->server->is_stopping ||
+        session_make(&c->session, user, 0, clock_wall_ms()) < 0)
+        return err_set(err, STINT_BUSY, "no session could be made");
+    return stint_async_call(c->server->async, login_store, login_on_stored, c,
+                            NULL, err);
+}
+
+/* A token is too long to be guessed, so wrong ones are not counted. */
+static int login_by_token(struct http_call *c, struct stint_err *err)
+{
+    const struct auth_row *user = c->server->access.auth.users;
+    const char *token = json_string_value(json_object_get(c->body, "token"));
+    if (token == NULL || !secret_is(token, user->secret)) {
+        server_say(c->server, STINT_LOG_WARN, "login_refused",
+                   log_text("address", c->address));
+        call_problem(c, 401, "unauthorized", "the token is wrong", NULL);
+        return 0;
+    }
+    snprintf(c->checked, sizeof(c->checked), "%s", user->secret);
+    if (login_begin(c, user, err) < 0)
+        return -1;
+    call_wait(c);
+    return 0;
+}
+
 static void login_on_verified(int fits, void *arg)
 {
     struct http_call *c = arg;
-    struct stint_err err = {.code = STINT_BUSY,
-                            .text = "no session could be made"};
+    struct stint_err err = {0};
     const char *name = json_string_value(json_object_get(c->body, "user"));
     const struct auth_row *user = login_user(c, name);
     if (!fits || user == NULL) {
@@ -100,12 +132,7 @@ static void login_on_verified(int fits, void *arg)
         return;
     }
     login_count(c, name, 1);
-    c->role = user->role;
-    snprintf(c->user, sizeof(c->user), "%s", user->name);
-    if (c->server->is_stopping ||
-        session_make(&c->session, user, 0, clock_wall_ms()) < 0 ||
-        stint_async_call(c->server->async, login_store, login_on_stored, c,
-                         NULL, &err) < 0)
+    if (login_begin(c, user, &err) < 0)
         login_on_stored(-1, &err, c);
 }
 
@@ -115,7 +142,9 @@ int handle_login(stint *s, struct http_call *c, struct stint_err *err)
     const char *name = json_string_value(json_object_get(c->body, "user"));
     const char *password =
         json_string_value(json_object_get(c->body, "password"));
-    (void)s, (void)err;
+    (void)s;
+    if (a->config->login == LOGIN_OWN_TOKEN)
+        return login_by_token(c, err);
     if (a->verify == NULL) {
         call_problem(c, 409, "state", "there are no users here", NULL);
     } else if (name == NULL || password == NULL ||

@@ -13,6 +13,8 @@ export class Problem extends Error {
 
 /* Who we are: {name, version, namespace, user, role, csrf, now}; null before. */
 export let session = null;
+/* Whether the broker asks for its own token instead of a password; null until it has asked. */
+export let wantsToken = null;
 /* How far the broker's clock is before ours, ms. */
 export let skew = 0;
 
@@ -117,8 +119,10 @@ export async function call(method, path, options = {}) {
     }
     if (!answer.ok) {
         const problem = await problemOf(answer);
-        if (answer.status === 401 && path.startsWith('/api/'))
+        if (answer.status === 401 && path.startsWith('/api/')) {
+            wantsToken = 'token' in problem.errors;
             announce('stint:unauthorized');
+        }
         throw problem;
     }
     const text = await answer.text();

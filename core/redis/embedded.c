@@ -25,6 +25,7 @@
 #include <unistd.h>
 
 #include "err.h"
+#include "home.h"
 #include "info.h"
 #include "redis/connection/store_net.h"
 #include "time/clock.h"
@@ -35,7 +36,7 @@
 #define INFO_CAP 4096
 
 struct embedded {
-    char dir[512];
+    char dir[HOME_PATH_CAP];
     char socket[108];
     char url[600];
 };
@@ -75,34 +76,6 @@ static void pause_ms(long ms)
 
 /* ---- Paths --------------------------------------------------------------- */
 
-static int embedded_dir(char *dir, size_t cap, struct stint_err *err)
-{
-    const char *own = getenv("STINT_HOME");
-    const char *state = getenv("XDG_STATE_HOME");
-    const char *home = getenv("HOME");
-    int n;
-
-    if (own && *own && *own != '/')
-        return err_set(err, STINT_SYSTEM,
-                       "STINT_HOME must be an absolute "
-                       "path");
-    if (own && *own)
-        n = snprintf(dir, cap, "%s/redis", own);
-    else if (state && *state == '/')
-        n = snprintf(dir, cap, "%s/stint/redis", state);
-    else if (home && *home == '/')
-        n = snprintf(dir, cap, "%s/.local/state/stint/redis", home);
-    else
-        return err_set(err, STINT_SYSTEM,
-                       "no place for the embedded Redis: "
-                       "set HOME, STINT_HOME, or STINT_URL");
-    if (n < 0 || (size_t)n >= cap)
-        return err_set(err, STINT_SYSTEM,
-                       "the path of the embedded Redis is "
-                       "too long; set STINT_HOME to a short one");
-    return 0;
-}
-
 /* unix:// and the path, with %, ? and # as %XX. */
 static int url_write(char *url, size_t cap, const char *path)
 {
@@ -118,8 +91,9 @@ static int url_write(char *url, size_t cap, const char *path)
 static int embedded_paths(struct embedded *e, struct stint_err *err)
 {
     memset(e, 0, sizeof(*e));
-    if (embedded_dir(e->dir, sizeof(e->dir), err))
-        return -1;
+    if (home_path(e->dir, "redis", err))
+        return err_wrap(err, "without STINT_URL, the embedded Redis needs a "
+                             "directory");
     int n = snprintf(e->socket, sizeof(e->socket), "%.100s/redis.sock", e->dir);
     if (n < 0 || (size_t)n >= sizeof(e->socket) || strlen(e->dir) > 96)
         return err_set(err, STINT_SYSTEM,
@@ -131,24 +105,6 @@ static int embedded_paths(struct embedded *e, struct stint_err *err)
                        "the path of the embedded Redis is "
                        "too long; set STINT_HOME to a short one");
     return 0;
-}
-
-static int dirs_make(const char *dir, struct stint_err *err)
-{
-    char path[512];
-
-    snprintf(path, sizeof(path), "%s", dir);
-    for (char *at = path + 1;; at++) {
-        if (*at != '/' && *at)
-            continue;
-        char end = *at;
-        *at = '\0';
-        if (mkdir(path, 0700) && errno != EEXIST)
-            return err_errno(err, "cannot make %.100s", path);
-        if (!end)
-            return 0;
-        *at = end;
-    }
 }
 
 static int dir_open(const char *dir, struct stint_err *err)
@@ -588,7 +544,7 @@ int embedded_start(char *url, size_t url_cap, struct stint_err *err)
         return 0;
     if (answer == ANSWER_NOMEM)
         return err_set(err, STINT_NOMEM, "out of memory");
-    if (dirs_make(e.dir, err))
+    if (home_make(e.socket, err))
         return -1;
     int dir = dir_open(e.dir, err);
     if (dir < 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The private redis-server of a user, shared by all of his stint processes:
- * ${STINT_HOME:-$XDG_STATE_HOME/stint or ~/.local/state/stint}/redis/, 0700,
+ * the folder redis/ in the directory of home.h, 0700,
  * with redis.conf, redis.sock (0600/0700), redis.pid, redis.log and the
  * append-only file. Start-up is serialised by flock on a file `lock`. */
 #ifndef STINT_CORE_EMBEDDED_H

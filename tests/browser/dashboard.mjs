@@ -14,7 +14,7 @@ import {batches, breaker, charts, events, groups, limits, schedules, workers} fr
 import {audit, sessions} from './proxy.mjs';
 import {stopAll} from './servers.mjs';
 import {workflow} from './workflow.mjs';
-import {keys, lost, roles, theme} from './frame.mjs';
+import {keys, lost, ownToken, roles, theme} from './frame.mjs';
 import {again, editing, failures, family, labels, longSearch, redisAway, steady, tracebacks}
     from './operator.mjs';
 
@@ -25,7 +25,7 @@ const NARROW = '390-dark-keys';
 const all = [
     [WIDE, {keys, queueing, oneTask, literally, searching, thousands, schedules, batches,
         events, theme, lost, roles, onCall, fullRedis, retries, flood, emptied, oneCustomer,
-        floodByClicks}],
+        floodByClicks, ownToken}],
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
         longSearch, editing, again, family, agenda, counts, ages, deadWorker, failedChild}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The frame: keys, theme, the way of the focus, and who may do what.
+import {readFileSync} from 'node:fs';
 import {check} from './a11y.mjs';
 import {contains, equal, expect, go, ok, open, toast, unload, until, use} from './browser.mjs';
-import {broker} from './servers.mjs';
+import {broker, brokerWithLogin} from './servers.mjs';
 
 export async function keys() {
     await unload();
@@ -64,6 +65,26 @@ export async function theme() {
     await use(button);
     await page.emulateMedia({colorScheme: 'dark'});
     equal('without it the system decides', dark, await ground());
+}
+
+/* A broker without users lets in whoever has its token. */
+export async function ownToken() {
+    const {url: home} = await brokerWithLogin();
+    const token = readFileSync(`${process.env.STINT_HOME}/broker-token`, 'utf8');
+    expect(/status of 401/);
+    const page = await open(`#/login?token=${token}`, home);
+    await page.locator('h1', {hasText: 'Overview'}).waitFor();
+    equal('the printed address logs in, and loses the token', `${home}/#/`, page.url());
+    await page.reload();
+    await use(page.getByRole('button', {name: 'Log out'}));
+    await page.getByLabel('Token').fill('not it');
+    await check(page, 'login by token');
+    await use(page.getByRole('button', {name: 'Log in'}));
+    await page.getByText('is not right').waitFor();
+    await page.getByLabel('Token').fill(token);
+    await use(page.getByRole('button', {name: 'Log in'}));
+    await page.locator('h1', {hasText: 'Overview'}).waitFor();
+    ok('the form takes the token');
 }
 
 /* A broker with users: who is nobody logs in; who may only read is told so. */

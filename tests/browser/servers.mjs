@@ -20,8 +20,14 @@ export function start(program, ...args) {
     return child;
 }
 
+// A broker that lets everybody in, unless the options name users.
+export function broker(...options) {
+    const hasUsers = options.some((word) => ['--users-file', '--proxy-user-header'].includes(word));
+    return brokerWithLogin(...options, ...hasUsers ? [] : ['--no-login']);
+}
+
 // Returns {child, url} once the broker listens.
-export async function broker(...options) {
+export async function brokerWithLogin(...options) {
     const child = start(process.env.STINT, 'broker', '--listen', '127.0.0.1:0',
         '--log-level', 'error', ...options);
     for await (const url of createInterface(child.stdout)) return {child, url};

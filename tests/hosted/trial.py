@@ -87,7 +87,7 @@ class Trial(unittest.TestCase):
                            "--log-level", "warn"])
 
     def broker_start(self):
-        self._broker = self.start([STINT, "broker", "--listen", "127.0.0.1:0"]
+        self._broker = self.start([STINT, "broker", "--no-login", "--listen", "127.0.0.1:0"]
                                   ).stdout.readline().strip().rstrip("/")
 
     def broker_is_ready(self):

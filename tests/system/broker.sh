@@ -2,9 +2,18 @@
 # shellcheck shell=bash
 # What the tests of the broker share, behind lib.sh.
 
-# broker NAME [options]: in the background, on a free port; its pid to
-# $broker_pid, its address to $url.
+# broker NAME [options]: as broker_with_login, but it lets everybody in unless the
+# options name users or tokens.
 broker() {
+    case " $* " in
+    *' --users-file '* | *' --token-file '* | *' --proxy-user-header '*) broker_with_login "$@" ;;
+    *) broker_with_login "$@" --no-login ;;
+    esac
+}
+
+# broker_with_login NAME [options]: in the background, on a free port; its pid to
+# $broker_pid, its address to $url.
+broker_with_login() {
     local name=$1
     shift
     "$STINT" broker --listen 127.0.0.1:0 "$@" >"$tmp/$name.out" \

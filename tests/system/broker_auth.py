@@ -3,7 +3,10 @@
 decides is tests/unit/test_gate.c; here it is asked through the program."""
 import contextlib
 import os
+import pty
 import signal
+import subprocess
+import time
 from pathlib import Path
 
 from broker_http import (JSON, ask, check, connect, equal, json, ok, raw, ssl,
@@ -78,6 +81,46 @@ def login(url, user, password, headers=None, context=None):
 
 def cookie_of(answer):
     return answer.headers["Set-Cookie"].split(";")[0]
+
+
+def own_token(url: str, pid: str, path: str) -> None:
+    def status(headers: dict[str, str]) -> int:
+        return ask(url, "GET", "/api/v1", headers).status
+
+    token = Path(path).read_text()
+    bearer = {"Authorization": f"Bearer {token}"}
+    for method, route, _ in [*ROUTES, ("GET", "/metrics", "read")]:
+        equal(f"{method} {route} by nobody", 401, ask(url, method, route, JSON).status)
+    for route in ("/healthz", "/readyz"):
+        equal(f"{route} is open", 200, ask(url, "GET", route).status)
+    equal("the token is an admin's", "admin", ask(url, "GET", "/api/v1", bearer).json()["role"])
+    for wrong in ({}, {"token": ""}, {"token": token[:-1]}, {"user": "owner", "password": ""}):
+        equal(f"no login with {list(wrong)}", 401,
+              ask(url, "POST", "/login", JSON, json.dumps(wrong).encode()).status)
+    made = ask(url, "POST", "/login", JSON, json.dumps({"token": token}).encode())
+    cookie = {"Cookie": cookie_of(made)}
+    equal("the token begins a session", 200, status(cookie))
+    check("whose cookie does not contain it", token not in cookie["Cookie"])
+    os.unlink(path)
+    os.kill(int(pid), signal.SIGHUP)
+    end = time.monotonic() + 60
+    while status(bearer) == 200 and time.monotonic() < end:
+        time.sleep(0.05)
+    equal("a new token ends the old one and its session", (401, 401),
+          (status(bearer), status(cookie)))
+    equal("and holds", 200, status({"Authorization": f"Bearer {Path(path).read_text()}"}))
+
+
+def terminal(program: str, path: str) -> None:
+    token = Path(path).read_text()
+    ours, its = pty.openpty()
+    with subprocess.Popen([program, "broker", "--listen", "127.0.0.1:0"], stdout=its,
+                          stderr=subprocess.DEVNULL) as broker, open(ours) as screen:
+        os.close(its)
+        line = screen.readline()
+        broker.kill()
+    check("a terminal gets an address with the token that was kept",
+          line.endswith(f"/#/login?token={token}\n"), line)
 
 
 # method, path, least role
@@ -247,7 +290,7 @@ def tls(url, authority):
 def main():
     mode, url, *rest = sys.argv[1:]
     {"open": open_broker, "roles": roles, "sessions": sessions,
-     "streams": streams,
+     "streams": streams, "own_token": own_token, "terminal": terminal,
      "guessing": guessing, "reload": reload, "tls": tls}[mode](url, *rest)
 
 

@@ -60,7 +60,7 @@ unit_start() {
     line=$(sed -n 's/^ExecStart=//p' "$file.service" | to_sys |
         sed "s|^/usr/bin/stint|$STINT|; s/%i/$name/g; s/%H/host/
              s/\$STINT_BROKER_OPTIONS/--listen 127.0.0.1:0/")
-    variables=$(sed -n 's/^Environment=//p' "$file.service")
+    variables=$(sed -n 's/^Environment=//p' "$file.service" | to_sys)
     : >"$tmp/$1.log"
     # shellcheck disable=SC2046,SC2086
     env $variables $(cat "$(sed -n 's/^EnvironmentFile=-//p' "$file.service" |

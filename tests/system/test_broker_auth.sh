@@ -26,10 +26,10 @@ admin-admin-admin-admin-1 admin ops
 EOF
 chmod 600 users tokens
 for at in 0.0.0.0:0 '[::]:0'; do
-    exits "$at without users" 2 "$STINT" broker --listen "$at"
+    exits "$at without a login" 2 "$STINT" broker --no-login --listen "$at"
     contains "says why" "is not loopback" "$errout"
 done
-exits "one of two is enough" 2 "$STINT" broker --listen 127.0.0.1:0 \
+exits "one of two is enough" 2 "$STINT" broker --no-login --listen 127.0.0.1:0 \
     --listen 0.0.0.0:0
 equal "nothing was listened on" "" "$out"
 chmod 660 tokens
@@ -40,6 +40,31 @@ exits "no address" 2 "$STINT" broker --listen nowhere
 exits "an unknown key" 2 "$STINT" broker --config <(echo '{"lissten":[]}')
 contains "names it" "lissten" "$errout"
 exits "no key" 2 "$STINT" broker --tls-certificate users
+
+exits "no login, but users" 2 "$STINT" broker --no-login --users-file users
+contains "says so" "does not go with" "$errout"
+
+# ---- Without users, it makes a token -----------------------------------------
+
+token_file=$STINT_HOME/broker-token
+broker_with_login own --log-level debug
+equal "only its user can read the file" 600 "$(stat -c %a "$token_file")"
+first=$(<"$token_file")
+auth own_token "$url" "$broker_pid" "$token_file"
+logs own "$token_file" || fail "the log does not name the file: $(cat own.log)"
+equal "neither the log nor a file that takes the address has a token" "" \
+    "$(grep -F -e "$first" -e "$(<"$token_file")" own.log own.out)"
+kill_hard "$broker_pid"
+auth terminal "$STINT" "$token_file"
+chmod 644 "$token_file"
+exits "a token that others may read" 2 "$STINT" broker --listen 127.0.0.1:0
+contains "says so" "chmod 600" "$errout"
+: >"$token_file"
+chmod 600 "$token_file"
+exits "an empty token" 2 "$STINT" broker --listen 127.0.0.1:0
+exits "no place for a token" 1 env STINT_HOME="$tmp/users/below" "$STINT" broker --listen 127.0.0.1:0
+contains "says what else to do" "--token-file" "$errout"
+rm "$token_file"
 
 # ---- Nobody is asked ---------------------------------------------------------
 
@@ -52,7 +77,7 @@ kill_hard "$broker_pid"
 printf '{"users_file": "%s", "token_file": "%s", "hide": ["x"],
          "limits": {"requests_per_s": 100, "burst": 200}}' \
     "$tmp/users" "$tmp/tokens" >broker.json
-broker users --config broker.json
+broker_with_login users --config broker.json
 auth roles "$url"
 auth sessions "$url"
 # A broken file changes nothing; a good one does.

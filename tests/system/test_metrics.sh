@@ -12,7 +12,7 @@ cat >"$tmp/worker.json" <<END
  "a/b.c:d": {"exec": ["false"]}}}
 END
 worker one
-"$STINT" broker --listen 127.0.0.1:0 >"$tmp/broker.out" 2>"$tmp/broker.log" \
+"$STINT" broker --listen 127.0.0.1:0 --no-login >"$tmp/broker.out" 2>"$tmp/broker.log" \
     </dev/null &
 broker=$!
 pids+=("$broker")

@@ -21,7 +21,7 @@ END
 start_reaper
 worker one
 worker two
-"$STINT" broker --listen 127.0.0.1:0 --hide token,password \
+"$STINT" broker --listen 127.0.0.1:0 --no-login --hide token,password \
     >"$tmp/broker.out" 2>"$tmp/broker.log" </dev/null &
 broker=$!
 pids+=("$broker")

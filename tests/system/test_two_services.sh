@@ -63,7 +63,7 @@ equal "and only its own function runs" mail "$out"
 
 exits "a module without a worker queues" 0 python3 -c \
     'import gone; gone.delete.options(id="stray", start_time="+1h").delay(1)'
-stint broker --listen 127.0.0.1:0 >broker.url 2>broker.log </dev/null &
+stint broker --listen 127.0.0.1:0 --no-login >broker.url 2>broker.log </dev/null &
 pids+=($!)
 until_true 10 "a broker listens" test -s broker.url
 for changes in '{"args": [2]}' '{"start_time": "+0s"}'; do

@@ -139,8 +139,12 @@ TEST(the_table_holds)
     assert_int_equal(gate_add_host(&g, ""), -1);
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         g.auth = &nobody;
+        g.no_login = 1;
         if (ask(&g, &rows[i]) != rows[i].open_status)
             fail_msg("row %zu, open: %d", i, ask(&g, &rows[i]));
+        g.no_login = 0;
+        if (!rows[i].is_open && ask(&g, &rows[i]) == 0)
+            fail_msg("row %zu gets in although nobody may", i);
         g.auth = &somebody;
         if (ask(&g, &rows[i]) != rows[i].status)
             fail_msg("row %zu: %d", i, ask(&g, &rows[i]));

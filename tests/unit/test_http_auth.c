@@ -39,7 +39,6 @@ TEST(good_lines_are_read)
     assert_int_equal(auth_user(&a, "ann")->role, ROLE_ADMIN);
     assert_string_equal(auth_user(&a, "bob@example.org")->secret, "$y$j9T$x$y");
     assert_null(auth_user(&a, "an"));
-    assert_false(auth_is_open(&a));
     write_file("0123456789abcdefghij read\n"
                "  0123456789abcdefghik\tqueue prometheus\n",
                0400);
@@ -52,7 +51,7 @@ TEST(good_lines_are_read)
     assert_null(auth_token(&a, "0123456789abcdefghij0123456789abcdefghij"));
     assert_null(auth_token(&a, ""));
     auth_close(&a);
-    assert_true(auth_is_open(&a));
+    assert_int_equal(a.n_users + a.n_tokens, 0);
 }
 
 TEST(bad_files_are_refused_as_a_whole)

@@ -2,6 +2,8 @@
 /* stint broker: serves the dashboard, the REST interface and metrics. */
 #include "cli.h"
 
+#include <unistd.h>
+
 #include "input/empty_url.h"
 #include "output/log_print.h"
 #include "server/broker.h"
@@ -20,6 +22,8 @@ const char cmd_broker_usage[] =
     "                    Read users from lines of the form NAME:HASH:ROLE.\n"
     "  --token-file FILE\n"
     "                    Read tokens from lines of the form TOKEN ROLE.\n"
+    "  --no-login        Let everybody who reaches the broker do everything.\n"
+    "                    It then listens only on loopback addresses.\n"
     "  --tls-certificate FILE\n"
     "                    Serve TLS with this certificate and its chain, in\n"
     "                    PEM.\n"
@@ -49,15 +53,17 @@ const char cmd_broker_usage[] =
     "                    info.\n"
     "\n"
     "To give an option several values, repeat it or use commas. Without\n"
-    "users and tokens, everybody who reaches the broker may do everything,\n"
-    "so it then listens only on loopback addresses.\n"
+    "users and tokens, the broker makes a token, and keeps it in the file\n"
+    "~/.local/state/stint/broker-token. At a terminal, the address that it\n"
+    "prints logs you in.\n"
     "\n"
     "At SIGHUP, it reads the users and tokens again. At SIGTERM or SIGINT,\n"
     "it finishes its answers for up to 5 s, and ends.\n";
 
-static void address_print(const char *url)
+/* A pipe or a file may be a log, which must not get the token. */
+static void address_print(const char *url, const char *login)
 {
-    printf("%s\n", url);
+    printf("%s%s\n", url, isatty(STDOUT_FILENO) ? login : "");
     fflush(stdout);
 }
 
@@ -99,6 +105,7 @@ int cmd_broker_run(const struct command *c, int argc, char **argv)
         {"config", OPTION_TEXT, &o.config_path},
         {"users-file", OPTION_TEXT, &o.users_path},
         {"token-file", OPTION_TEXT, &o.tokens_path},
+        {"no-login", OPTION_FLAG, &o.no_login},
         {"tls-certificate", OPTION_TEXT, &o.certificate_path},
         {"tls-key", OPTION_TEXT, &o.key_path},
         {"allow-host", OPTION_WORDS, &given[HOSTS]},

@@ -808,7 +808,7 @@ class Workers(Table, WithWorker):
             self.port = reserve_port()
             broker = subprocess.Popen(
                 [PROGRAM, "broker", "--url", self.server.url, "--listen",
-                 "127.0.0.1:%d" % self.port, "--hide", "args"],
+                 "127.0.0.1:%d" % self.port, "--hide", "args", "--no-login"],
                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             self.addCleanup(broker.wait)
             self.addCleanup(broker.terminate)
