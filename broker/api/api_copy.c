@@ -118,7 +118,8 @@ static bool copy_is_allowed(struct http_call *c, const struct stint_status *t)
 {
     if (call_role(c) == ROLE_ADMIN || only_timing_changes(call_body(c)))
         return true;
-    json_t *shown = api_status(c, t, 0), *all = original_read(t);
+    json_t *shown = api_status(t, 0), *all = original_read(t);
+    call_hide(c, shown);
     bool sees_all = json_equal(json_object_get(shown, "args"),
                                json_object_get(all, "args")) &&
                     json_equal(json_object_get(shown, "vars"),

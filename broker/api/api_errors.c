@@ -5,15 +5,9 @@
 #include "api_json.h"
 #include "task/public_json.h"
 
-struct rows {
-    json_t *array;
-    bool hides_error;
-};
-
-static int row_add(const struct stint_failure *f, void *arg)
+static int row_add(const struct stint_failure *f, void *rows)
 {
-    struct rows *r = arg;
-    json_add(r->array, failure_json(f, r->hides_error));
+    json_add(rows, failure_json(f));
     return 0;
 }
 
@@ -39,17 +33,17 @@ int api_errors(stint *s, struct http_call *c, struct stint_err *err)
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     if (!api_filter_query(c, &o))
         return 0;
-    struct rows r = {json_new_array(), call_hides(c, "error")};
+    json_t *rows = json_new_array();
     json_t *missing = NULL;
     int complete = 0;
     o.scan = SCAN_MAX;
-    if (stint_failures(s, &o, row_add, &r, &complete, err) &&
-        api_spare(&missing, !o.group && json_array_size(r.array) > 0, err)) {
-        json_decref(r.array);
+    if (stint_failures(s, &o, row_add, rows, &complete, err) &&
+        api_spare(&missing, !o.group && json_array_size(rows) > 0, err)) {
+        json_decref(rows);
         return -1;
     }
     json_t *answer = json_new_object();
-    json_put(answer, "errors", r.array);
+    json_put(answer, "errors", rows);
     json_put(answer, "complete", json_boolean(complete));
     if (missing)
         json_put(answer, "missing", missing);

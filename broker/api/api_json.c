@@ -13,34 +13,18 @@ enum {
     LIST_BYTES_MAX = 4096 /* of args, and of vars, in a list */
 };
 
-static bool field_hides(const void *call, const char *name)
-{
-    return call_hides(call, name);
-}
-
-json_t *api_status(const struct http_call *c, const struct stint_status *t,
-                   unsigned flags)
+json_t *api_status(const struct stint_status *t, unsigned flags)
 {
     const struct task_json how = {.flags = flags,
                                   .payload_max =
                                       flags & API_IN_LIST ? LIST_BYTES_MAX : 0,
-                                  .depth_max = DEPTH_MAX,
-                                  .hides = field_hides,
-                                  .arg = c};
+                                  .depth_max = DEPTH_MAX};
     return task_json(t, &how);
 }
 
-json_t *api_step(const struct http_call *c, const struct stint_step *step)
+json_t *api_step(const struct stint_step *step)
 {
-    const struct task_json how = {
-        .depth_max = DEPTH_MAX, .hides = field_hides, .arg = c};
-    return step_json(step, &how);
-}
-
-json_t *api_output(const struct http_call *c, const char *name,
-                   const char *text)
-{
-    return json_of_text(text && call_hides(c, name) ? JSON_HIDDEN : text);
+    return step_json(step, &(struct task_json){.depth_max = DEPTH_MAX});
 }
 
 void api_time_warning_put(json_t *answer, const json_t *given)

@@ -6,17 +6,13 @@
 #include "http/call.h"
 #include "text/json_build.h"
 
-/* A task, without what the broker is told to hide. flags: STINT_WITH_OUTPUT,
+/* A task. flags: STINT_WITH_OUTPUT,
  * STINT_WITH_RUNS; API_IN_LIST: with the error, and without args and vars of more
  * than 4 KiB each, which "cut" names. */
 enum { API_IN_LIST = 1 << 16 };
-json_t *api_status(const struct http_call *c, const struct stint_status *t,
-                   unsigned flags);
+json_t *api_status(const struct stint_status *t, unsigned flags);
 /* The same for a step of a workflow. */
-json_t *api_step(const struct http_call *c, const struct stint_step *step);
-/* Text of the task's field `name`, unless that is to be hidden. */
-json_t *api_output(const struct http_call *c, const char *name,
-                   const char *text);
+json_t *api_step(const struct stint_step *step);
 /* Adds a warning to the answer if a time among the members of `given` is a
  * number that is hardly meant as seconds since the epoch. */
 void api_time_warning_put(json_t *answer, const json_t *given);

@@ -7,22 +7,15 @@
 #include "api_filter.h"
 #include "api_json.h"
 
-struct page {
-    const struct http_call *c;
-    json_t *tasks;
-};
-
-static int task_add(const struct stint_status *t, void *arg)
+static int task_add(const struct stint_status *t, void *tasks)
 {
-    struct page *p = arg;
-    json_add(p->tasks, api_status(p->c, t, API_IN_LIST));
+    json_add(tasks, api_status(t, API_IN_LIST));
     return 0;
 }
 
 int api_list(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
-    struct page p = {c, NULL};
     int64_t limit;
     char *cursor = NULL;
     uint64_t scanned = 0;
@@ -32,15 +25,15 @@ int api_list(stint *s, struct http_call *c, struct stint_err *err)
         return 0;
     o.limit = (size_t)limit;
     o.cursor = call_query(c, "cursor");
-    p.tasks = json_new_array();
-    if (stint_search(s, &o, task_add, &p, &cursor, &scanned, err) &&
+    json_t *tasks = json_new_array();
+    if (stint_search(s, &o, task_add, tasks, &cursor, &scanned, err) &&
         api_spare(&missing, !o.group && scanned > 0, err)) {
         free(cursor);
-        json_decref(p.tasks);
+        json_decref(tasks);
         return -1;
     }
     json_t *answer = json_new_object();
-    json_put(answer, "tasks", p.tasks);
+    json_put(answer, "tasks", tasks);
     json_put(answer, "cursor", json_of_text(cursor));
     json_put(answer, "scanned", json_of_number((int64_t)scanned));
     if (missing)

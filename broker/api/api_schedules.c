@@ -13,7 +13,6 @@
 /* ---- Listing -------------------------------------------------------------- */
 
 struct rows {
-    const struct http_call *c;
     json_t *array;
     size_t limit;
     bool has_more;
@@ -25,7 +24,7 @@ static int row_add(const struct stint_schedule *one, void *arg)
     r->has_more = json_array_size(r->array) == r->limit;
     if (!r->has_more)
         json_add(r->array,
-                 schedule_json(api_status(r->c, one->task, API_IN_LIST), one));
+                 schedule_json(api_status(one->task, API_IN_LIST), one));
     return r->has_more;
 }
 
@@ -37,7 +36,7 @@ int api_schedules(stint *s, struct http_call *c, struct stint_err *err)
     if (!query_flag(c, "trouble", &only_trouble) ||
         !query_limit(c, API_SCHEDULES_MAX, STINT_FEW_MAX, &limit))
         return 0;
-    struct rows r = {c, json_new_array(), (size_t)limit, false};
+    struct rows r = {json_new_array(), (size_t)limit, false};
     unsigned flags = (only_trouble ? STINT_ONLY_TROUBLE : 0) |
                      (limit <= STINT_FEW_MAX ? STINT_FEW_SCHEDULES : 0);
     json_t *missing = NULL;

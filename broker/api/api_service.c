@@ -2,11 +2,13 @@
 /* The overview, Redis's memory, doctor, fsck, the quarantine and the OpenAPI
  * description. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api.h"
 #include "api_groups.h"
 #include "api_json.h"
+#include "err.h"
 #include "http/assets.h"
 #include "task/public_json.h"
 #include "time/clock.h"
@@ -17,7 +19,7 @@ enum { FAULTS_TOLD_MAX = 1000 };
 
 int api_openapi(stint *s, struct http_call *c, struct stint_err *err)
 {
-    (void)s, (void)err;
+    (void)s;
     const struct asset *a = &openapi[0];
     if (*call_base_path(c) == '\0') {
         call_bytes(c, 200, a->type, (const char *)a->bytes, a->len);
@@ -26,7 +28,13 @@ int api_openapi(stint *s, struct http_call *c, struct stint_err *err)
     json_t *doc = json_loadb((const char *)a->bytes, a->len, 0, NULL);
     json_object_set_new(doc, "servers",
                         json_pack("[{s:s}]", "url", call_base_path(c)));
-    call_json(c, 200, doc);
+    /* call_json would take the fields that it describes for values to hide. */
+    char *text = json_dumps(doc, JSON_COMPACT);
+    json_decref(doc);
+    if (text == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    call_bytes(c, 200, a->type, text, strlen(text));
+    free(text);
     return 0;
 }
 

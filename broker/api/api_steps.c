@@ -7,7 +7,6 @@
 #include "bounds.h"
 
 struct answer {
-    const struct http_call *call;
     json_t *steps;
     /* the size of their results, which grow when they are decrypted */
     size_t bytes;
@@ -20,13 +19,13 @@ static int step_add(const struct stint_step *step, void *arg)
     a->bytes += step->result ? strlen(step->result) : 0;
     if (step->result && a->bytes > JOURNAL_BYTES_MAX)
         shown.result = "\"(the results are too large to be shown)\"";
-    json_add(a->steps, api_step(a->call, &shown));
+    json_add(a->steps, api_step(&shown));
     return 0;
 }
 
 int api_task_steps(stint *s, struct http_call *c, struct stint_err *err)
 {
-    struct answer a = {.call = c, .steps = json_new_array()};
+    struct answer a = {.steps = json_new_array()};
     int rc = stint_task_steps(s, call_query(c, "group_name"),
                               call_segment(c, "id"), step_add, &a, err);
     return api_answer_list(c, rc, "steps", a.steps);

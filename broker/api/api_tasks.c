@@ -6,6 +6,7 @@
 
 #include "api.h"
 #include "api_json.h"
+#include "diagnose/why.h"
 #include "task/changes.h"
 #include "task/public_json.h"
 #include "time/clock.h"
@@ -19,7 +20,7 @@ static int task_answer(stint *s, struct http_call *c, unsigned flags,
         s, call_query(c, "group_name"), call_segment(c, "id"), flags, err);
     if (!t)
         return -1;
-    call_json(c, 200, api_status(c, t, flags));
+    call_json(c, 200, api_status(t, flags));
     stint_status_free(t);
     return 0;
 }
@@ -75,7 +76,7 @@ int api_task_wait(stint *s, struct http_call *c, struct stint_err *err)
         before->status = "GONE";
         before->reason = "the task was deleted during the wait";
         before->worker = "";
-        call_json(c, 200, api_status(c, before, flags));
+        call_json(c, 200, api_status(before, flags));
         rc = 0;
     }
     stint_status_free(before);
@@ -86,7 +87,9 @@ int api_task_why(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_why why;
     const char *id = call_segment(c, "id");
-    if (stint_why(s, call_query(c, "group_name"), id, &why, err))
+    if (stint_private_why(s, call_query(c, "group_name"), id,
+                          call_hides(c, "error") ? JSON_HIDDEN : NULL, &why,
+                          err))
         return -1;
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(id));

@@ -109,8 +109,7 @@ static bool is_end_of_run(const json_t *o)
 /* Adds the run's error to its events. Returns false if the run has no events.
  * Later events, such as a requeue, have the same fence, but do not tell how the
  * run ended. */
-static bool run_is_noted(const struct http_call *c, struct timeline *t,
-                         const struct stint_run_status *r)
+static bool run_is_noted(struct timeline *t, const struct stint_run_status *r)
 {
     bool found = false;
     for (size_t i = 0; i < t->n; i++) {
@@ -121,7 +120,7 @@ static bool run_is_noted(const struct http_call *c, struct timeline *t,
         found |=
             is_end_of_run(t->at[i].o) || (status && !strcmp(status, "RUNNING"));
         if (r->error && is_end_of_run(t->at[i].o))
-            json_put(t->at[i].o, "text", api_output(c, "error", r->error));
+            json_put(t->at[i].o, "text", json_of_text(r->error));
     }
     return found;
 }
@@ -139,10 +138,9 @@ static void moment_add(struct timeline *t, int64_t at_ms, json_t *o)
 }
 
 /* A failure without a run has no fence, so its event is found by its time. */
-static void failure_note(const struct http_call *c, struct timeline *t,
-                         const struct stint_run_status *r)
+static void failure_note(struct timeline *t, const struct stint_run_status *r)
 {
-    json_t *text = api_output(c, "error", r->error ? r->error : "");
+    json_t *text = json_of_text(r->error ? r->error : "");
     for (struct moment *m = t->at; m < t->at + t->n; m++) {
         const char *status = json_string_value(json_object_get(m->o, "status"));
         if (!m->is_noted && status && !strcmp(status, r->status) &&
@@ -159,23 +157,22 @@ static void failure_note(const struct http_call *c, struct timeline *t,
     moment_add(t, r->stop_time_ms, end);
 }
 
-static void runs_note(const struct http_call *c,
-                      const struct stint_status *task, struct timeline *t)
+static void runs_note(const struct stint_status *task, struct timeline *t)
 {
     for (size_t i = task->n_runs; i-- > 0;) {
         const struct stint_run_status *r = &task->runs[i];
         if (!r->start_time_ms && !r->worker[0]) {
-            failure_note(c, t, r);
+            failure_note(t, r);
             continue;
         }
-        if (run_is_noted(c, t, r))
+        if (run_is_noted(t, r))
             continue;
         moment_add(t, r->start_time_ms,
                    moment_json(r->start_time_ms, "start", "RUNNING", r->worker,
                                run_fence(r)));
         json_t *end = moment_json(r->stop_time_ms, "report", r->status,
                                   r->worker, run_fence(r));
-        json_put(end, "text", api_output(c, "error", r->error ? r->error : ""));
+        json_put(end, "text", json_of_text(r->error ? r->error : ""));
         moment_add(t, r->stop_time_ms, end);
     }
 }
@@ -216,7 +213,7 @@ int api_task_timeline(stint *s, struct http_call *c, struct stint_err *err)
     if (!t)
         *err = (struct stint_err){STINT_NOMEM, "out of memory"};
     if (!rc) {
-        runs_note(c, task, t);
+        runs_note(task, t);
         call_json(c, 200, timeline_json(t));
     }
     for (size_t i = 0; t && i < t->n; i++)

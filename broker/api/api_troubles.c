@@ -4,27 +4,21 @@
 #include "api_json.h"
 #include "task/public_json.h"
 
-struct rows {
-    json_t *array;
-    bool hides_error;
-};
-
-static int row_add(const struct stint_trouble *t, void *arg)
+static int row_add(const struct stint_trouble *t, void *rows)
 {
-    struct rows *r = arg;
-    json_add(r->array, trouble_json(t, r->hides_error));
+    json_add(rows, trouble_json(t));
     return 0;
 }
 
 int api_troubles(stint *s, struct http_call *c, struct stint_err *err)
 {
-    struct rows r = {json_new_array(), call_hides(c, "error")};
-    if (stint_troubles(s, NULL, row_add, &r, err)) {
-        json_decref(r.array);
+    json_t *rows = json_new_array();
+    if (stint_troubles(s, NULL, row_add, rows, err)) {
+        json_decref(rows);
         return -1;
     }
     json_t *answer = json_new_object();
-    json_put(answer, "troubles", r.array);
+    json_put(answer, "troubles", rows);
     call_json(c, 200, answer);
     return 0;
 }

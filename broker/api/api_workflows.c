@@ -26,7 +26,6 @@ static const char *const searches[] = {"FAILED,TIMEOUT,STOPPED,EXPIRED",
                                        "QUEUED,ASSIGNED,RUNNING", "COMPLETED"};
 
 struct found {
-    const struct http_call *call;
     /* Only workflows of this function and state are listed. NULL means all. */
     const char *function, *state;
     json_t *counts; /* a row for each function, by its name */
@@ -81,7 +80,7 @@ static int workflow_add(const struct stint_status *t, void *arg)
         return 0;
     json_t *o = json_new_object();
     json_put(o, "state", json_of_text(state_names[state]));
-    json_put(o, "task", api_status(f->call, t, API_IN_LIST));
+    json_put(o, "task", api_status(t, API_IN_LIST));
     json_put(o, "step", json_null());
     json_put(o, "steps", json_null());
     json_add(f->listed[state], o);
@@ -113,7 +112,6 @@ static int workflows_find(stint *s, const char *group, struct found *f,
 /* ---- The step at which a workflow stands ----------------------------------- */
 
 struct standing {
-    const struct http_call *call;
     bool has_failed; /* the workflow */
     json_t *step;    /* owned */
     bool holds_up;   /* that step */
@@ -135,17 +133,16 @@ static int step_see(const struct stint_step *step, void *arg)
     brief.result = NULL;
     brief.n_children = 0;
     json_decref(at->step);
-    at->step = api_step(at->call, &brief);
+    at->step = api_step(&brief);
     at->holds_up = holds_up;
     return 0;
 }
 
 /* A workflow whose journal cannot be read is listed without its step. */
-static void step_put(stint *s, const struct http_call *c, json_t *workflow,
-                     enum state state)
+static void step_put(stint *s, json_t *workflow, enum state state)
 {
     const json_t *task = json_object_get(workflow, "task");
-    struct standing at = {.call = c, .has_failed = state == FAILED};
+    struct standing at = {.has_failed = state == FAILED};
     if (!stint_task_steps(
             s, json_string_value(json_object_get(task, "group_name")),
             json_string_value(json_object_get(task, "id")), step_see, &at,
@@ -171,7 +168,7 @@ static json_t *answer_make(stint *s, struct found *f)
     for (enum state state = 0; state < STATES; state++) {
         json_array_foreach (f->listed[state], i, one) {
             if (clock_mono_ms() < end_ms)
-                step_put(s, f->call, one, state);
+                step_put(s, one, state);
             json_add(workflows, json_incref(one));
         }
     }
@@ -193,7 +190,7 @@ static const char *query_text(const struct http_call *c, const char *name)
 
 int api_workflows(stint *s, struct http_call *c, struct stint_err *err)
 {
-    struct found f = {c, query_text(c, "function"), query_text(c, "state"),
+    struct found f = {query_text(c, "function"), query_text(c, "state"),
                       .is_cut = false};
     bool is_known = !f.state;
     for (int i = 0; i < STATES && !is_known; i++)

@@ -5,5 +5,6 @@ target_sources(stinthttp PRIVATE
   conn.c
   gzip.c
   head.c
+  hide.c
   https.c
   target.c)

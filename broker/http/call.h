@@ -77,6 +77,9 @@ const char *call_base_path(const struct http_call *c); /* "/stint", or "" */
 struct trends *call_trends(const struct http_call *c);
 /* Returns whether --hide names this field. */
 bool call_hides(const struct http_call *c, const char *field);
+/* Hides what --hide names: see hide.h. call_json does so by itself. In a handler
+ * it may wait for Redis. */
+void call_hide(const struct http_call *c, json_t *answer);
 
 /* ---- The answer ----------------------------------------------------------- */
 

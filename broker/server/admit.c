@@ -117,3 +117,15 @@ void admit_gate(struct http_call *c, int is_open)
                                        "the broker's log names")
                            : NULL);
 }
+
+void admit_filters(struct http_call *c)
+{
+    const char *name;
+    for (size_t i = 0; (name = call_query_name(c, i)) != NULL; i++)
+        if (c->role != ROLE_ADMIN &&
+            hide_is_searched_by(&c->server->hide, name))
+            call_problem(c, 403, "forbidden",
+                         "the broker hides values: only the role admin may "
+                         "search in them",
+                         json_pack("{ss}", name, "needs the role admin"));
+}

@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/resource.h>
 
 #include "err.h"
@@ -289,10 +288,7 @@ static int server_hooks(struct server *s, struct stint_err *err)
 {
     if (s->config.webhooks == NULL)
         return 0;
-    int hides_error = 0;
-    for (size_t i = 0; i < s->config.hide.n; i++)
-        hides_error |= strcasecmp(s->config.hide.at[i], "error") == 0;
-    s->hooks = webhooks_new(s->config.webhooks, hides_error, s->o->log,
+    s->hooks = webhooks_new(s->config.webhooks, &s->hide, s->o->log,
                             s->o->log_arg, err);
     return s->hooks != NULL ? 0 : -1;
 }
@@ -322,8 +318,10 @@ static int server_open(struct server *s, struct stint_err *err)
     s->base = event_base_new();
     if (s->base == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    if (broker_config_read(&s->config, s->o, err) < 0 ||
-        server_hooks(s, err) < 0 ||
+    if (broker_config_read(&s->config, s->o, err) < 0)
+        return -1;
+    s->hide = (struct hide){s->config.hide.at, s->config.hide.n};
+    if (server_hooks(s, err) < 0 ||
         access_open(&s->access, &s->config, s->base, err) < 0 ||
         server_signals(s, err) < 0 || server_http(s, err) < 0)
         return -1;

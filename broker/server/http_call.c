@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "err.h"
 #include "http/answer.h"
@@ -269,11 +268,12 @@ const char *call_base_path(const struct http_call *c)
 
 bool call_hides(const struct http_call *c, const char *field)
 {
-    const struct config_words *hide = &c->server->config.hide;
-    for (size_t i = 0; i < hide->n; i++)
-        if (strcasecmp(hide->at[i], field) == 0)
-            return true;
-    return false;
+    return hide_names(&c->server->hide, field);
+}
+
+void call_hide(const struct http_call *c, json_t *answer)
+{
+    hide_json(&c->server->hide, answer, NULL, NULL);
 }
 
 /* ---- The answer ---------------------------------------------------------- */
@@ -297,6 +297,7 @@ void call_bytes(struct http_call *c, int status, const char *type,
 static void call_json_as(struct http_call *c, int status, const char *type,
                          json_t *answer)
 {
+    call_hide(c, answer);
     char *text = answer != NULL ? json_write(answer, JSON_COMPACT) : NULL;
     if (text == NULL)
         call_begins(c, 500, "");

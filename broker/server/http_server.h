@@ -15,6 +15,7 @@
 #include "broker.h"
 #include "http/call.h"
 #include "http/conn.h"
+#include "http/hide.h"
 #include "metrics/trends.h"
 #include "service_manager.h"
 #include "shared_answers.h"
@@ -29,6 +30,7 @@ struct server {
     struct log_limit log_limit;
     struct manager manager;
     struct broker_config config;
+    struct hide hide; /* borrows from config */
     struct access access;
     struct event_base *base;
     struct evhttp *http;

@@ -454,7 +454,7 @@ void server_on_request(struct evhttp_request *req, void *arg)
     static void (*const checks[])(struct http_call *c) = {
         admit_client,      cors_check,    admit_rate,     request_target,
         request_query,     request_route, request_limits, request_body,
-        request_arguments, request_start};
+        request_arguments, admit_filters, request_start};
     struct server *s = arg;
     struct conn *conn = conn_of(&s->conns, req);
     const char *detail = "";

@@ -103,7 +103,8 @@ static void error_hash(struct look *l, const struct stint_failure *f,
 static void error_send(struct look *l, const struct stint_failure *f,
                        const char *hash)
 {
-    json_t *body = failure_json(f, l->c->hides_error);
+    json_t *body = failure_json(f);
+    hide_json(l->c->hide, body, NULL, NULL);
     json_object_del(body, "hours");
     json_object_del(body, "days");
     const char *line = json_string_value(json_object_get(body, "error"));

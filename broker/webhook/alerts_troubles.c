@@ -124,7 +124,8 @@ static void alert_fire(const struct trouble_alerts *a, const char *key,
     if (json_dumpb(a->firing, NULL, 0, JSON_COMPACT) + KEY_CAP + 40 >
         FIRING_BYTES_MAX)
         return;
-    json_t *body = trouble_json(t, a->c->hides_error);
+    json_t *body = trouble_json(t);
+    hide_json(a->c->hide, body, NULL, NULL);
     const char *error = json_string_value(json_object_get(body, "error"));
     /* A chat shows only the text. */
     snprintf(text, sizeof(text), "%s%s%s", t->text, error ? ": " : "",

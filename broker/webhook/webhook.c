@@ -252,7 +252,7 @@ static void hook_on_timer(evutil_socket_t fd, short what, void *arg)
     h->w->n_calls++;
 }
 
-struct webhooks *webhooks_new(const json_t *array, int hides_error,
+struct webhooks *webhooks_new(const json_t *array, const struct hide *hide,
                               stint_log_fn log, void *log_arg,
                               struct stint_err *err)
 {
@@ -280,7 +280,7 @@ struct webhooks *webhooks_new(const json_t *array, int hides_error,
         h->w = w;
         if (webhook_config_read(&h->c, json_array_get(array, w->n), w->n, err))
             continue; /* The hook is closed with the others. */
-        h->c.hides_error = hides_error;
+        h->c.hide = hide;
         h->counts = json_new_object();
         h->away = (struct away){.net = &w->net,
                                 .c = &h->c,

@@ -18,12 +18,12 @@
 #include <stint/stint.h>
 
 struct event_base;
+struct hide;
 struct webhooks;
 
 /* `array`: of the configuration, see webhook_config.h; read, not kept. NULL:
- * err, INVALID says which hook and what. hides_error: bodies leave out the
- * text of errors. log may be NULL. */
-struct webhooks *webhooks_new(const json_t *array, int hides_error,
+ * err, INVALID says which hook and what. `hide` is borrowed. log may be NULL. */
+struct webhooks *webhooks_new(const json_t *array, const struct hide *hide,
                               stint_log_fn log, void *log_arg,
                               struct stint_err *err);
 /* Borrows both until webhooks_stop, which must be called before

@@ -17,6 +17,8 @@
 #include <jansson.h>
 #include <stint/stint.h>
 
+#include "http/hide.h"
+
 #define WEBHOOKS_MAX       32
 #define WEBHOOK_NAMES_MAX  256  /* the most names in one list */
 #define WEBHOOK_SECRET_MAX 1024 /* bytes */
@@ -63,7 +65,7 @@ struct webhook_config {
     double timeout_s;                      /* of one try */
     int has_alerts; /* It posts alerts instead of the ends of tasks. */
     struct alert_config alerts;
-    int hides_error; /* --hide names "error". */
+    const struct hide *hide; /* borrowed */
 };
 
 /* Reads one hook of the configuration. Call webhook_config_close even after an

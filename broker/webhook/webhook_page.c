@@ -84,8 +84,7 @@ static struct stint_status *task_read(const json_t *o, stint *s,
 
 /* Adds fields of the task, if its status is still that of the event, if it has
  * opened a breaker, or if it is a schedule whose run has failed. */
-static int body_complete(json_t *o, stint *s, int hides_error,
-                         struct stint_err *err)
+static int body_complete(json_t *o, stint *s, struct stint_err *err)
 {
     struct stint_err why = {0};
     struct stint_status *t = task_read(o, s, &why);
@@ -108,8 +107,7 @@ static int body_complete(json_t *o, stint *s, int hides_error,
         if (t->traceparent != NULL)
             json_object_set_new(o, "traceparent", json_string(t->traceparent));
         if (error != NULL)
-            json_object_set_new(o, "error",
-                                json_string(hides_error ? JSON_HIDDEN : error));
+            json_object_set_new(o, "error", json_string(error));
     }
     stint_status_free(t);
     return 0;
@@ -118,8 +116,9 @@ static int body_complete(json_t *o, stint *s, int hides_error,
 static int bodies_write(struct found *f, stint *s, struct stint_err *err)
 {
     for (size_t i = 0; i < f->page->n; i++) {
-        if (body_complete(f->bodies[i], s, f->c->hides_error, err))
+        if (body_complete(f->bodies[i], s, err))
             return -1;
+        hide_json(f->c->hide, f->bodies[i], NULL, NULL);
         f->page->items[i].body = json_write(f->bodies[i], JSON_COMPACT);
         f->failed |= f->page->items[i].body == NULL;
     }

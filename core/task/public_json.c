@@ -22,57 +22,14 @@ static int text_depth(const char *json)
     return most;
 }
 
-/* Whoever may not see the arguments of a task may not see its context. */
-static bool is_hidden(const struct task_json *how, const char *name)
-{
-    if (!how->hides)
-        return false;
-    if (strcmp(name, "context") == 0 &&
-        (how->hides(how->arg, "args") || how->hides(how->arg, "vars")))
-        return true;
-    return how->hides(how->arg, name);
-}
-
-static void members_hide(const struct task_json *how, json_t *v)
-{
-    const char *key;
-    json_t *child;
-    size_t i;
-    void *next;
-    if (json_is_array(v)) {
-        json_array_foreach (v, i, child)
-            members_hide(how, child);
-        return;
-    }
-    json_object_foreach_safe (v, next, key, child) {
-        if (is_hidden(how, key))
-            json_put(v, key, json_of_text(JSON_HIDDEN));
-        else
-            members_hide(how, child);
-    }
-}
-
 /* Adds a field whose value is JSON text. */
 static void value_put(const struct task_json *how, json_t *o, const char *name,
                       const char *json)
 {
-    json_t *v;
-    if (json && is_hidden(how, name))
-        v = json_of_text(JSON_HIDDEN);
-    else if (json && how->depth_max && text_depth(json) > how->depth_max)
-        v = json_of_text("(nested too deeply to be shown)");
-    else
-        v = json_of_value(json);
-    if (how->hides)
-        members_hide(how, v);
-    json_put(o, name, v);
-}
-
-static void text_put(const struct task_json *how, json_t *o, const char *name,
-                     const char *text)
-{
+    bool is_deep = json && how->depth_max && text_depth(json) > how->depth_max;
     json_put(o, name,
-             json_of_text(text && is_hidden(how, name) ? JSON_HIDDEN : text));
+             is_deep ? json_of_text("(nested too deeply to be shown)")
+                     : json_of_value(json));
 }
 
 /* ---- A signal ------------------------------------------------------------ */
@@ -115,8 +72,8 @@ json_t *step_json(const struct stint_step *t, const struct task_json *how)
     json_put(o, "until", json_of_time(t->until_ms));
     json_put(o, "timed_out", json_boolean(t->timed_out));
     value_put(how, o, "result", t->result);
-    text_put(how, o, "error", t->error);
-    text_put(how, o, "error_class", t->error_class);
+    json_put(o, "error", json_of_text(t->error));
+    json_put(o, "error_class", json_of_text(t->error_class));
     json_put(o, "locked", json_of_text(t->locked));
     json_put(o, "children", children);
     return o;
@@ -141,8 +98,8 @@ static json_t *run_json(const struct stint_run_status *t,
     json_put(o, "start_time", json_of_time(t->start_time_ms));
     json_put(o, "stop_time", json_of_time(t->stop_time_ms));
     value_put(how, o, "result", t->result);
-    text_put(how, o, "output", t->output);
-    text_put(how, o, "error", t->error);
+    json_put(o, "output", json_of_text(t->output));
+    json_put(o, "error", json_of_text(t->error));
     value_put(how, o, "evidence", t->evidence);
     /* end generated: run */
     return o;
@@ -215,13 +172,13 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     progress_put(o, t);
     if (how->flags & STINT_WITH_OUTPUT) {
         value_put(how, o, "result", t->result);
-        text_put(how, o, "output", t->output);
-        text_put(how, o, "error_class", t->error_class);
+        json_put(o, "output", json_of_text(t->output));
+        json_put(o, "error_class", json_of_text(t->error_class));
         if (t->state)
             value_put(how, o, "state", t->state);
     }
     if (how->flags & (STINT_WITH_OUTPUT | TASK_JSON_ERROR))
-        text_put(how, o, "error", t->error);
+        json_put(o, "error", json_of_text(t->error));
     if (how->flags & STINT_WITH_OUTPUT && t->unread_signals)
         value_put(how, o, "unread_signals", t->unread_signals);
     if (how->flags & STINT_WITH_RUNS) {
@@ -292,12 +249,12 @@ static json_t *series_json(const int64_t *counts, size_t n)
     return a;
 }
 
-json_t *failure_json(const struct stint_failure *f, bool hides_error)
+json_t *failure_json(const struct stint_failure *f)
 {
     json_t *o = json_new_object();
     json_put(o, "function", json_of_text(f->function));
     json_put(o, "error_digest", json_of_text(f->error_digest));
-    json_put(o, "error", json_of_text(hides_error ? JSON_HIDDEN : f->error));
+    json_put(o, "error", json_of_text(f->error));
     json_put(o, "locked", json_boolean(f->locked));
     json_put(o, "count", json_of_number(f->count));
     json_put(o, "runs", json_of_number(f->runs));
@@ -429,7 +386,7 @@ json_t *finding_json(const struct stint_finding *f)
     return o;
 }
 
-json_t *trouble_json(const struct stint_trouble *t, bool hides_error)
+json_t *trouble_json(const struct stint_trouble *t)
 {
     json_t *o = json_new_object();
     json_put(o, "code", json_of_text(t->code));
@@ -440,8 +397,7 @@ json_t *trouble_json(const struct stint_trouble *t, bool hides_error)
     json_put(o, "name", json_of_text(t->name));
     json_put(o, "text", json_of_text(t->text));
     json_put(o, "remedy", json_of_text(t->remedy));
-    json_put(o, "error",
-             json_of_text(t->error && hides_error ? JSON_HIDDEN : t->error));
+    json_put(o, "error", json_of_text(t->error));
     if (t->cause)
         json_put(o, "cause", json_of_text(t->cause));
     return o;

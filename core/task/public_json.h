@@ -16,17 +16,12 @@ enum { TASK_JSON_ERROR = 1 << 16 };
 
 #define JSON_HIDDEN "(hidden)" /* in the place of a value */
 
-/* How much of a task is shown. With 0 and NULL, there is no limit and nothing
- * is hidden. */
+/* How much of a task is shown. With 0, there is no limit. */
 struct task_json {
     unsigned flags;
     /* Args and vars of more bytes are left out, and "cut" names them. */
     size_t payload_max;
     int depth_max; /* Values with more levels are not shown. */
-    /* Returns whether to hide fields of this name: args, vars, result, output,
-     * error, evidence, and the members of their values at any depth. */
-    bool (*hides)(const void *arg, const char *name);
-    const void *arg;
 };
 json_t *task_json(const struct stint_status *t, const struct task_json *how);
 json_t *step_json(const struct stint_step *t, const struct task_json *how);
@@ -42,7 +37,7 @@ json_t *breakers_json(int64_t failures, double window_s, json_t *functions);
 json_t *event_json(const struct stint_event *e);
 json_t *batch_json(const struct stint_batch *b);
 json_t *batch_deleted_json(const char *name);
-json_t *failure_json(const struct stint_failure *f, bool hides_error);
+json_t *failure_json(const struct stint_failure *f);
 json_t *counts_json(const struct stint_counts *c);
 /* Adds what is known of the runs of a schedule to `o`, the JSON of its task, and
  * returns `o`. */
@@ -57,7 +52,7 @@ json_t *release_json(const struct stint_release *r);
 json_t *limit_json(const struct stint_limit *t);
 /* These return a finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);
-json_t *trouble_json(const struct stint_trouble *t, bool hides_error);
+json_t *trouble_json(const struct stint_trouble *t);
 const char *finding_word(const struct stint_finding *f);
 /* Returns the result of stint_signal_named: "id", "signal" (WOKEN, KEPT or
  * AGAIN), and "waits_for" unless `awaited` is empty. */

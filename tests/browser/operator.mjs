@@ -158,7 +158,7 @@ export async function longSearch() {
 export async function editing() {
     const {id} = await later({start_time: '2090-01-05T10:00:00Z', args: [1],
         vars: {password: 'sesame'}, function: 'hostile'});
-    const page = await open(`#/tasks/main/${id}`);
+    const page = await open(`#/tasks/main/${id}`, (await broker('--hide', 'password')).url);
     await page.getByText('2090-01-05 10:00:00 UTC').first().waitFor();
     await press(page, 'Times are in UTC');
     await page.reload();
@@ -212,7 +212,7 @@ export async function editing() {
 export async function again() {
     const {id} = await later({function: 'hostile', vars: {password: 'sesame', api_key: 'k'},
         repeats: 0, period: 9000, timeout: 77, retry_failed: 4});
-    const page = await open(`#/tasks/main/${id}`);
+    const page = await open(`#/tasks/main/${id}`, (await broker('--hide', 'password,api_key')).url);
     equal('both fields are hidden', ['(hidden)', '(hidden)'],
         Object.values(JSON.parse(await page.getByLabel('Named arguments').innerText())));
     await press(page, 'Queue again…');

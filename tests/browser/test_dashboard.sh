@@ -70,7 +70,7 @@ END
 worker w1
 worker w2
 
-"$STINT" broker --listen 127.0.0.1:0 --no-login --hide password,api_key >"$tmp/broker.url" \
+"$STINT" broker --listen 127.0.0.1:0 --no-login >"$tmp/broker.url" \
     2>"$tmp/broker.log" </dev/null &
 pids+=($!)
 until_true 10 "the broker listens" test -s "$tmp/broker.url"

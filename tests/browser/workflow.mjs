@@ -6,7 +6,7 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {check} from './a11y.mjs';
 import {api, contains, equal, open, press, reaches, toast, use} from './browser.mjs';
-import {start, stop} from './servers.mjs';
+import {broker, start, stop} from './servers.mjs';
 
 export async function workflow() {
     const dir = mkdtempSync(join(tmpdir(), 'workflow-'));
@@ -18,7 +18,7 @@ export async function workflow() {
         '--directory', dir, '--heartbeat', '10', '--log-level', 'error');
     await api('POST', '/tasks', {function: 'order', id: 'order-1', args: ['a']});
 
-    const page = await open('#/tasks/main/order-1');
+    const page = await open('#/tasks/main/order-1', (await broker('--hide', 'password')).url);
     const row = (name) => page.locator('.steps tbody tr')
         .filter({has: page.locator('th').getByText(name, {exact: true})});
     await row('approval').getByText('WAITING').waitFor();

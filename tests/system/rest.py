@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Every route of the interface for programs, with good and bad input. Called
-by test_rest.sh with the URL of a broker."""
+by test_rest.sh with the URLs of two brokers, of which the second hides values."""
 import http.client
 import json
 import sys
@@ -13,7 +13,7 @@ from rest_client import LINES, Client, check, same
 API = "/api/v1"
 EVIL = '<script>alert("1")</script> \u00e9\u4e16\u754c \U0001f600 \' & \\'
 ENDED = {"COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED"}
-c = Client(sys.argv[1])
+c, hiding = Client(sys.argv[1]), Client(sys.argv[2])
 
 
 def quoted(text):
@@ -357,15 +357,17 @@ def errors_and_results():
     same("status", "FAILED", t["status"])
     check("<script>broken" in t["error"], t.body)
     queue(function="value", id="v")
-    t = ended("v")
+    ended("v")
+    t = hiding.get(f"{API}/tasks/v?output=1")
     same("hidden", {"password": "(hidden)", "n": [1, {"token": "(hidden)"}]},
          t["result"])
     queue(function="echo", id="h", args=["x", {"a": {"password": [1]}}],
           vars={"password": "p", "user": "u"})
-    t = ended("h")
-    same("args", ["x", {"a": {"password": "(hidden)"}}], t["args"])
+    ended("h")
+    t = hiding.get(f"{API}/tasks/h")
+    same("args", ["(hidden)", {"a": {"password": "(hidden)"}}], t["args"])
     same("vars", {"password": "(hidden)", "user": "u"}, t["vars"])
-    for t in c.get(f"{API}/tasks?id=h")["tasks"]:
+    for t in hiding.get(f"{API}/tasks?id=h")["tasks"]:
         same("in a list", "(hidden)", t["vars"]["password"])
 
 
@@ -489,7 +491,8 @@ def workflows():
     steps = c.get(f"{path}/steps")["steps"]
     same("steps", ["COMPLETED", "COMPLETED", "WAITING"],
          [s["status"] for s in steps])
-    same("hidden", {"paid": 7, "password": "(hidden)"}, steps[0]["result"])
+    same("hidden", {"paid": 7, "password": "(hidden)"},
+         hiding.get(f"{path}/steps")["steps"][0]["result"])
     same("a plain task", [], c.get(f"{API}/tasks/k/steps")["steps"])
     found = c.get(f"{API}/workflows?function=order")
     same("only the workflow is counted", [("order", 1, 0)],

@@ -3,6 +3,7 @@
 # The interface for programs, with a real broker, worker and Redis: rest.py
 # drives it and holds every answer against the OpenAPI document that is served.
 . "$(dirname "$0")/lib.sh"
+. "$here/broker.sh"
 
 PYTHON=${PYTHON:-/usr/bin/python3}
 "$PYTHON" -c 'import jsonschema' 2>/dev/null ||
@@ -21,12 +22,11 @@ END
 start_reaper
 worker one
 worker two
-"$STINT" broker --listen 127.0.0.1:0 --no-login --hide token,password \
-    >"$tmp/broker.out" 2>"$tmp/broker.log" </dev/null &
-broker=$!
-pids+=("$broker")
-until_true 10 "the broker listens" test -s "$tmp/broker.out"
-timeout 240 "$PYTHON" "$here/rest.py" "$(head -n 1 "$tmp/broker.out")" \
+broker hiding --hide token,password
+hiding=$url
+broker broker
+broker=$broker_pid
+timeout 240 "$PYTHON" "$here/rest.py" "$url" "$hiding" \
     >"$tmp/rest.out" 2>&1 || fail "$(tail -n 40 "$tmp/rest.out")"
 cat "$tmp/rest.out"
 kill -0 "$broker" || fail "the broker is gone"

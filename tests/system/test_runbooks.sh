@@ -115,7 +115,7 @@ hide=$(grep -o -m 1 -e '--hide NAME[^`]*' "$root/docs/http.md" |
     sed 's/NAME/password/; s/NAME/api_key/')
 # shellcheck disable=SC2086
 as broker broker hiding $quote $hide
-queue echo --args '["shown"]' --vars '{"password":"secret1","api_key":"secret2"}'
+queue echo --args '["secret1"]' --vars '{"user":"shown","password":"secret1","api_key":"secret2"}'
 becomes COMPLETED
 curl -s "$url/api/v1/tasks/$id" "$url/api/v1/tasks" >answers
 contains "other fields are shown" shown "$(cat answers)"

@@ -95,11 +95,6 @@ const char *call_user(const struct http_call *c)
     return "";
 }
 
-bool call_hides(const struct http_call *c, const char *field)
-{
-    return c->hides && !strcmp(c->hides, field);
-}
-
 void call_json(struct http_call *c, int status, json_t *answer)
 {
     if (c->status)

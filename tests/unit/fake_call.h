@@ -11,8 +11,7 @@ struct http_call {
     json_t *body;
     const char *lines; /* what is left of them */
     char line[256];
-    const char *hides; /* one name, or NULL */
-    int status;        /* 0: no answer yet */
+    int status; /* 0: no answer yet */
     json_t *answer;
     char type[40]; /* of a problem */
     char detail[400];

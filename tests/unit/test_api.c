@@ -5,6 +5,7 @@
 #include "api/api.h"
 #include "api/api_json.h"
 #include "fake_call.h"
+#include "http/hide.h"
 
 /* ---- Looking at what came --------------------------------------------------- */
 
@@ -147,21 +148,18 @@ static const struct stint_status task = {.id = "i",
 /* One field of a task with these values. */
 static json_t *shown(const char *hides, const char *name, const char *value)
 {
-    struct http_call c;
-    fake_call_init(&c, "");
-    c.hides = hides;
     struct stint_status t = task;
     t.args = t.vars = t.result = t.output = value;
-    json_t *o = api_status(&c, &t, STINT_WITH_OUTPUT);
+    json_t *o = api_status(&t, STINT_WITH_OUTPUT);
+    hide_json(&(struct hide){&hides, hides != NULL}, o, NULL, NULL);
     json_t *v = json_incref(json_object_get(o, name));
     json_decref(o);
-    fake_call_close(&c);
     return v;
 }
 
 TEST(fields_are_hidden_at_any_depth)
 {
-    dumps_as(shown("password", "args",
+    dumps_as(shown("password", "vars",
                    "[{\"user\":\"x\",\"password\":{\"a\":1}},"
                    "[[{\"password\":\"y\"}]],\"password\"]"),
              "[{\"user\":\"x\",\"password\":\"(hidden)\"},"
@@ -170,6 +168,13 @@ TEST(fields_are_hidden_at_any_depth)
     dumps_as(shown("vars", "args", "[1,{\"a\":\"b\"}]"), "[1,{\"a\":\"b\"}]");
     dumps_as(shown("output", "output", "secret"), "\"(hidden)\"");
     dumps_as(shown("output", "output", NULL), "null");
+}
+
+TEST(arguments_without_a_name_are_hidden)
+{
+    dumps_as(
+        shown("password", "args", "[1,[\"a\",{\"b\":2,\"password\":3}]]"),
+        "[\"(hidden)\",[\"(hidden)\",{\"b\":2,\"password\":\"(hidden)\"}]]");
 }
 
 TEST(values_are_what_they_were)
@@ -203,9 +208,7 @@ TEST(large_args_stay_out_of_lists)
     args[0] = '[', args[sizeof args - 2] = ']', args[sizeof args - 1] = 0;
     struct stint_status t = task;
     t.args = args;
-    struct http_call c;
-    fake_call_init(&c, "");
-    json_t *o = api_status(&c, &t, API_IN_LIST);
+    json_t *o = api_status(&t, API_IN_LIST);
     assert_true(json_is_null(json_object_get(o, "args")));
     assert_string_equal(
         json_string_value(json_array_get(json_object_get(o, "cut"), 0)),
@@ -213,13 +216,12 @@ TEST(large_args_stay_out_of_lists)
     assert_int_equal(json_array_size(json_object_get(o, "cut")), 1);
     assert_true(json_is_null(json_object_get(o, "error")));
     json_decref(o);
-    o = api_status(&c, &t, STINT_WITH_OUTPUT | STINT_WITH_RUNS);
+    o = api_status(&t, STINT_WITH_OUTPUT | STINT_WITH_RUNS);
     assert_true(json_is_array(json_object_get(o, "args")));
     assert_null(json_object_get(o, "cut"));
     assert_true(json_is_null(json_object_get(o, "output")));
     assert_int_equal(json_array_size(json_object_get(o, "runs")), 0);
     json_decref(o);
-    fake_call_close(&c);
 }
 
 TEST_MAIN(NO_FIXTURES)

@@ -14,6 +14,7 @@ target_compile_definitions(test_vectors PRIVATE ${vectors})
 target_sources(test_api PRIVATE unit/fake_call.c
   ${PROJECT_SOURCE_DIR}/broker/api/api_input.c
   ${PROJECT_SOURCE_DIR}/broker/api/api_json.c
+  ${PROJECT_SOURCE_DIR}/broker/http/hide.c
   ${PROJECT_SOURCE_DIR}/core/task/public_json.c
   ${PROJECT_SOURCE_DIR}/core/text/json_build.c)
 target_include_directories(test_api PRIVATE ${PROJECT_SOURCE_DIR}/broker)

@@ -26,8 +26,7 @@ C_VALUE = 'value_put(how, o, "NAME", t->NAME);'
 TYPES = {
     'text': Type('string', 'string', {'type': 'string'}, C_TEXT),
     'text or null': Type('string', 'string | null',
-                         {'type': ['string', 'null']},
-                         'text_put(how, o, "NAME", t->NAME);'),
+                         {'type': ['string', 'null']}, C_TEXT),
     'count': Type('whole number', 'number', {'type': 'integer'},
                   'json_put(o, "NAME", json_of_number(t->NAME));'),
     'time': Type('time', 'string | null', ref('TimeOrNull'),

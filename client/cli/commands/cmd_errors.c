@@ -69,7 +69,7 @@ static int row_add(const struct stint_failure *f, void *arg)
 static int row_print(const struct stint_failure *f, void *arg)
 {
     (void)arg;
-    json_print(failure_json(f, false));
+    json_print(failure_json(f));
     return ferror(stdout);
 }
 

@@ -21,7 +21,7 @@ struct showing {
 static int error_keep(const struct stint_failure *f, void *arg)
 {
     if (f->first_release != NULL)
-        json_add(arg, failure_json(f, false));
+        json_add(arg, failure_json(f));
     return 0;
 }
 

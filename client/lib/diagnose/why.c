@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_why. The script why writes the sentences. This file adds the errors,
  * which may be encrypted, and fits the text into struct stint_why. */
+#include "why.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -32,8 +34,9 @@ static int text_append(char *text, size_t cap, const char *more)
 }
 
 /* Copies the beginning of the error in a piece's JSON. It is empty if there is
- * none that can be read. Returns -1 without memory. */
-static int error_read(const struct redisReply *piece,
+ * none that can be read. `hidden` replaces it, unless that is NULL. Returns -1
+ * without memory. */
+static int error_read(const struct redisReply *piece, const char *hidden,
                       char error[static REASON_CAP])
 {
     char locked[KEYRING_WHY];
@@ -44,7 +47,10 @@ static int error_read(const struct redisReply *piece,
     int rc = (o == NULL || seal_open(NULL, "", o, locked)) && errno == ENOMEM;
     const char *found = json_string_value(json_object_get(o, "error"));
     *error = '\0';
-    text_append(error, REASON_CAP, found != NULL ? found : "");
+    text_append(error, REASON_CAP,
+                found == NULL ? ""
+                : hidden      ? hidden
+                              : found);
     json_decref(o);
     return -rc;
 }
@@ -93,11 +99,12 @@ static int piece_append(char text[static REASON_CAP],
 
 /* Appends a piece that is not needed, if it has news and the text has room. */
 static int spare_append(char text[static REASON_CAP],
-                        const struct redisReply *piece, const char *said)
+                        const struct redisReply *piece, const char *said,
+                        const char *hidden)
 {
     char error[REASON_CAP];
     size_t len = strlen(text);
-    if (error_read(piece, error))
+    if (error_read(piece, hidden, error))
         return -1;
     int is_due = !piece_has_json(piece) || strstr(said, error) == NULL;
     while (is_due && piece_append(text, piece, error)) {
@@ -108,14 +115,18 @@ static int spare_append(char text[static REASON_CAP],
 }
 
 /* Joins the pieces (see why.lua). Returns -1 without memory. */
-static int pieces_join(const struct redisReply *pieces,
-                       char text[static REASON_CAP])
+static int pieces_join(const struct redisReply *pieces, const char *hidden,
+                       struct stint_why *why)
 {
+    /* With another status, the needed piece has a reason of Stint's own. */
+    int has_failed = strcmp(why->status, "FAILED") == 0 ||
+                     strcmp(why->status, "TIMEOUT") == 0;
+    char *text = why->reason;
     char said[REASON_CAP] = "", shown[REASON_CAP];
     for (size_t i = 0; i < reply_n(pieces); i++) {
         const struct redisReply *piece = reply_at(pieces, i);
         if (piece_is_needed(piece) && piece_has_json(piece) &&
-            error_read(piece, said))
+            error_read(piece, has_failed ? hidden : NULL, said))
             return -1;
     }
     memcpy(shown, said, REASON_CAP);
@@ -127,7 +138,7 @@ static int pieces_join(const struct redisReply *pieces,
             const struct redisReply *piece = reply_at(pieces, i);
             if (piece_is_needed(piece))
                 is_cut = piece_append(text, piece, shown);
-            else if (spare_append(text, piece, said))
+            else if (spare_append(text, piece, said, hidden))
                 return -1;
         }
     } while (is_cut && error_shorten(shown));
@@ -135,7 +146,8 @@ static int pieces_join(const struct redisReply *pieces,
 }
 
 static int why_look(stint *s, const char *group, const char *id,
-                    struct stint_why *why, struct stint_err *err)
+                    const char *hidden, struct stint_why *why,
+                    struct stint_err *err)
 {
     struct stint_err failed = {0};
     group_name part;
@@ -153,21 +165,28 @@ static int why_look(stint *s, const char *group, const char *id,
         why->ahead = reply_i64(r, 3);
     if (reply_i64(r, 4) > 0)
         why->about_s = (double)why->ahead * 60 / (double)reply_i64(r, 4);
-    int rc = pieces_join(reply_at(r, 5), why->reason);
+    int rc = pieces_join(reply_at(r, 5), hidden, why);
     client_reply_free(r);
     return rc ? err_set(err, STINT_NOMEM, "out of memory") : 0;
 }
 
-int stint_why(stint *s, const char *group, const char *id,
-              struct stint_why *why, struct stint_err *err)
+int stint_private_why(stint *s, const char *group, const char *id,
+                      const char *hidden, struct stint_why *why,
+                      struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL || id == NULL || why == NULL)
         return err_null(err, "s, id, why");
     group_name named;
     task_ref_split(&group, &id, named);
-    int rc = why_look(s, group, id, why, err);
+    int rc = why_look(s, group, id, hidden, why, err);
     if (rc && parts_look_again(s, group, err))
-        rc = why_look(s, group, id, why, err);
+        rc = why_look(s, group, id, hidden, why, err);
     return rc;
+}
+
+int stint_why(stint *s, const char *group, const char *id,
+              struct stint_why *why, struct stint_err *err)
+{
+    return stint_private_why(s, group, id, NULL, why, err);
 }

@@ -2,12 +2,15 @@
 """What Celery's tasks and options do on `stint worker --celery`."""
 import datetime
 import decimal
+import json
 import os
+import subprocess
 import uuid
+from urllib import request
 
 import celery
 from celery import exceptions
-from celery_tools import WAIT_S, Case, Worker, client, flush, shop
+from celery_tools import STINT, URL, WAIT_S, Case, Worker, client, flush, shop
 from kombu.exceptions import ContentDisallowed
 
 import stint
@@ -49,6 +52,29 @@ class Sending(Case):
              task["vars"]["b"], task["result"]), ("add", "celery", [1], 2, "3"))
         self.assertEqual(shop.noted(result.id),
                          ["task_received", "task_prerun", "task_postrun"])
+
+    def test_arguments_with_a_repr_show_as_that(self):
+        result = shop.shows.apply_async(("zanzibar",), {"k": "zanzibar"},
+                                        argsrepr="(<card>,)", kwargsrepr="{}")
+        self.assertEqual(self.get(result),
+                         repr((("zanzibar",), {"k": "zanzibar"})))
+        with Paused():
+            first = celery.chain(shop.add.s(1), shop.shows.s("zanzibar").set(
+                argsrepr="(<card>,)"))().parent
+            with subprocess.Popen(
+                    [STINT, "broker", "--no-login", "--url", URL, "--listen",
+                     "127.0.0.1:0"], stdout=subprocess.PIPE, text=True) as broker:
+                try:
+                    url = broker.stdout.readline().strip() + "/api/v1/tasks/"
+                    opener = request.build_opener(request.ProxyHandler({}))
+                    task, before = (json.load(opener.open(url + one.id))
+                                    for one in (result, first))
+                finally:
+                    broker.terminate()
+        self.assertEqual((task["args"], task["vars"]), (
+            ["(<card>,)"], {"__celery_kwargs__": "{}", "__celery__": "(hidden)"}))
+        self.assertEqual(before["vars"]["__celery__"], "(hidden)")
+        self.assertFalse({result.id, first.id} & ids_with("zanzibar"))
 
     def test_values_arrive_as_celery_sends_them(self):
         for value in (1.0, -0.0, 1e22, 2**70, float("nan"), "a\0b", "é😀",

@@ -6,7 +6,11 @@ base64. If the body is JSON, the task's `args` and `vars` are Celery's, so that
 people can read, search and edit them. All the rest is a text of JSON in the
 variable ENVELOPE. Any other body is in there too, and only a worker decodes it,
 with the serializers that the application accepts. A body that is too big for a
-task is kept by _bodies.py."""
+task is kept by _bodies.py.
+
+If the sender has given an argsrepr or kwargsrepr, the body is in ENVELOPE too,
+and the task shows those texts. The broker then hides ENVELOPE
+(broker/http/hide.c)."""
 from __future__ import annotations
 
 import base64
@@ -24,6 +28,10 @@ Message = dict[str, Any]
 Arguments = tuple[list[Any], dict[str, Any]]
 
 ENVELOPE = "__celery__"
+KWARGSREPR = "__celery_kwargs__"
+#: A property of a message whose sender has given an argsrepr or kwargsrepr.
+HAS_REPR = "stint_repr"
+_REPR_CHARS_MAX = 1024
 _JSON = {"content-type": "application/json", "content-encoding": "utf-8"}
 # Most messages have these, so they are not stored.
 _USUAL_HEADERS = {
@@ -82,6 +90,23 @@ def _envelope(message: Message, **more: Any) -> str:
     return text
 
 
+def is_concealed(message: Message) -> bool:
+    """Tells if the task, or one in its canvas, has a repr of the sender's."""
+    body, option = message["body"], 'argsrepr":'
+    return bool(message["properties"].get(HAS_REPR)) or (
+        option if isinstance(body, str) else option.encode()) in body
+
+
+def _packed(message: Message, **more: Any) -> Arguments:
+    envelope = {ENVELOPE: _envelope(
+        message, **more, content={key: message[key] for key in _JSON})}
+    if not is_concealed(message):
+        return [], envelope
+    args, kwargs = (str(message["headers"].get(name))[:_REPR_CHARS_MAX]
+                    for name in ("argsrepr", "kwargsrepr"))
+    return [args], {KWARGSREPR: kwargs, **envelope}
+
+
 def readable(message: Message) -> Arguments | None:
     """Returns None unless the body is plain JSON."""
     if (message["content-type"] != _JSON["content-type"]
@@ -104,15 +129,13 @@ def compressed_body(message: Message) -> bytes:
 
 def opaque(message: Message) -> Arguments:
     """Works for any body, and compresses it."""
-    return [], {ENVELOPE: _envelope(
-        message, body=base64.b64encode(compressed_body(message)).decode(),
-        content={key: message[key] for key in _JSON})}
+    return _packed(
+        message, body=base64.b64encode(compressed_body(message)).decode())
 
 
 def without_body(message: Message, stored: Any) -> Arguments:
     """`stored` says where the body is. message_of returns it under that key."""
-    return [], {ENVELOPE: _envelope(
-        message, stored=stored, content={key: message[key] for key in _JSON})}
+    return _packed(message, stored=stored)
 
 
 def context_of(message: Message) -> Any:

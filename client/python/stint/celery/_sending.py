@@ -13,7 +13,8 @@ from typing import Any, Protocol
 
 from kombu.exceptions import EncodeError
 
-from celery import _state, current_app
+from celery import _state, current_app, signals
+from celery.utils.saferepr import saferepr
 
 from .. import NotFound, Refused
 from .._base.ids import id_text
@@ -59,6 +60,22 @@ def definition_of(name: str) -> Any:
         if found is not None and app.conf.broker_transport:
             return found
     return None
+
+
+def _note_repr(body: Any, headers: Any, properties: dict[str, Any],
+               **_: Any) -> None:
+    """Celery makes the reprs itself unless the sender gives them. Only the
+    original arguments can tell which it was, and a transport gets none."""
+    if not isinstance(body, tuple) or "argsrepr" not in (headers or ()):
+        return  # protocol 1
+    apps = (_state.get_current_app(), *_state._get_active_apps())
+    for name, value in ("argsrepr", body[0]), ("kwargsrepr", body[1]):
+        if not any(headers.get(name) == saferepr(
+                value, getattr(app.amqp, name + "_maxsize")) for app in apps):
+            properties[_message.HAS_REPR] = True
+
+
+signals.before_task_publish.connect(_note_repr)
 
 
 def rate_limit_of(task: Any) -> Any:
@@ -135,7 +152,8 @@ def _queue(broker: Broker, message: Message,
             kept.append(id)
 
     function = _names.function_of(message["headers"]["task"])
-    for form in _message.readable, _message.opaque, None:
+    forms = [] if _message.is_concealed(message) else [_message.readable]
+    for form in *forms, _message.opaque, None:
         try:
             if form is None:
                 _bodies.queue(broker, function, message, duplicate=duplicate,
