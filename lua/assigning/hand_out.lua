@@ -59,6 +59,13 @@ local function park(a, id, score, r, task)
     moves.requeue(a.w, id, r, r.next, task, turn)
 end
 
+-- Returns the task's FUNCTION or FUNCTION@KEY if the task comes from a line, and belongs in the line
+-- of that function because only other workers have it.
+local function function_of_others(a, r, task)
+    local fn = r.score_in_line and payloads.asked_as(r, task)
+    return fn and not a.known[fn] and limits.seeker_of(a.w, r, task, a.now) and fn
+end
+
 -- Returns true if a parked task cannot go straight to the worker, and must be queued again first.
 -- There are two cases:
 -- - The task gave up its slots when it was parked, so it has to return to its line.
@@ -69,10 +76,17 @@ local function must_queue_again(r)
 end
 
 -- Gives an undamaged task to the worker, or moves it to another queue.
-local function take_or_move(a, id, score, r, task)
+local function take_or_move(a, due, id, score, r, task)
     local tally = assignment.tally_for(a, task, r)
     local b = a.breakers and tally and a.breakers[tally.fn]
-    if not tally then
+    local fn = not tally and function_of_others(a, r, task)
+    if fn and fn == due.line.fn then
+        due.is_for_others = true
+        return
+    elseif fn then
+        r.left_for = fn
+        moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
+    elseif not tally then
         park(a, id, score, r, task)
     elseif b and not breaker.admit(a.w, b, id, r, task, turns.turn_of(score)) then
         -- breaker.admit has parked the task, so nothing is left to do.
@@ -114,7 +128,8 @@ local function follow_function(a, id, score, r, task)
     return true
 end
 
--- Deals with the i-th task of `due`. Sets due.blocked_until if it has to stay first in its line.
+-- Deals with the i-th task of `due`. If it has to stay first in its line, this sets
+-- due.blocked_until, or due.is_for_others if it only waits for another worker.
 local function decide(a, due, i)
     local id, score, text, task = due.ids[i], due.scores[i], due.states[i], due.tasks[i]
     score = score or redis.call('ZSCORE', a.base .. keys.LINE_OF .. due.line.name, id)
@@ -143,7 +158,7 @@ local function decide(a, due, i)
         moves.requeue(a.w, id, r, r.next, task, turn)
         a.has_more = true
     else
-        take_or_move(a, id, score, r, task)
+        take_or_move(a, due, id, score, r, task)
     end
 end
 
@@ -155,7 +170,7 @@ function hand_out.tasks(a, due)
         local after = assignment.take_simple(a, due, i)
         if after == i and not a.expired[ids[i]] then
             decide(a, due, i)
-            if due.blocked_until then
+            if due.blocked_until or due.is_for_others then
                 break
             end
         end

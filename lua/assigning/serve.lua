@@ -24,6 +24,7 @@ local STRIDE = rounds.STRIDE
 local LOOKS_MAX = 100 -- the budget of a call. A look costs 1 for each limit of its line
 -- A line may take a part of the worker's room at once, and pays for each task.
 local TOGETHER_PART, TOGETHER_MAX = 8, 8
+local SKIP_COST = 0.1 -- what it costs of that budget to skip the pool of a function
 local PLUS = byte('+')
 
 local serve = {}
@@ -90,8 +91,8 @@ local function read_line(a, line, most)
     return ids, scores
 end
 
--- Hands out the first n of the tasks `ids`. Returns how many of them have left the line, and the
--- time until which the next one blocks it, if it does.
+-- Hands out the first n of the tasks `ids`. Returns how many of them have left the line, the time
+-- until which the next one blocks it, if it does, and whether that one waits for another worker.
 local function hand_out_first(a, line, ids, scores, n)
     local w, due = a.w, {ids = {unpack(ids, 1, n)}, scores = scores, line = line}
     local n_gone = hand_out.page(a, due)
@@ -100,7 +101,7 @@ local function hand_out_first(a, line, ids, scores, n)
         w.line_offsets = w.line_offsets or {}
         w.line_offsets[line.name] = (w.line_offsets[line.name] or 0) + n_gone
     end
-    return n_gone, due.blocked_until
+    return n_gone, due.blocked_until, due.is_for_others
 end
 
 -- Returns true if the worker collects tasks of another function than that of the task.
@@ -115,13 +116,14 @@ end
 --   'gone'   the caller has to take the line out of its set
 --   'stays'  `at` stops it
 --   'later'  this call cannot go on with it
+--   'skip'   `at` is its pool, and only other workers have the function
 local function look(a, line, at, rank, room)
     local w, now = a.w, a.now
     local most = line[2] and 1 or min(a.together, room)
     local ids, scores, later = read_line(a, line, most)
     local head = {line = line, id = ids[1], score = scores[1] and scores[1] + 0, at = at,
                   rank = rank}
-    local n, blocked_until = 0, nil
+    local n, blocked_until, is_for_others = 0, nil, nil
     a.n_looks = a.n_looks + #line
     if head.id then
         local name, reason, room_at = obstacles.find(w, head, now)
@@ -136,9 +138,14 @@ local function look(a, line, at, rank, room)
         elseif is_passed_over(a, head.id) then
             return 'later', 0
         end
-        n, blocked_until = hand_out_first(a, line, ids, scores,
-                                          obstacles.count_together(w, line, min(most, #ids)))
-        if n == 0 and not blocked_until then
+        n, blocked_until, is_for_others = hand_out_first(
+            a, line, ids, scores, obstacles.count_together(w, line, min(most, #ids)))
+        if n == 0 and is_for_others and at == line.pool then
+            return 'skip', 0
+        elseif n == 0 and is_for_others then
+            lines.wait_at(w, head, line.pool, nil, now)
+            return 'gone', 0
+        elseif n == 0 and not blocked_until then
             return 'later', 0
         end
     end
@@ -166,7 +173,7 @@ local function look_at_limit(a, name, room)
                    rounds.after(rounds.is_senior(rank) and rounds.clock(waiting, line.band) or rank,
                                 n * lines.stride_of(w, head, name)))
     end
-    if word == 'later' then
+    if word == 'later' or word == 'skip' then
         return word
     end
     -- The call that frees a slot opens the limit again.
@@ -184,8 +191,12 @@ local function take_turn(a, entry, score, room)
         stride = word == 'on' and stride * STRIDE / lines.weight_of(w, line)
     else
         local name = string.sub(entry, 2)
-        local first = rounds.first(lines.turns_at(w, name))
-        if first and limits.parse_line(first).band <= rounds.band_of(score) then
+        local fn = string.match(name, '^~(.+)$')
+        local is_skipped = fn and not a.known[fn] and limits.worker_with(w, fn, a.now)
+        local first = not is_skipped and rounds.first(lines.turns_at(w, name))
+        if is_skipped then
+            word, a.n_looks = 'skip', a.n_looks + SKIP_COST
+        elseif first and limits.parse_line(first).band <= rounds.band_of(score) then
             word, stride = look_at_limit(a, name, room)
         else -- The lines of that priority have left.
             a.n_looks = a.n_looks + 1
@@ -198,6 +209,10 @@ local function take_turn(a, entry, score, room)
         return false
     elseif word == 'later' then
         rounds.hide(a.ready, entry)
+    elseif word == 'skip' then
+        rounds.hide(a.ready, entry)
+        a.skipped = a.skipped or {}
+        a.skipped[string.sub(entry, 3)] = entry
     else
         rounds.set(a.ready, entry, word == 'on' and rounds.after(score, stride))
     end
@@ -235,6 +250,19 @@ function serve.half_of_room(a)
         room, a.is_fence_changed = room + (had_mark and -1 or 1), true
     end
     return room / 2
+end
+
+-- Moves the pools that the call has skipped up to the next entry of their priority. They stay first,
+-- but earn no credit, and do not hold back the clock. a.skipped maps each function to its entry.
+function serve.keep_up(a)
+    local _, first = rounds.first(a.ready)
+    for _, entry in pairs(first and a.skipped or {}) do
+        local score = rounds.score_of(a.ready, entry)
+        if score and rounds.band_of(score) == rounds.band_of(first)
+            and score < first - rounds.MOVES then
+            rounds.set(a.ready, entry, first - rounds.MOVES)
+        end
+    end
 end
 
 -- Writes what the flush does not.

@@ -53,9 +53,25 @@ local function wake_for_queues(a)
     return next_due
 end
 
+-- Sets the markers of the functions whose lines the worker has left to others. Returns true if no
+-- other line is ready.
+local function wake_for_skipped(a)
+    local n = 0
+    for fn, entry in pairs(a.skipped) do
+        set_marker(priorities.marker_of(a.base, fn), a.now_text)
+        n = n + (redis.call('ZSCORE', a.base .. keys.READY, entry) and 1 or 0)
+    end
+    return n == redis.call('ZCARD', a.base .. keys.READY)
+end
+
 -- Does the same for the lines of limits. Returns their time or `next_due`, whichever is earlier.
 local function wake_for_lines(a, next_due)
-    local time = line_fence.next_work(a.base, a.now)
+    local time
+    if a.skipped and wake_for_skipped(a) then
+        time = tonumber(first_score(a.base .. keys.TIMERS) or nil)
+    else
+        time = line_fence.next_work(a.base, a.now)
+    end
     if not time then
         return next_due
     end

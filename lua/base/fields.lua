@@ -19,11 +19,11 @@ fields.KEYS = {
     'listens', 'life', 'cuts', 'cut', 'named', 'kept', 'caller', 'callrest', 'detached',
     'called', 'freed', 'disowned', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey',
     'again', 'born', 'onward', 'past', 'late', 'latestop', 'errors', 'brief', 'limits',
-    'costs', 'rank', 'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared',
-    'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module',
-    'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'owner', 'arrives',
-    'move', 'leaves', 'began', 'failing', 'trials', 'woke', 'wasat', 'held', 'unbooked',
-    'unsent', 'refused'
+    'costs', 'rank', 'for', 'slot', 'keeps', 'unique', 'hold', 'since', 'sought',
+    'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned',
+    'module', 'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'owner',
+    'arrives', 'move', 'leaves', 'began', 'failing', 'trials', 'woke', 'wasat', 'held',
+    'unbooked', 'unsent', 'refused'
 }
 
 -- The names, in the same order.
@@ -49,10 +49,10 @@ fields.NAMES = {
     'called_at', 'is_released', 'is_dropped', 'copies_lost', 'blame', 'next_match',
     'copy_of', 'action_mark', 'signal_key', 'requeue_mark', 'waiting_since',
     'continue_after_failure', 'earlier_failures', 'late', 'late_stop', 'whole_errors',
-    'is_cut', 'limits', 'costs', 'line_priority', 'slot', 'keeps_place', 'unique',
-    'unique_for', 'unique_since', 'sought_by', 'free_failures', 'passed_under',
-    'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted', 'watch',
-    'zone_was_missing', 'module', 'recent_runs', 'succeeded_at', 'owed_since',
+    'is_cut', 'limits', 'costs', 'line_priority', 'line_function', 'slot',
+    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
+    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
+    'watch', 'zone_was_missing', 'module', 'recent_runs', 'succeeded_at', 'owed_since',
     'continued_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
     'move_generation', 'leaves_for', 'first_failure', 'was_failing', 'failed_trials',
     'woke', 'former_slot', 'times_held', 'is_unbooked', 'unsent_since', 'refused_rows'

@@ -17,9 +17,12 @@
 --
 -- No rate holds a workflow that wakes. So its line ends with "!!", and it stands behind no retry.
 --
+-- If a worker lacks the function of a task that another worker can run, the task moves to a line of
+-- that function, "api/acme^~resize" or "api/acme^5~resize". It takes no slot, and blocks no others.
+--
 -- A *holder* is a task that has taken its slots and has not started: it is ASSIGNED, or a suspect,
--- or it was parked because the worker whose turn it got lacks its function. A rate keeps a holder's
--- cost free. The limits are tested again when it starts.
+-- or it was parked for its module or time zone. A rate keeps a holder's cost free. The limits are
+-- tested again when it starts.
 --
 -- Keys. All but the first are sorted sets:
 --   :limits        NAME or NAME/KEY -> its values, such as "running=5 rate=100 per=60000"
@@ -82,14 +85,18 @@ limits.ZERO = 'zero'
 --   band         its priority as a band (features/rounds.lua)
 --   keeps_place, is_waking  true if its name says so
 --   has_keys     true if two or more of its limits have a key
+--   fn, pool     for the line of a function: that function, and its pool (features/lines.lua)
 limits.parse_line = memo.of(function(name)
     if not (find(name, '+', 1, true) or find(name, '^', 1, true) or find(name, '!', 1, true)) then
         return {name ~= '' and name or nil, name = name, band = 0}
     end
-    local names, priority, marks = match(name, '^([^^!]*)%^?([^!]*)(.*)$')
+    local names, priority, pool, marks = match(name, '^([^^!]*)%^?([^~!]*)([^!]*)(.*)$')
     local line = {name = name, band = rounds.band_for(tonumber(priority) or 0),
                   keeps_place = marks ~= '' or nil, is_waking = marks == '!!' or nil,
                   has_keys = find(names, '/.*%+.*/') and true}
+    if pool ~= '' then
+        line.fn, line.pool = string.sub(pool, 2), pool
+    end
     for limit in string.gmatch(names, '[^+]+') do
         line[#line + 1] = limit
     end
@@ -185,7 +192,7 @@ end
 -- Takes the entries of NAME and of NAME/KEY in :limits, which may be missing. A limit without either
 -- restricts nothing if its NAME is known, and otherwise lets nothing start.
 local function values_for(w, plain, of_name, of_key)
-    if of_name or of_key then
+    if of_name or of_key or find(plain, '^~') then -- A pool restricts nothing.
         return combined_values((of_name or '') .. ' ' .. (of_key or ''))
     end
     w.known_limits = w.known_limits or {}
@@ -537,7 +544,7 @@ end
 
 -- Clears the fields that a task needs until it starts, among them those of versions up to 0.3.
 local function clear_place(r)
-    r.keeps_place, r.line_priority = nil, nil
+    r.keeps_place, r.line_priority, r.line_function = nil, nil, nil
     if r.passed_under or r.turn_in_line or r.former_slot or r.is_unbooked then
         r.passed_under, r.turn_in_line, r.former_slot, r.is_unbooked = nil, nil, nil, nil
     end
@@ -653,29 +660,36 @@ function limits.step_back(w, id, r)
     return turn
 end
 
--- Returns a live worker that has named the task's function and key, or nil. A call reads the
+-- Returns a live worker that has named the FUNCTION or FUNCTION@KEY, or nil. A call reads the
 -- workers only once.
-function limits.worker_for(w, r, task, now)
+function limits.worker_with(w, fn, now)
     w.served = w.served or offers.functions_served(w.base, now)
-    return not r.zone_was_missing and w.served[payloads.asked_as(r, task)] or nil
+    return w.served[fn]
 end
 
--- Prepares a task for being parked, because a worker lacks its function, its key or a free process.
--- `score` is its score in its line, if it comes from there.
---
--- The task becomes or stays a holder if another live worker can run it. Otherwise it would lose
--- each turn to the workers that cannot, and the next tasks of its line would all get ahead of the
--- other customers. A task that nobody can run has no slots, so that it blocks no others.
+function limits.worker_for(w, r, task, now)
+    return not r.zone_was_missing and limits.worker_with(w, payloads.asked_as(r, task), now) or nil
+end
+
+-- Returns a live worker that can run the task, or nil.
 --
 -- Redis does not know the functions of every worker. So a worker that takes a task out of parking
 -- and has to put it back into its line also writes its name into r.sought_by. The task could
 -- otherwise go round for ever between that worker and one that parks it.
-function limits.park(w, id, r, task, score, now)
-    local may_hold = score or r.slot
-    local lease = r.sought_by and may_hold and not offers.is_resting(w.base, r.sought_by)
+function limits.seeker_of(w, r, task, now)
+    local lease = r.sought_by and not offers.is_resting(w.base, r.sought_by)
+        and offers.may_have(w.base, r.sought_by, payloads.asked_as(r, task))
         and redis.call('ZSCORE', w.base .. keys.WORKERS, r.sought_by)
-    local worker = lease and tonumber(lease) >= now and r.sought_by
-        or may_hold and limits.worker_for(w, r, task, now)
+    return lease and tonumber(lease) >= now and r.sought_by or limits.worker_for(w, r, task, now)
+end
+
+-- Prepares a task for being parked. `score` is its score in its line, if it comes from there.
+--
+-- The task becomes or stays a holder if another live worker can run it. Otherwise it would lose
+-- each turn to the workers that cannot. A task that nobody can run has no slots, so that it blocks
+-- no others.
+function limits.park(w, id, r, task, score, now)
+    local worker = (score or r.slot) and limits.seeker_of(w, r, task, now)
     if not worker then
         limits.end_seeking(w, id, r)
         return
@@ -712,7 +726,8 @@ end
 -- Prepares a task for becoming QUEUED and due at `due`: takes back its slots, and enters it in the
 -- order of its limits. The caller then adds it to its set, with the turn that this returns. `r`
 -- still has its old status, and r.is_new is set if the task has just been created. Its value is
--- 'behind' if the task will not be the first of its line.
+-- 'behind' if the task will not be the first of its line. If the task is to enter the line of its
+-- function, r.left_for is that function.
 --
 -- A task that gives back its slots may keep its place. Call free_slots() first if it must not.
 function limits.line_up(w, id, r, due, turn)
@@ -735,7 +750,7 @@ function limits.line_up(w, id, r, due, turn)
     elseif r.keeps_place then
         r.keeps_place = r.is_waking and '2' or '1'
     end
-    r.line_priority = r.priority
+    r.line_priority, r.line_function = r.priority, r.left_for
     if former and (r.parked or former ~= line_name(r)) then
         put(w, 'ZREM', w.base .. keys.LINE_OF .. former, id)
         limits.touch(w, '=' .. former)

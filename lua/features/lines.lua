@@ -17,6 +17,12 @@
 -- may have to wait for long, or for the order of running=1, is no senior and has no claims.
 -- tests/model/limits.pml checks these rules.
 --
+-- The lines of a function do not stand in :ready, but in its *pool*, :turns:~FUNCTION. A pool acts
+-- as a limit that restricts nothing, so a worker that lacks the function skips all those lines at
+-- once. If such a line gets its turn at a limit from such a worker, it returns to the pool as a
+-- senior. So it keeps that turn, and each limit keeps room for only one of these lines. :left_at
+-- remembers its tag at that limit, because a newcomer would lose a part of its weight.
+--
 -- :peers:LIMIT is the set of the lines with several keys that share the weight of that key.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -106,14 +112,18 @@ function lines.open(w, name, now)
 end
 
 function lines.make_ready(w, line, now)
-    rounds.join(lines.ready(w), line.name, line.band, STRIDE / lines.weight_of(w, line), now)
+    rounds.join(line.pool and lines.turns_at(w, line.pool) or lines.ready(w), line.name, line.band,
+                STRIDE / lines.weight_of(w, line), now)
+    if line.pool then
+        lines.open(w, line.pool, now)
+    end
     w.has_ready = true
 end
 
 -- Gives a line claims with that rank on all its limits. With false, it takes them away, and opens
 -- the limits that have kept room for the line.
 function lines.set_claims(w, line, rank, now)
-    for _, name in ipairs(line[2] and line or {}) do
+    for _, name in ipairs((line[2] or line.pool) and line or {}) do
         local claims = rounds.of(w, w.base .. keys.CLAIMS_OF .. name)
         if rank or rounds.score_of(claims, line.name) then
             rounds.set(claims, line.name, rank)
@@ -131,6 +141,9 @@ function lines.put_away(w, line, due)
     for _, name in ipairs(line.has_keys and line or {}) do
         writer.put(w, 'SREM', w.base .. keys.PEERS_OF .. name, line.name)
     end
+    if line.pool then
+        writer.put(w, 'HDEL', w.base .. keys.LEFT_AT, line.name)
+    end
     if due then
         lines.set_timer(w, '=' .. line.name, due)
     else
@@ -139,22 +152,46 @@ function lines.put_away(w, line, due)
     end
 end
 
+-- Returns the tag with which a line has left the limit for its pool, or nil. The tag is at most one
+-- round before the clock, and no later than that of a newcomer.
+local function former_tag(w, head, name)
+    local line, waiting = head.line, lines.turns_at(w, name)
+    local text = redis.call('HGET', w.base .. keys.LEFT_AT, line.name)
+    local at, tag = string.match(text or '', '^(%S+) (%S+)$')
+    if at ~= name or rounds.count(waiting) == 0 then
+        return at == name and tag + 0 or nil
+    end
+    local clock, stride = rounds.clock(waiting, line.band), lines.stride_of(w, head, name)
+    return math.max(math.min(tag + 0, rounds.after(clock, stride)),
+                    rounds.after(clock, -stride * lines.weight_of(w, line)))
+end
+
 -- Lets a line wait at the limit `name`, which stops its first task for that reason. The caller has
 -- taken the line out of its former set.
 function lines.wait_at(w, head, name, reason, now)
     local line, waiting, limit = head.line, lines.turns_at(w, name), limits.of(w, name)
     local was_senior = head.rank and rounds.is_senior(head.rank)
-    local n_moves = was_senior and #line or head.rank and head.rank % rounds.MOVES + 1 or 0
+    local n_moves = was_senior and #line
+        or head.rank and head.at ~= line.pool and head.rank % rounds.MOVES + 1 or 0
     local may_last = limit.running == 1 or limit.closed_by or reason == 'hold'
-    if line[2] and n_moves >= #line and not may_last then
+    if (was_senior or name == line.pool or line[2] and n_moves >= #line) and not may_last then
         local rank = was_senior and head.rank or line.band + now % rounds.FIRST_TAG
         rounds.set(waiting, line.name, rank)
         lines.set_claims(w, line, rank, now)
+        if name == line.pool and not was_senior and head.rank ~= rounds.FRONT then
+            local tag = rounds.after(head.rank, lines.stride_of(w, head, head.at))
+            writer.put(w, 'HSET', w.base .. keys.LEFT_AT, line.name, head.at .. ' ' .. num(tag))
+        end
     elseif limit.running == 1 and line.keeps_place then
         rounds.set(waiting, line.name, rounds.FRONT)
     else
+        local tag = line.pool and head.at == line.pool and former_tag(w, head, name)
         rounds.join(waiting, line.name, line.band, lines.stride_of(w, head, name), now,
                     math.min(n_moves, #line))
+        if tag then
+            rounds.set(waiting, line.name, tag)
+            writer.put(w, 'HDEL', w.base .. keys.LEFT_AT, line.name)
+        end
     end
     if was_senior and may_last then
         lines.set_claims(w, line, false, now)
@@ -166,9 +203,10 @@ function lines.wait_at(w, head, name, reason, now)
     end
 end
 
--- Returns the limit at which a line waits, and its score there. Returns nil if it waits at none.
+-- Returns the limit or pool at which a line waits, and its score there, or nil.
 function lines.place_of(w, line)
-    for _, name in ipairs(line) do
+    for i = 1, #line + (line.pool and 1 or 0) do
+        local name = line[i] or line.pool
         local rank = rounds.score_of(lines.turns_at(w, name), line.name)
         if rank then
             return name, rank

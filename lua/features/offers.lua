@@ -43,6 +43,12 @@ function offers.is_resting(base, worker)
     return type(redis.pcall('ZSCORE', base .. keys.RESTING, worker)) == 'string'
 end
 
+-- Returns false if the worker has named its functions, and FUNCTION or FUNCTION@KEY is not among them.
+function offers.may_have(base, worker, fn)
+    local names = redis.pcall('HGET', base .. keys.OFFERS, worker)
+    return type(names) ~= 'string' or find(names, ' ' .. fn .. ' ', 1, true) ~= nil
+end
+
 -- Returns a table from each function that live workers take to one of those workers. It also has
 -- FUNCTION@KEY for their encryption keys. A parked task of such a function only waits for a slot.
 function offers.functions_served(base, now)

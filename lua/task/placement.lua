@@ -18,6 +18,9 @@ placement.SUSPECTS = '!lost'
 -- Returns the name of the line in which a task with limits waits (features/limits.lua).
 function placement.line_name(r)
     local name = r.line_priority and r.limits .. '^' .. r.line_priority or r.limits
+    if r.line_function then
+        name = format('%s^%s~%s', r.limits, r.line_priority or '', r.line_function)
+    end
     return r.keeps_place and name .. (r.keeps_place == '2' and '!!' or '!') or name
 end
 

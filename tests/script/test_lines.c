@@ -382,6 +382,11 @@ TEST(test_the_tasks_of_one_call_share_the_room)
 /* ---- Workers that know other functions ------------------------------------ */
 
 /* w2 knows only f, and always asks first. Returns when w1 has sought g. */
+static void free_a_slot(const char *id)
+{
+    EXPECT("OK", "report", "w2", id, rules_ticket(id), "COMPLETED", "");
+}
+
 static void share_a_limit(void)
 {
     limit("api", "2");
@@ -390,37 +395,34 @@ static void share_a_limit(void)
         rules_queue(rules_text("f%d", i), "limit=api");
     assert_string_equal(take("w2", "f"), "f0 f1"); /* g takes no slot */
     assert_string_equal(take("w1", "g"), "");
-}
-
-static void free_a_slot(void)
-{
-    EXPECT("OK", "report", "w2", "f0", rules_ticket("f0"), "COMPLETED", "");
+    free_a_slot("f0");
+    assert_string_equal(take("w2", "f"), "f2"); /* g moves to its own line */
+    assert_string_equal(take("w1", "g"), "");
+    free_a_slot("f1");
+    assert_string_equal(take("w2", "f"), "f3");
+    free_a_slot("f2");
+    assert_string_equal(take("w2", "f"), ""); /* It is the turn of g. */
 }
 
 TEST(test_a_faster_worker_starves_no_function)
 {
     share_a_limit();
-    free_a_slot();
-    assert_string_equal(take("w2", "f"), "");
     assert_string_equal(take("w1", "g"), "g");
-    REDIS("0", "EXISTS {stint:main}:timers");
+    REDIS("0", "EXISTS {stint:main}:timers {stint:main}:claims:api");
 }
 
 TEST(test_a_slot_is_not_kept_for_a_worker_that_is_gone)
 {
     share_a_limit();
     ASK("heartbeat", "w1", "0", "0");
-    free_a_slot();
-    assert_string_equal(take("w2", "f"), "f2");
+    assert_string_equal(take("w2", "f"), "f4");
 }
 
-TEST(test_a_slot_is_not_kept_for_ever)
+TEST(test_a_slot_is_not_kept_for_a_worker_that_has_lost_the_function)
 {
     share_a_limit();
-    free_a_slot();
-    assert_string_equal(take("w2", "f"), "");
-    rules_now += 90000;
-    assert_string_equal(take("w2", "f"), "f2");
+    EXPECT("", "offer", "w1", "0", "other");
+    assert_string_equal(take("w2", "f"), "f4");
 }
 
 TEST(test_tasks_of_an_unknown_function_count_as_waiting)

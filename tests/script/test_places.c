@@ -132,22 +132,137 @@ TEST(test_a_worker_without_the_function_changes_no_turn)
     queue_many("small", 1, "g", "limit=customer/small");
     for (int i = 0; i < 4; i++) {
         assert_string_equal(take("w2", "f"), "");
-        rules_now += 100000; /* longer than the first promise of its slot */
+        rules_now += 100000;
         assert_string_equal(take("w2", "f"), "");
         completes(order[i]);
     }
 }
 
-TEST(test_a_task_that_nobody_can_run_any_more_gives_up_its_slot)
+/* w2 is idle and lacks the function g, which the busy w1 has. */
+static void idle_worker_looks(void)
+{
+    const char *reply;
+    do
+        reply = ASK("assign", "w2", "abc", "1", "0", "f");
+    while (strcmp(strchr(reply, ' '), " 1") == 0); /* There is more to do. */
+    assert_string_equal(strchr(reply, ' '), " 0");
+}
+
+TEST(test_an_urgent_task_passes_an_import_that_an_idle_worker_cannot_run)
+{
+    EXPECT("OK", "set_limit", "customer", "running", "2");
+    EXPECT("", "offer", "w1", "0", "g");
+    for (int i = 0; i < 8; i++)
+        queue_many(rules_text("c%d-", i), 3, "g",
+                   rules_text("limit=customer/%d", i));
+    idle_worker_looks();
+    queue_many("urgent", 1, "g", "limit=customer/7 level=5");
+    idle_worker_looks();
+    completes("urgent0");
+}
+
+TEST(test_tasks_that_wait_for_a_busy_worker_hold_up_no_others)
+{
+    static const char *const settings[] = {"running", "rate"};
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        EXPECT("OK", "set_limit", "llm", settings[i], "2", "per", "60000");
+        EXPECT("OK", "set_limit", "customer", "running", "5");
+        EXPECT("", "offer", "w1", "0", "g");
+        queue_many("import", 20, "g", "limit=llm limit=customer/a");
+        idle_worker_looks();
+        queue_many("same", 1, "f", "limit=llm limit=customer/a");
+        queue_many("other", 1, "f", "limit=llm limit=customer/b");
+        assert_string_equal(rules_assign("w2", 9, 0, "f"), "same0 other0");
+    }
+}
+
+TEST(test_weights_hold_beside_an_idle_worker_without_the_function)
+{
+    int n_gold = 0;
+    EXPECT("OK", "set_limit", "customer/gold", "weight", "4");
+    EXPECT("", "offer", "w1", "0", "g");
+    queue_many("free", 40, "g", "limit=customer/free");
+    idle_worker_looks();
+    queue_many("gold", 40, "g", "limit=customer/gold");
+    for (int i = 0; i < 25; i++) {
+        idle_worker_looks();
+        n_gold += take("w1", "g")[0] == 'g';
+    }
+    assert_in_range(n_gold, 19, 21);
+}
+
+/* The worker that has only f is always the first to see room at the limit. */
+TEST(test_a_line_keeps_the_turn_that_the_wrong_worker_gives_it)
+{
+    int n[2] = {0};
+    EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
+    EXPECT("", "offer", "w1", "0", "g");
+    EXPECT("", "offer", "w2", "0", "f");
+    EXPECT("OK", "set_limit", "customer", "running", "99");
+    queue_many("f", 30, "f", "limit=api limit=customer/f");
+    queue_many("g", 30, "g", "limit=api limit=customer/g");
+    for (int i = 0; i < 20; i++, rules_now += 1000) {
+        n[0] += take("w2", "f")[0] != '\0';
+        n[1] += take("w1", "g")[0] != '\0';
+    }
+    assert_int_equal(n[0] + n[1], 20);
+    assert_in_range(n[1], 6, 12);
+}
+
+TEST(test_weights_hold_at_a_rate_whose_turns_the_wrong_worker_gives)
+{
+    int n_gold = 0;
+    EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
+    EXPECT("OK", "set_limit", "customer/gold", "weight", "4");
+    EXPECT("", "offer", "w1", "0", "g");
+    queue_many("free", 25, "g", "limit=api limit=customer/free");
+    queue_many("gold", 25, "g", "limit=api limit=customer/gold");
+    for (int i = 0; i < 25; i++, rules_now += 1000) {
+        idle_worker_looks();
+        n_gold += take("w1", "g")[0] == 'g';
+        NEXT("");
+    }
+    assert_in_range(n_gold, 18, 21);
+}
+
+TEST(test_a_worker_that_leaves_a_line_wakes_another_and_rests)
 {
     EXPECT("OK", "set_limit", "api", "running", "2");
     EXPECT("", "offer", "w1", "0", "g");
     queue_many("g", 2, "g", "limit=api");
-    queue_many("f", 1, "f", "limit=api");
-    assert_string_equal(take("w2", "f"), "");
+    idle_worker_looks();
+    rules_redis("DEL {stint:main}:wake {stint:main}:wake:g");
+    EXPECT("0 0", "assign", "w2", "abc", "1", "0", "f");
+    assert_string_equal(rules_redis("EXISTS {stint:main}:wake"), "0");
+    assert_string_equal(rules_redis("EXISTS {stint:main}:wake:g"), "1");
+}
+
+TEST(test_lines_that_wait_for_a_busy_worker_give_no_newcomer_credit)
+{
+    int n_new = 0;
+    EXPECT("OK", "set_limit", "customer", "running", "99");
+    EXPECT("", "offer", "w1", "0", "g");
+    queue_many("g", 1, "g", "limit=customer/g");
+    queue_many("old", 40, "f", "limit=customer/old");
+    for (int i = 0; i < 20; i++)
+        assert_int_equal(take("w2", "f")[0], 'o');
+    queue_many("new", 20, "f", "limit=customer/new");
+    for (int i = 0; i < 10; i++)
+        n_new += take("w2", "f")[0] == 'n';
+    assert_in_range(n_new, 4, 6);
+}
+
+TEST(test_a_task_that_nobody_can_run_any_more_is_parked)
+{
+    EXPECT("OK", "set_limit", "api", "running", "2");
+    EXPECT("", "offer", "w1", "0", "g");
+    queue_many("g", 2, "g", "limit=api");
+    idle_worker_looks();
+    assert_string_equal(rules_field("g1", "parked"), "");
     EXPECT("", "offer", "w1", "0", "other");
-    rules_now += 90000;
-    assert_string_equal(take("w2", "f"), "f0");
+    idle_worker_looks();
+    assert_string_equal(rules_field("g1", "parked"), "1");
 }
 
 TEST(test_a_disabled_worker_keeps_no_slot_for_a_task)

@@ -302,17 +302,22 @@ TEST(test_no_period_exceeds_a_high_rate)
                     1300);
 }
 
-TEST(test_a_rate_keeps_the_cost_of_a_parked_task_free)
+TEST(test_a_rate_keeps_the_cost_of_a_task_free_that_has_had_its_turn)
 {
     set_tokens();
     EXPECT("", "offer", "w2", "0", "g");
     rules_queue_at("g", "g", "+0", "", "limit=llm cost=llm:80");
     queue_many("t", 3, "limit=llm cost=llm:15");
     rules_is_quick = 0;
-    TAKES("t000");
+    TAKES("t000 t001 t002");
+    assert_string_equal(rules_assign("w2", 9, 0, "g"), "");
+    rules_now += 1000;
+    TAKES("");
+    queue_many("u", 3, "limit=llm cost=llm:15");
+    TAKES("u000");
     assert_string_equal(rules_assign("w2", 9, 0, "g"), "g");
     rules_now += 1000;
-    TAKES("t001 t002");
+    TAKES("u001 u002");
 }
 
 /* ---- Holds ---------------------------------------------------------------- */

@@ -44,6 +44,7 @@ struct busy_task {
     struct task_state rec;
     uint64_t digest; /* of its record */
     int has_slots, was_parked;
+    int is_left; /* It waits in the line of its function. */
 
     /* These two last until a run has ended. Times are by Redis's clock. */
     int64_t due_ms;   /* when it became due, or 0 */

@@ -2,7 +2,7 @@
 /* Which tasks of a busy fleet may start, and where they stand. This follows
  * "Which task starts next" in docs/guides/groups.md: a task's place is the time
  * when it became due. A task with limits has no place, but its line has turns. If it
- * is parked with the slot of a customer, its place is the time when it got that. */
+ * is a suspect with the slot of a customer, its place is the time when it got that. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -75,12 +75,15 @@ static void due_note(const struct sim *s, struct busy_task *t)
         t->place_ms = sim_redis_ms(s);
 }
 
-/* Returns 1 if the kind has more tasks in its line than a call can take. */
+/* Returns 1 if the kind has more tasks in its line than a call can take. While
+ * some wait for another worker, the rate is not all that decides its share. */
 static int has_backlog(const struct sim *s, enum busy_limit limit)
 {
     int n = 0;
     for (int i = 0; i < s->busy->n_tasks; i++) {
         const struct busy_task *t = &s->busy->tasks[i];
+        if (t->limit == limit && t->is_left)
+            return 0;
         n += t->limit == limit && busy_is_in_line(t) && !t->rec.parked &&
              t->priority == 0 && !t->rec.keeps && is_due(s, t);
     }
@@ -125,6 +128,7 @@ static int record_follow(struct sim *s, struct busy_task *t, const char *text,
     t->digest = digest;
     check(task_state_decode(&t->rec, text, len) == 0);
     t->has_slots = strstr(text, " slot=") != NULL;
+    t->is_left = strstr(text, " for=") != NULL;
     t->was_parked |= t->rec.parked != 0;
     sim_trace(s, "  %s: %s", t->id, text);
     due_note(s, t);
@@ -190,27 +194,35 @@ static int is_earlier(const struct busy_task *a, const struct busy_task *b)
 void busy_note_ready(struct sim *s)
 {
     struct busy *b = s->busy;
-    const struct busy_task *first[BUSY_LIMITS] = {0};
+    const struct busy_task *first[BUSY_LIMITS][BUSY_FUNCTIONS] = {0};
+    int is_claimed[BUSY_LIMITS] = {0};
     int room[BUSY_LIMITS] = {[RATED] = BUSY_RATE - busy_rated_starts(s)};
     for (int k = BIG; k < BUSY_LIMITS; k++)
         room[k] = BUSY_RUNNING;
     for (int i = 0; i < b->n_tasks; i++) {
         struct busy_task *t = &b->tasks[i];
+        const struct busy_task **its_first = &first[t->limit][t->function];
         due_note(s, t);
+        if (t->is_left && busy_is_in_line(t))
+            is_claimed[busy_is_rated(t->limit) ? RATED : t->limit] = 1;
+        if (t->has_slots && t->rec.parked && !t->rec.lost)
+            continue; /* Waiting for a worker must take no room. */
         if (t->has_slots && busy_is_rated(t->limit))
             room[RATED] -= busy_is_waiting(t); /* A run counts as a start. */
         else if (t->has_slots)
             room[t->limit]--;
         else if (is_due(s, t) &&
-                 (first[t->limit] == NULL || is_earlier(t, first[t->limit])))
-            first[t->limit] = t;
+                 (*its_first == NULL || is_earlier(t, *its_first)))
+            *its_first = t;
     }
+    for (int k = 0; k < BUSY_LIMITS; k++)
+        room[k] -= is_claimed[k]; /* One such line may keep its turn. */
     room[GOLD] = room[RATED];
     for (int i = 0; i < b->n_tasks; i++) {
         struct busy_task *t = &b->tasks[i];
         if (!is_due(s, t) || is_held(s, t) ||
             (busy_is_in_line(t) &&
-             (t != first[t->limit] || room[t->limit] <= 0))) {
+             (t != first[t->limit][t->function] || room[t->limit] <= 0))) {
             t->ready_ms = 0;
         } else if (t->ready_ms == 0) {
             t->ready_ms = s->now_ms;

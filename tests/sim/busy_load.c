@@ -140,6 +140,8 @@ static int status_await(struct sim_client *c, const struct busy_task *t,
 static void by_queueing(struct sim_client *c, struct busy_task *t)
 {
     t->priority = (int)dice_between(&c->dice, 0, 3) / 3;
+    if (t->priority > 0 && t->limit == SMALL)
+        t->limit = BIG; /* It is urgent, behind its customer's import. */
     task_queue(c, t, OPTIONS);
 }
 

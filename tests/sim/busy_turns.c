@@ -34,12 +34,13 @@ static int turn_bound(const struct busy *b, const struct busy_worker *w,
 }
 
 /* Returns how many starts of this kind may come before a task in a line. A round
- * has a turn for each line, also for that of a limit's retries, and more by weight.
+ * has a turn for each line, also for that of a limit's retries and for those of its
+ * two functions, and more by weight.
  * Tasks without limits get as many starts as all lines together. */
 static int round_of(enum busy_limit limit)
 {
     int turns = limit == GOLD ? BUSY_WEIGHT : 1;
-    return 2 * (limit == UNLIMITED ? BUSY_LIMITS + BUSY_WEIGHT : turns);
+    return 4 * (limit == UNLIMITED ? BUSY_LIMITS + BUSY_WEIGHT : turns);
 }
 
 static int goes_before(const struct busy_task *started, struct busy_task *t)
@@ -48,6 +49,11 @@ static int goes_before(const struct busy_task *started, struct busy_task *t)
         return 0;
     if (started->rec.lost > 0 || started->priority != t->priority)
         return busy_may_precede(started, t);
+    if (busy_is_in_line(t) && t->rec.parked && started->limit == UNLIMITED &&
+        started->place_ms <= t->rec.next_ms) { /* It waits in a queue. */
+        memset(t->n_before, 0, sizeof(t->n_before));
+        return 1;
+    }
     if (busy_is_in_line(t))
         return started->limit == t->limit ||
                (started->limit != UNLIMITED && started->was_parked) ||

@@ -102,6 +102,16 @@ void flow_waits_put_off(struct sim_task *t)
     w->is_put_off = 1;
 }
 
+/* Returns 1 if the workflow is due, perhaps with a place before the others. */
+static int is_woken(const struct sim *s, const struct sim_task *t)
+{
+    return t->steps.journal.waits.has_branches && t->rec.status[0] == 'Q' &&
+           strstr(t->text, " listens=") != NULL &&
+           t->rec.next_ms <= sim_redis_ms(s) &&
+           t->rec.next_ms >=
+               MIN(sim_limits_value(t->text, " begin=") - 1, sim_redis_ms(s));
+}
+
 static int64_t pause_due(const struct sim *s, struct sim_task *t)
 {
     struct flow_waits *w = &t->steps.journal.waits;
@@ -119,8 +129,13 @@ static int64_t pause_due(const struct sim *s, struct sim_task *t)
     /* The news of a child's end may have come, or still be under way. */
     int may_have_news =
         w->ended || w->is_misplaced || (w->n_joined > 0 && s->back_at_ms != 0);
-    for (int i = 0; i < w->n_joined; i++) /* in the same report */
-        may_have_news |= w->joined[i]->judged != NULL;
+    for (int i = 0; i < w->n_joined; i++) { /* in the same report */
+        const struct sim_task *child = w->joined[i];
+        if ((child->judged != NULL || child->changed == s->n_calls) &&
+            (w->due_ms <= now_ms || w->ended) && is_woken(s, t))
+            return t->rec.next_ms;
+        may_have_news |= child->judged != NULL;
+    }
     if (w->due_ms <= now_ms || (may_have_news && t->rec.next_ms == now_ms))
         return now_ms;
     if (may_have_news && s->back_ms > 0 && t->rec.next_ms < w->due_ms)
@@ -157,12 +172,7 @@ int flow_waits_signalled(struct sim_task *t, int64_t now_ms)
 
 int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t)
 {
-    return t->steps.journal.waits.has_branches && t->rec.status[0] == 'Q' &&
-           strstr(t->text, " listens=") != NULL &&
-           t->rec.next_ms <= sim_redis_ms(s) &&
-           t->rec.next_ms >=
-               MIN(sim_limits_value(t->text, " begin=") - 1, sim_redis_ms(s)) &&
-           t->before.next_ms > t->rec.next_ms;
+    return is_woken(s, t) && t->before.next_ms > t->rec.next_ms;
 }
 
 /* ---- After each call ----------------------------------------------------- */

@@ -250,6 +250,7 @@ struct sim_place {
     int64_t due_ms;
     int priority;     /* twice the priority, and 1 more if it is immediate */
     unsigned arrival; /* among those of the same ms; 0: nobody can tell */
+    char pool[24];    /* the function in the name of its line, or "" */
     int keeps;        /* its place: it has begun before */
     int is_known;     /* its line has had it during the whole last call */
     int may_start;    /* it has its slots, or nothing keeps it from them */

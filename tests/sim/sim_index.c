@@ -83,10 +83,14 @@ static const struct object *index_shelf(const struct index_look *l,
         return index_key(l, ":broadcast", "", key);
     const char *limits = strstr(text, " limits=");
     if (limits != NULL && strstr(text, " slot=") == NULL && !rec->parked) {
+        char pool[24] = "";
         int is_ranked = record_get(text, " level=", level);
+        int has_pool = record_get(text, " for=", pool);
         limits += strlen(" limits=");
-        snprintf(rest, sizeof(rest), "%.*s%s%s%s", (int)strcspn(limits, " "),
-                 limits, is_ranked ? "^" : "", is_ranked ? level : "",
+        snprintf(rest, sizeof(rest), "%.*s%s%s%s%s%s",
+                 (int)strcspn(limits, " "), limits,
+                 is_ranked || has_pool ? "^" : "", is_ranked ? level : "",
+                 has_pool ? "~" : "", pool,
                  rec->keeps == 2 ? "!!"
                  : rec->keeps    ? "!"
                                  : "");

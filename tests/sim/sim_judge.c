@@ -237,8 +237,9 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
         (t->rec.next_ms < v.next_least_ms || t->rec.next_ms > v.next_most_ms))
         sim_fail(s,
                  "%s runs again at %" PRId64 ", but should from %" PRId64
-                 " to %" PRId64,
-                 t->id, t->rec.next_ms, v.next_least_ms, v.next_most_ms);
+                 " to %" PRId64 ": %s",
+                 t->id, t->rec.next_ms, v.next_least_ms, v.next_most_ms,
+                 t->text);
 }
 
 /* ---- The end ------------------------------------------------------------ */

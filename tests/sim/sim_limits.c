@@ -248,9 +248,11 @@ static unsigned line_of(const struct sim_task *t, int group)
     return line != 0 ? line | (unsigned)t->rec.keeps << SIM_LIMITS : 0;
 }
 
+/* The busy fleets check the turns of tasks that were left to other workers. */
 static int is_in_line(const struct sim *s, const struct sim_task *t)
 {
-    return strstr(t->text, " slot=") == NULL && !t->rec.disabled &&
+    return strstr(t->text, " slot=") == NULL &&
+           strstr(t->text, " for=") == NULL && !t->rec.disabled &&
            !t->rec.parked && t->rec.waits == 0 &&
            t->rec.next_ms <= sim_redis_ms(s);
 }

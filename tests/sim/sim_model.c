@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "err.h"
 #include "sim.h"
 
 /* What is set for a limit; 0: nothing. */
@@ -98,13 +99,14 @@ static int share_strict_limit(const struct model *m, const struct sim_place *a,
 }
 
 /* Order counts at running=1, and among tasks with just the same limits and priority,
- * unless the earlier one is parked. */
+ * unless the earlier one is parked, or one of them was left to other workers. */
 static int are_ordered(const struct model *m, const struct sim_place *a,
                        const struct sim_place *b)
 {
     return share_strict_limit(m, a, b) ||
            (a->names == b->names && a->priority == b->priority && !a->keeps &&
-            !b->keeps && a->stage != STAGE_PARKED);
+            !b->keeps && a->stage != STAGE_PARKED &&
+            strcmp(a->pool, b->pool) == 0);
 }
 
 /* ---- What has passed ------------------------------------------------------ */
@@ -165,7 +167,8 @@ static int may_wait_for(const struct model *m, const struct sim_task *t,
     for (int k = 0; k < SIM_LIMITS; k++)
         if (has(p->names & o->names, k) &&
             ((m->rules[k].rate && !has_room(m, other, k, 0)) ||
-             (m->rules[k].running != 1 && __builtin_popcount(o->names) > 1 &&
+             (m->rules[k].running != 1 &&
+              (__builtin_popcount(o->names) > 1 || o->pool[0] != '\0') &&
               !has_room(m, t, k, 1))))
             return 1;
     return 0;
@@ -234,6 +237,11 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     int has_passed =
         has_slots(p) && is_changed && (is_made || !has_slots(&was));
     int has_run = !is_made && was.stage == STAGE_RUNNING && is_changed;
+    const char *pool = strstr(t->text, " for=");
+    if (pool != NULL)
+        check(sscanf(pool, " for=%23s", p->pool) == 1);
+    else if (!has_passed || is_made)
+        p->pool[0] = '\0';
     if (!has_passed)
         p->keeps = strstr(t->text, " keeps=") != NULL;
     else if (is_made)

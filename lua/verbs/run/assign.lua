@@ -79,6 +79,9 @@ return function(KEYS, ARGV)
     else
         pick.in_order(a)
     end
+    if a.skipped then
+        serve.keep_up(a)
+    end
     if a.left then
         namesakes.pass_on(a)
     end
