@@ -20,6 +20,8 @@
 enum script_id {
     /* begin generated: verbs (schema/verbs/) */
     SCRIPT_ADD,
+    SCRIPT_QUEUE,
+    SCRIPT_RESULT,
     SCRIPT_SHOW,
     SCRIPT_COUNTS,
     SCRIPT_FIND,

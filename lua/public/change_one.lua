@@ -29,7 +29,7 @@ local function text_or_false(text)
 end
 
 local function signal(here, id, order)
-    local data = '{"signal":' .. (order.data or 'true') .. '}'
+    local data = order.body or '{"signal":' .. (order.data or 'true') .. '}'
     local reply = place.call(here, signal_task, id, order.key or num(here.now_us), data, order.name)
     if not reply.err and reply[2] ~= 'AGAIN' then
         audit.record(here, order, 1)

@@ -26,13 +26,16 @@ local function rule_value(option, value)
     return (gsub(format('%.5f', value), '%.?0*$', '', 1))
 end
 
--- `parents` are the ids of the task's parents.
-function encode.rules(task, parents)
+-- The rules for parents and for a default unique key are left to the caller.
+function encode.rules(task)
     local rules = {}
     for _, name in ipairs(options.RULE_ORDER) do
         local option, value = options.BY_NAME[name], task[name]
         if name == 'priority' and task.immediate then -- It stands half a step above its priority.
             value = (value or 0) + 0.5
+        end
+        if task.cronline then -- queue_task is told only that there is one.
+            value = name == 'cronline' or value or option.default_with_cronline
         end
         if value and (value ~= option.default or option.is_as_given) then
             for _, one in ipairs(type(value) == 'table' and value or {value}) do
@@ -46,12 +49,6 @@ function encode.rules(task, parents)
         if declined and (value == false or value == 0 or type(value) == 'table' and not value[1]) then
             rules[#rules + 1] = declined .. '=1'
         end
-    end
-    if task.former and task.former ~= task.unique then
-        rules[#rules + 1] = 'former=' .. task.former
-    end
-    for _, id in ipairs(parents) do
-        rules[#rules + 1] = 'after=' .. id
     end
     return table.concat(rules, ' ')
 end
@@ -70,21 +67,27 @@ local function member_value(option, value, json)
     return (option.kind == 'seconds' or find(json, '^-?%d+[.eE]')) and canonical.real(value) or json
 end
 
--- `given` has the JSON of each option.
-function encode.payload(task, given)
+-- These two return members of the payload's JSON, without braces.
+function encode.arguments(task)
     local members = {}
     for _, name in ipairs({'args', 'vars', 'context'}) do
         if task[name] and not find(task[name], '^.%s*.$') then
             members[#members + 1] = '"' .. name .. '":' .. task[name]
         end
     end
+    return table.concat(members, ',')
+end
+
+-- `given` has the JSON of each option. `parents` may replace the option depends_on.
+function encode.members(task, given, parents)
+    local members = {}
     for _, name in ipairs(options.JSON_ORDER) do
-        local option, value = options.BY_NAME[name], task[name]
+        local option, value = options.BY_NAME[name], name == 'depends_on' and parents or task[name]
         local json = value and value ~= (name == 'task_name' and task['function'] or option.default)
-            and member_value(option, value, given[name])
+            and member_value(option, value, option.kind == 'durability' and format('%s', value) or given[name])
         members[#members + 1] = json and '"' .. name .. '":' .. json or nil
     end
-    return task['function'] .. ' {' .. table.concat(members, ',') .. '}'
+    return table.concat(members, ',')
 end
 
 return encode

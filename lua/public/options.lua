@@ -4,6 +4,7 @@
 -- `usual` is the JSON that a status shows without the option.
 local options = {}
 
+options.ARGS_BYTES_MAX = 1048432
 options.CONTEXT_BYTES_MAX = 8192
 options.DEPENDS_MAX = 1000
 options.JSON_DEPTH_MAX = 64
@@ -25,8 +26,8 @@ options.BY_NAME = {
         error = 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'},
     ['timeout'] = {kind = 'timeout', least = 0, most = 315576000, usual = 'null',
         error = 'must be a number of seconds > 0, at most ten years'},
-    ['repeats'] = {kind = 'count', least = 0, most = 1000000000000000, default = 1, usual = '1',
-        field = 'repeats', rule = 'repeats',
+    ['repeats'] = {kind = 'count', least = 0, most = 1000000000000000, default = 1,
+        default_with_cronline = 0, usual = '1', field = 'repeats', rule = 'repeats',
         error = 'must be a whole number >= 0 (0: without end)'},
     ['period'] = {kind = 'seconds', least = 0, most = 10000000000, default = 60, usual = '60',
         field = 'period', rule = 'period', is_as_given = true,
@@ -89,8 +90,8 @@ options.BY_NAME = {
     ['after_batch'] = {kind = 'batch', usual = 'null', announce = 'behind',
         error = 'must be 1 to 64 of A-Za-z0-9_.:-'},
     ['on_failure'] = {kind = 'choice', choices = {'end', 'next'}, default = 'end',
-        usual = '"end"', field = 'continue_after_failure', rule = 'onward',
-        error = 'must be next or end'},
+        default_with_cronline = 'next', usual = '"end"', field = 'continue_after_failure',
+        rule = 'onward', error = 'must be next or end'},
     ['limits'] = {kind = 'limits', usual = '[]', announce = 'limit', declined = 'unbound',
         error = 'must be an array of up to four limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes'},
     ['unique'] = {kind = 'unique', default = false, usual = 'false', field = 'unique',

@@ -33,11 +33,11 @@ function place.call(here, verb, ...)
     return verb({here.base}, {protocol.VERSION, '0', ...})
 end
 
--- Adds the group to those that the fleet knows, as a client does. This is the only write to another
--- hash slot. A cluster refuses it, and there the group's first worker registers the group.
-function place.register(here)
+-- Adds the group to those that the fleet knows, as a client does. A cluster refuses that
+-- unless the call has the key of the fleet. The group's first worker registers it, too.
+function place.register(here, group)
     redis.pcall('ZADD', '{' .. here.prefix .. '}' .. keys.GROUPS, 'NX', format('%.0f', here.now),
-                here.group)
+                group)
 end
 
 -- Returns the part of the group in which an id or a unique key belongs.
@@ -62,13 +62,20 @@ function place.key(here, group, part)
     return format('{%s:%s%s}', here.prefix, group, part > 0 and format('~%d', part) or '')
 end
 
+-- Returns the key of a task. For another group it is the first key, whose call knows the parts.
+function place.key_of(here, group, id)
+    local part = group == here.group and place.part_of(here, id) or 0
+    return group == here.group and part == here.part and here.base or place.key(here, group, part)
+end
+
+function place.other_key(key)
+    return redis.error_reply(format('KEY %s is the key of this task: call again with it', key))
+end
+
 -- Returns an error reply that names the key of the task, or nil if the call has that key.
 function place.refusal(here, group, id)
-    local part = group == here.group and place.part_of(here, id) or 0
-    if group ~= here.group or part ~= here.part then
-        return redis.error_reply(format('KEY %s is the key of this task: call again with it',
-                                        place.key(here, group, part)))
-    end
+    local key = place.key_of(here, group, id)
+    return key ~= here.base and place.other_key(key) or nil
 end
 
 -- The same for the group of a filter, which may be nil.
@@ -104,19 +111,23 @@ local function with_slot(id, slot)
     return start
 end
 
--- Returns a new id, in the form that clients make: a UUID of version 7. It belongs where its unique
--- key belongs, or else in the part of this call. A script has no source of random numbers, so the
--- rest of the id is a digest of the call.
-function place.new_id(here, text, unique_key)
+-- Returns a new id, in the form that clients make: a UUID of version 7. A script has no source of
+-- random numbers, so the rest of the id is a digest of the key, the time in us, and `text`.
+function place.new_id(here, text)
     local digest = redis.sha1hex(format('%s %.0f %s', here.base, here.now_us, text))
     local a, b = tonumber(sub(digest, 1, 8), 16), tonumber(sub(digest, 9, 16), 16)
     local fraction = floor(here.now_us % 1000 * 4096 / 1000)
-    local id = base32(here.now, 10) .. base32((0x7000 + fraction) * 16 + 8 + a % 4, 4)
+    return base32(here.now, 10) .. base32((0x7000 + fraction) * 16 + 8 + a % 4, 4)
         .. base32(floor(a / 4), 6) .. base32(b, 6)
+end
+
+-- Changes the end of a made id so that it belongs where its unique key belongs, or else in the part
+-- of this call.
+function place.fit_id(here, id, unique_key)
     if unique_key then
         return with_slot(id, partition.finder(SLOTS)(unique_key))
     elseif here.parts > 1 and here.part < here.parts then
-        return with_slot(id, b % floor(SLOTS / here.parts) * here.parts + here.part)
+        return with_slot(id, partition.finder(floor(SLOTS / here.parts))(id) * here.parts + here.part)
     end
     return id
 end

@@ -18,12 +18,13 @@ function request.invalid(text)
 end
 
 -- Returns an error reply unless the arguments are one JSON object that a script can check. `what`
--- names the object, and `advice` says what takes a larger one.
-function request.check(argv, what, advice)
+-- names the object, and `advice` says what takes a larger one. With `has_cursor` it may have more
+-- bytes, which are quick to check in one string.
+function request.check(argv, what, advice, has_cursor)
     if #argv ~= 1 then
         return request.invalid(format('pass one %s, as a JSON object', what))
     end
-    local fault, is_too_big = nil, #argv[1] > BYTES_MAX
+    local fault, is_too_big = nil, #argv[1] > (has_cursor and 8 * BYTES_MAX or BYTES_MAX)
     if not is_too_big then
         fault, is_too_big = syntax.check(argv[1], options.JSON_DEPTH_MAX + 1)
     end

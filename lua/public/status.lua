@@ -13,6 +13,7 @@ local format, match = string.format, string.match
 local quote = syntax.quote
 
 local LOCKED = '"it is encrypted, and only a client that has the key can read it"'
+local LONG = 2048 -- bytes of an outcome
 local NOT_LISTED = {result = true, output = true, error_class = true, progress = true}
 
 local status = {}
@@ -95,6 +96,20 @@ function status.last_outcome(r, outcome, earlier)
     return fence and (not is_run or fence == r.fence) and string.sub(earlier, left) or ''
 end
 
+-- Returns the members of an outcome. A result may have more values than a script can pass. But in the
+-- outcome of a completed run it comes first, and only the output may follow (worker/held/outcome.c).
+local function read_outcome(r, outcome, budget)
+    if r.status ~= 'COMPLETED' or r.broadcast or #outcome < LONG or not match(outcome, '^{"result":') then
+        return syntax.members(outcome, budget)
+    end
+    local at, last = string.sub(outcome, -2) == '"}' and 1, nil
+    while at do
+        last, at = at > 1 and at, string.find(outcome, ',"output":"', at + 1, true)
+    end
+    return {result = string.sub(outcome, #'{"result":' + 1, (last or #outcome) - 1),
+            output = last and string.sub(outcome, last + #',"output":', -2)}
+end
+
 local function add_times(fields, id, r)
     local start = count(r.start_time) > 0 and count(r.start_time) or r.next
     fields.start_time, fields.stop_time = time(start), time(r.stop_time)
@@ -127,7 +142,7 @@ local function write(group, id, reply, budget, left_out)
     local now = math.floor(reply[1] / 1000)
     local fn, at = match(reply[3], '^(%S*) ?()')
     local queued = syntax.members(string.sub(reply[3], at), budget)
-    local last = syntax.members(reply.last or status.last_outcome(r, reply[5], reply[6][1]), budget)
+    local last = read_outcome(r, reply.last or status.last_outcome(r, reply[5], reply[6][1]), budget)
     local saved = syntax.members(reply[7] or '', budget)
     local fields = {
         id = quote(id), ['function'] = quote(fn), task_name = queued.task_name or quote(fn),

@@ -1,6 +1,7 @@
 -- Checks the options of a task in public JSON, with a reader for each kind of schema/kinds.toml.
 -- core/task/task_fields.c does the same in C, and tests/vectors/queue_task.json holds both to it.
 local texts = require 'base.texts'
+local cronline = require 'public.cronline'
 local options = require 'public.options'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -8,20 +9,7 @@ local times = require 'public.times'
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 local floor = math.floor
 
-local CLIENT = 'use stint queue-task, HTTP, or a package of Stint'
--- What only a client can do, and why.
-local NEEDS_CLIENT = {
-    cronline = 'needs a client, which knows the calendar: ' .. CLIENT,
-    timezone = 'needs a client, which knows the time zones: write times with their offset, or '
-        .. CLIENT,
-    batch = 'needs a client, because a batch spans groups: ' .. CLIENT,
-    after_batch = 'needs a client, because a batch spans groups: ' .. CLIENT,
-    sealed = 'needs a client, which has the keys for encryption: ' .. CLIENT,
-}
-
 local values = {}
-
-values.CLIENT = CLIENT
 
 -- ---- Readers get the JSON of a value and its option, and return nil if it is wrong ----
 
@@ -84,6 +72,8 @@ local READERS = {
     ['function'] = word('^[%w_.:/-]+$', 128),
     label = word('^[^%z\1-\31\127]+$', 128),
     group = word('^[%w_.-]+$', 128),
+    batch = word('^[%w_.:-]+$', 64),
+    zone = word('^[%w_+-][%w_+/-]*$', 64),
     ids = list_of(read_reference, options.DEPENDS_MAX),
     tags = list_of(word('^[%w_.:/-]+$', 64), options.TAGS_MAX),
     limits = list_of(read_limit, options.TASK_LIMITS_MAX),
@@ -158,10 +148,15 @@ function READERS.choice(json, option)
 end
 
 function READERS.durability(json)
-    if json == '1' or json == '"1"' then
-        return 1
-    end
-    return nil, 'must be 1, since only a client can check more: ' .. CLIENT
+    local replicas = match(json, '^"replicas=0*([1-9]%d?%d?)"$')
+    return tonumber(match(json, '^"?([123])"?$') or '') or replicas and replicas + 0 <= 100 and format('replicas=%s', replicas)
+        or nil
+end
+
+function READERS.cron(json)
+    local text = syntax.text_of(json)
+    local fault = text and cronline.fault(text)
+    return not fault and text or nil, fault
 end
 
 function READERS.trace(json)
@@ -260,9 +255,7 @@ function values.read(text)
     end
     for _, name in ipairs(names) do
         local option = options.BY_NAME[name]
-        if NEEDS_CLIENT[name] and given[name] then
-            refuse(name, NEEDS_CLIENT[name])
-        elseif option and given[name] then
+        if option and given[name] then
             local value, why = READERS[option.kind](given[name], option)
             task[name] = value
             if value == nil then

@@ -208,6 +208,10 @@ local function store_with_record(w, q, out, i)
         callers.fit(r)
     end
     local failure = hooks.on_queue(w, q, i, r)
+    if r.has_cronline and due + 0 < r.start_time + 0 and not q.declaration then
+        -- Its client knows no calendar, so a worker finds the first match (features/stopping.lua).
+        r.dropped_due = num(q.places and q.places[i] and q.places[i].due or due + 0)
+    end
     if r.renew_at then -- The task replaces a running unique task, and starts after that run.
         unique.renew(w, id, r, due, q.argv[6 * i + FUNCTION])
     elseif q.places and q.places[i] then -- It replaces a due task, and takes that task's place.

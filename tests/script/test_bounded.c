@@ -814,6 +814,21 @@ static const struct one ones[] = {
      .args = {"0", "100"}},
     {"parts", "a look", .prepare = places},
     {"add", "as many values as it takes", .args = {many_values}},
+    {"add", "a body of 256 KiB", .args = {"{\"function\":\"f\"}", kib256}},
+    {"queue", "250 that are alike", .args = {"{}"}, .id = "", .n = 250,
+     .each = {"{\"function\":\"f\"}", "", "{\"args\":[$]}", ""}},
+    {"queue", "250 with limits", .args = {"{}"}, .id = "", .n = 250,
+     .each = {"{\"function\":\"f\",\"limits\":[\"a/$\"]}", "", "{}", ""}},
+    {"queue", "250 children", .has = {"p", 250, "-", ":queued", 100, 0},
+     .args = {"{}"}, .id = "", .n = 250,
+     .each = {"{\"function\":\"f\",\"depends_on\":[\"p$\"]}", "", "{}", ""}},
+    {"queue", "250 unique ones, to a group in parts", .prepare = in_parts,
+     .args = {"{}"}, .id = "", .n = 250,
+     .each = {"{\"function\":\"f\",\"unique\":true}", "", "{}",
+              "f24600f458f114d30401e2bc471965d3de3384b9"}},
+    {"result", "an outcome of 256 KiB",
+     .has = {"f", 1, FAILED, ":finished", LARGEST, 256 * KIB},
+     .args = {"f1", "4711"}},
     {"show", "a task of 500 KiB", .has = {"q", 1, "-", ":queued", 500 * KIB, 0},
      .args = {"q1"}},
     {"counts", "many places", .prepare = places},
@@ -904,7 +919,8 @@ static double one_call(const struct one *o)
     }
     for (int i = 0; i < o->n; i++) {
         snprintf(ids[i], sizeof(ids[i]), "%s%d", o->id, i + 1);
-        args[n++] = ids[i];
+        if (*o->id != '\0')
+            args[n++] = ids[i];
         for (int k = 0; k < 5 && o->each[k] != NULL; k++)
             args[n++] = numbered(texts[i], o->each[k], i + 1);
     }

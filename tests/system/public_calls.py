@@ -15,7 +15,7 @@ import unittest
 from verb_calls import ROOT, Redis, Refusal
 
 redis = Redis(sys.argv.pop())
-NEEDS_CLIENT = re.compile("needs a client|only a client|^TOOBIG")
+NEEDS_MORE = re.compile("takes further calls|^TOOBIG")
 
 
 def vectors(name):
@@ -56,10 +56,33 @@ def wait_for(id, is_there):
         time.sleep(0.05)
 
 
+def ending(id, group="main"):
+    """Waits as docs/guides/clients.md says."""
+    while True:
+        answer = json.loads(fcall("result", group, id, "4711"))
+        if answer["ended"]:
+            return answer
+        assert redis.command("BZPOPMIN", "{stint:%s}:inbox:4711" % group, "120")
+
+
+def queue(group, tasks, **request):
+    """Queues lists of four words as docs/guides/clients.md says."""
+    key, ids, left = "{stint:%s}" % group, {}, list(enumerate(tasks))
+    while left:
+        answer = json.loads(redis.command(
+            "FCALL", "stint_queue", "1", key, json.dumps(request),
+            *(word for _, task in left[:250] for word in task)))
+        assert "refused" not in answer and "needs" not in answer, answer
+        ids.update((i, id) for (i, _), id in zip(left, answer["ids"]) if id)
+        left = [one for one in left if one[0] not in ids]
+        key, request["cursor"] = answer["key"], answer.get("cursor")
+    return [ids[i] for i in range(len(tasks))]
+
+
 def stored(key, id):
     record = redis.command("HGET", key + ":state", id) or ""
     rules = [word for word in record.split()[7:] if word.split("=")[0] not in
-             ("begin", "queued", "expire", "since", "slot", "turn")]
+             ("begin", "queued", "expire", "since", "slot", "turn", "dropped")]
     return sorted(rules), redis.command("HGET", key + ":task", id)
 
 
@@ -75,13 +98,19 @@ class Add(unittest.TestCase):
                 try:
                     id = redis.command("FCALL", "stint_add", "1", ours, text)
                 except Refusal as why:
-                    if not NEEDS_CLIENT.search(str(why)) and \
+                    is_local = "timezone" in text and "_time: " in str(why)
+                    if not NEEDS_MORE.search(str(why)) and not is_local and \
                             not str(why).startswith("NOTFOUND depends_on"):
                         self.assertTrue(
                             any(name[:32] in str(why) or "task:" in str(why)
                                 for name in v.get("errors", ())), why)
                     continue
+                if "cronline" in text and (  # A worker finds these out.
+                        "now_ms" in v or v["name"] == "no such zone"):
+                    continue
                 self.assertNotIn("errors", v)
+                if "batch" in text:  # See test_batches.
+                    continue
                 reply = redis.command("FCALL", "stint_queue_task", "1", theirs,
                                       "1", "0", "0i", id, *v["args"][1:])
                 self.assertEqual(reply[1:], [])
@@ -126,11 +155,91 @@ class Add(unittest.TestCase):
         self.assertEqual(stint("queue-task", "f", "--group", "t", "--unique",
                                "--args", json.dumps(args)), id)
 
-    def test_what_needs_a_client(self):
-        for options in ({"cronline": "* * * * *"}, {"depends_on": ["other/a"]},
-                        {"sealed": "1.a"}, {"batch": "b"}, {"durability": 2},
-                        {"args": [0] * 2000}, {"args": ["x" * 40000]}):
-            self.assertIn("use stint queue-task", refusal(add, **options))
+    def test_what_one_call_cannot_do(self):
+        for options in {"durability": 2}, {"durability": "replicas=1"}:
+            self.assertIn("use stint_queue", refusal(add, **options))
+        for args in [0] * 2000, ["x" * 40000]:
+            self.assertIn("as a body", refusal(add, args=args))
+
+    def test_a_body_may_be_large(self):
+        body = json.dumps({"args": ["x" * 40000], "vars": {"a": 1}})
+        id = fcall("add", "t", '{"function":"f","timeout":2}', body)
+        task = show(id, "t")
+        self.assertEqual((task["args"], task["vars"], task["timeout"]),
+                         (["x" * 40000], {"a": 1}, 2))
+
+    def test_a_body_that_is_no_json_fails_only_its_task(self):
+        id = fcall("add", "main", '{"function":"echo"}', '{"args":[1}')
+        self.assertEqual(ending(id)["status"], "FAILED")
+
+    def test_the_vectors_of_cronlines(self):
+        for v in vectors("cron.json"):
+            with self.subTest(v["expression"]):
+                why = refusal(add, "cron", cronline=v["expression"])
+                self.assertEqual(why[:17], "INVALID cronline:" * ("error" in v))
+
+    def test_it_takes_the_cronlines_that_workers_take(self):
+        words = ["*", "*", "*", "1", "0", "7", "31", "30", "2", "60", "L",
+                 "feb", "SUN", "sat", "-", "/", ",", "007"]
+        chance = random.Random(105)
+        for _ in range(150):
+            fields = ["*"] * 5
+            for i in chance.sample(range(5), chance.randint(1, 2)):
+                fields[i] = chance.choice(words) + chance.choice(
+                    ["", *(sign + one for sign in "-/," for one in words[2:])])
+            line = " ".join(fields)
+            theirs = subprocess.run(
+                [os.environ["STINT"], "cron", "next", "--", line],
+                capture_output=True, check=False)
+            self.assertEqual(bool(refusal(add, "cron", cronline=line)),
+                             theirs.returncode != 0, line)
+
+    def test_a_worker_finds_the_first_match(self):
+        for options in ({}, {"start_time": "+300w"}, {"broadcast": True},
+                        {"depends_on": [add("main", "echo", args=[1])]}):
+            options.update(cronline="30 4 29 2 *", timezone="Europe/Rome")
+            with self.subTest(options):
+                id = add("main", "fail", **options)
+                wait_for(id, lambda t: "-02-29T03:30" in t["next_run_time"])
+                task = show(id)
+                self.assertEqual((task["status"], task["times_failed"]),
+                                 ("QUEUED", 0))
+                self.assertGreater(task["next_run_time"], task["start_time"])
+        id = add("main", "echo", args=[1], cronline="0 0 1 1 *", repeats=1,
+                 start_time="2020-01-01T00:00:00Z")
+        self.assertEqual(ending(id)["outcome"], {"output": "1\n"})
+
+    def test_parents_in_other_groups(self):
+        stint("group", "far", "--parts", "3")
+        parents = [add(f"far~{i}", disabled=True) for i in (1, 2)]
+        done = add("main", "echo", args=[1])
+        ending(done)
+        id = add("near", depends_on=["far/" + parents[0], parents[1], done])
+        self.assertEqual(show(id, "near")["depends_on"],
+                         [*("far/" + one for one in parents), "main/" + done])
+        self.assertEqual(show(id, "near")["reason"], "waits for 2 tasks")
+        for name in "nobody", "far/nobody":
+            self.assertEqual(refusal(add, "near", depends_on=[name]),
+                             "NOTFOUND depends_on: there is no task " + name)
+        for group in "near1", "near2":
+            add(group, id="twice")
+        self.assertIn("say GROUP/ID", refusal(add, depends_on=["twice"]))
+
+    def test_batches(self):
+        member = add("members", batch="b3")
+        last = add("main", "echo", args=[1], after_batch="b3")
+        self.assertEqual(show(member, "members")["batch"], "b3")
+        self.assertIn("cycle", refusal(add, "members", batch="b3",
+                                       depends_on=["main/" + last]))
+        add("members", batch="b4", after_batch="b3")
+        self.assertIn("cycle", refusal(add, batch="b3", after_batch="b4"))
+        stint("batch", "b3", "--close")
+        self.assertRegex(refusal(add, batch="b3"), "^STATE batch")
+        answer = fcall("queue", "main", '{"from_run":true}',
+                       '{"function":"echo","batch":"b3"}', "",
+                       '{"args":[1]}', "")
+        self.assertEqual(len(json.loads(answer)["ids"]), 1)
+        self.assertEqual(json.loads(stint("batch", "b3", "--json"))["total"], 2)
 
     def test_a_group_with_parts(self):
         stint("group", "wide", "--parts", "4")
@@ -203,6 +312,62 @@ class Add(unittest.TestCase):
             self.assertIn(wanted, redis.command(
                 "EVALSHA", hashlib.sha1(text.encode()).hexdigest(), "1",
                 "{stint:sha}", *arguments))
+
+
+class Queue(unittest.TestCase):
+    def test_the_vectors_of_clients(self):
+        for i, v in enumerate(vectors("public_calls.json")):
+            for call in v["calls"]:
+                with self.subTest(v["name"], call=call):
+                    words = [word if isinstance(word, str) else json.dumps(word)
+                             for word in call["send"]]
+                    try:
+                        got = json.loads(redis.command(
+                            "FCALL", words[0], "1", "{v%d:main}" % i,
+                            *words[1:]))
+                    except Refusal as why:
+                        got = str(why).split()[0]
+                    self.assertEqual(got, json.loads(json.dumps(
+                        call["answer"]).replace("{stint:", "{v%d:" % i)))
+
+    def test_the_vectors_of_digests(self):
+        for v in vectors("digests.json"):
+            own = '{"function":"f","unique":true,%s' % v["body"][1:]
+            ids = queue("digests", [
+                ['{"function":"f","unique":true}', "", v["body"], v["digest"]],
+                [own.replace(",}", "}"), "", "", ""]])
+            self.assertEqual(ids[0], ids[1], v)
+
+    def test_many_tasks_keep_their_order(self):
+        ids = queue("bulk", [['{"function":"f"}', "", '{"args":[%d]}' % i, ""]
+                             for i in range(700)])
+        self.assertEqual(
+            redis.command("ZRANGE", "{stint:bulk}:queued", "0", "-1"), ids)
+        self.assertEqual(show(ids[699], "bulk")["args"], [699])
+
+    def test_a_chain_across_parts_and_groups(self):
+        stint("group", "links", "--parts", "4")
+        ids = queue("links", [[json.dumps({
+            "function": "f", "id": f"link{i}",
+            "group_name": "links" if i % 5 else "ends",
+            "depends_on": [f"link{i - 1}"] * (i > 0)}), "", "", ""]
+            for i in range(40)])
+        self.assertEqual(ids, [f"link{i}" for i in range(40)])
+        self.assertEqual(len(find("links", waits_for="parent")), 32)
+
+    def test_the_parts_take_turns(self):
+        stint("group", "turns", "--parts", "3")
+        queue("turns", [['{"function":"f"}', "", "", ""]] * 300)
+        for part in "turns", "turns~1", "turns~2":
+            self.assertGreater(json.loads(fcall("counts", part))["queued"], 50)
+
+    def test_a_result_of_any_size(self):
+        for function, output in ("objects", None), ("both", 'a,"output":"'):
+            id = add("main", function)
+            self.assertEqual(ending(id)["outcome"]["result"],
+                             [{"output": ""}] * 7000)
+            self.assertEqual((show(id)["result"], show(id)["output"]),
+                             ([{"output": ""}] * 7000, output))
 
 
 class Show(unittest.TestCase):

@@ -12,8 +12,8 @@ import synonyms
 import verbs
 from source import Source
 
-LIMITS = ('CONTEXT_BYTES_MAX', 'DEPENDS_MAX', 'JSON_DEPTH_MAX', 'TAGS_MAX',
-          'TASK_LIMITS_MAX')
+LIMITS = ('ARGS_BYTES_MAX', 'CONTEXT_BYTES_MAX', 'DEPENDS_MAX',
+          'JSON_DEPTH_MAX', 'TAGS_MAX', 'TASK_LIMITS_MAX')
 
 
 def literal(value: Any) -> str:
@@ -35,6 +35,7 @@ def row(o: options.Option) -> str:
         'kind': o.kind, 'least': o.least if o.most else o.least or None,
         'most': o.most or None, 'choices': o.choices or None,
         'default': None if o.default == [] else o.default,
+        'default_with_cronline': o.default_with_cronline,
         'usual': json.dumps(o.default), 'field': o.field or None,
         'rule': o.rule or None, 'announce': o.announce or None,
         'is_as_given': o.is_as_given or None, 'needs': o.needs or None,

@@ -3,8 +3,10 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <action>
+-- Arguments: <action> [<body>]
 --   ARGV[1] action  A JSON object with `action`, and with either `id` or `filter`.
+--   ARGV[2] body    For a signal, `{"signal": DATA}` in place of the member `data`. It may be
+--                   large or encrypted, and the call does not read it.
 -- Reply: <answer>
 --   answer  The JSON that HTTP returns for that action. If it has a `cursor`, add that to the
 --           request and call again, with its `key` if it has one.
@@ -105,14 +107,17 @@ local function answer(run)
 end
 
 return function(KEYS, ARGV)
-    local refusal = request.check(ARGV, 'action', CLIENT)
+    local refusal = request.check(#ARGV == 2 and {ARGV[1]} or ARGV, 'action', CLIENT)
     if refusal then
         return refusal
     end
     local order, fault = read_order(ARGV[1])
     if not order then
         return request.invalid(fault)
+    elseif ARGV[2] and (order.name_of_action ~= 'signal' or order.data or not match(ARGV[2], '^{".*}$')) then
+        return request.invalid('only a signal without data takes a body, which is a JSON object')
     elseif order.id then
+        order.body = ARGV[2]
         return change_one.run(KEYS, order)
     end
     local here = place.enter(KEYS)
