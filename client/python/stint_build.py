@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -23,7 +24,7 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 IS_CHECKOUT = (HERE / "tests").is_dir() and (ROOT / "lua" / "join").exists()
-PROGRAM_TOOLS = ["scikit-build-core>=0.10", "auditwheel>=6.4", "patchelf"]
+PROGRAM_TOOLS = ["scikit-build-core>=0.11", "auditwheel>=6.4", "patchelf"]
 
 
 def _wanted() -> str:
@@ -78,6 +79,13 @@ def _copied() -> Iterator[Path]:
             os.chdir(before)
 
 
+def _licences_declare(project: Path) -> None:
+    """The program brings libraries that have other licences than Stint."""
+    licences = (ROOT / "cmake" / "bundle" / "license.spdx").read_text().strip()
+    project.write_text(re.sub(r'(?m)^classifiers = \["License ::.*',
+                              'license = "%s"' % licences, project.read_text()))
+
+
 def _wheel_with_program(directory: str, settings: dict[str, Any]) -> str:
     from scikit_build_core import build
 
@@ -86,6 +94,8 @@ def _wheel_with_program(directory: str, settings: dict[str, Any]) -> str:
     os.environ.setdefault("CMAKE_BUILD_PARALLEL_LEVEL",
                           str(os.cpu_count() or 1))
     with _copied() as copy:
+        (copy / "pyproject.toml").chmod(0o644)
+        _licences_declare(copy / "pyproject.toml")
         plain = build.build_wheel(str(copy / "plain"), {
             "cmake.source-dir": str(ROOT),
             "build-dir": str(ROOT / tree) if tree else "", **settings})

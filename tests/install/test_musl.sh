@@ -48,6 +48,17 @@ for folder in "$bare/app/stint_program" "$platform"; do
     done
 done
 ok "both have the licences"
+licences=$(<"$root/cmake/bundle/license.spdx")
+contains "a package with a program has more than Stint's licence" "AND LGPL-2.1" "$licences"
+for file in "$dist"/stint*.{whl,tgz}; do
+    case $file in
+    *.whl) declared=$(busybox unzip -p "$file" '*/METADATA' |
+        sed -nE 's/^(License-Expression:|Classifier: License .*::) //p') ;;
+    *) declared=$(tar xOf "$file" package/package.json | json_field license) ;;
+    esac
+    [[ $file = *-any.whl ]] && wanted="MIT License" || wanted=$licences
+    equal "${file##*/} declares its licences" "$wanted" "$declared"
+done
 
 # ---- The program ---------------------------------------------------------------------
 
