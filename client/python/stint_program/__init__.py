@@ -50,12 +50,27 @@ def _absence() -> str:
             "there. See docs/install.md." % why)
 
 
+def environment() -> dict[str, str]:
+    """Returns the variables with which a worker's Python starts as this one
+    did. A sitecustomize may have taken its folder out of PYTHONPATH, as that of
+    opentelemetry-instrument does before version 0.63."""
+    env = dict(os.environ)
+    file = getattr(sys.modules.get("sitecustomize"), "__file__", None)
+    own, standard = os.path.dirname(file or ""), os.path.dirname(os.__file__)
+    paths = [path for path in env.get("PYTHONPATH", "").split(os.pathsep)
+             if path]
+    if (file and own not in paths and standard in sys.path
+            and own in sys.path[:sys.path.index(standard)]):
+        env["PYTHONPATH"] = os.pathsep.join([own, *paths])
+    return env
+
+
 def main() -> int:
     program = _own_program() or _other_program()
     if program is None:
         print("stint:", _absence(), file=sys.stderr)
         return 127
-    env = dict(os.environ)
+    env = environment()
     env["STINT_PYTHON"] = env.get("STINT_PYTHON") or sys.executable
     # Tasks find `stint`, also if the environment is not activated.
     env["PATH"] = os.pathsep.join(

@@ -2,6 +2,7 @@
 """`celery worker` and app.worker_main() start Stint's worker."""
 import os
 import signal
+from unittest import mock
 
 from celery import exceptions
 from celery_tools import FOLDER, WAIT_S, Case, client, flush, shop
@@ -34,6 +35,32 @@ def main():
         print("the script ends")
 
 main()
+"""
+# It hides from child processes, as that of OpenTelemetry does before 0.63.
+SITECUSTOMIZE = """
+import os
+os.environ["PYTHONPATH"] = ":".join(
+    path for path in os.environ["PYTHONPATH"].split(":")
+    if path != os.path.dirname(__file__))
+"""
+HEARS = """
+import sys
+from celery import signals
+from celery_app import app, note
+
+@signals.celeryd_init.connect
+def hear(options, **_):
+    note("options", {name: repr(value) for name, value in options.items()})
+    note("site", getattr(sys.modules.get("sitecustomize"), "__file__", None))
+    raise KeyError("of the receiver")
+"""
+TESTS = """
+from celery.contrib.testing.worker import start_worker
+from celery_app import app
+
+%s
+with start_worker(app, perform_ping_check=False):
+    pass
 """
 
 
@@ -101,6 +128,44 @@ class Launcher(Case):
         self.until(lambda: self.runs(last))
         worker.process.send_signal(signal.SIGQUIT)
         self.assertEqual(worker.process.wait(WAIT_S), 0)
+
+    def hearing(self, *words):
+        """Returns the options of each celeryd_init of a program."""
+        site = FOLDER / "site"
+        site.mkdir(exist_ok=True)
+        (site / "sitecustomize.py").write_text(SITECUSTOMIZE)
+        (FOLDER / "hears.py").write_text(HEARS)
+        paths = "%s:%s:%s" % (site, FOLDER, os.environ["PYTHONPATH"])
+        with mock.patch.dict(os.environ, PYTHONPATH=paths):
+            worker = self.python(*words)
+        self.assertEqual(self.get(shop.add.delay(1)), 1)
+        self.assertEqual(set(shop.noted("site")),
+                         {str(site / "sitecustomize.py")})
+        self.until(lambda: "KeyError: 'of the receiver'" in worker.log())
+        return shop.noted("options")
+
+    def test_the_worker_starts_as_its_launcher_did(self):
+        first, second = self.hearing(
+            "-m", "celery", "-A", "hears", "worker", "-c", "1", "-Q", "celery",
+            "--max-tasks-per-child", "7", "-l", "info")
+        self.assertEqual(first["max_tasks_per_child"], "7")
+        self.assertEqual({name: second.get(name) for name in first}, first)
+
+    def test_and_so_it_does_under_the_command_of_pip(self):
+        options, = self.hearing(
+            "-c", "import stint_program; stint_program.main()", "worker",
+            "--celery", "hears", "--concurrency", "1")
+        self.assertEqual(
+            (options["max_tasks_per_child"], options["prefetch_multiplier"]),
+            ("None", "4"))
+
+    def test_the_advice_to_a_test_that_starts_celerys_worker(self):
+        worker = self.script(TESTS % "")
+        self.assertEqual(worker.process.wait(WAIT_S), 1)
+        self.assertRegex(worker.log(), r"ImproperlyConfigured: .* of celery,"
+                                       r".*stint\.celery\.Worker\(app\)")
+        worker = self.script(TESTS % "app.conf.broker_url = 'memory://'")
+        self.assertEqual(worker.process.wait(WAIT_S), 0, worker.log())
 
     def test_the_exit_status(self):
         worker = self.celery("-l", "warning", settings="""{"stint_beat": "yes",

@@ -4,6 +4,7 @@ import asyncio
 import os
 import sqlite3
 import subprocess
+import sys
 from functools import partial
 
 import stint
@@ -43,7 +44,22 @@ def two_steps():
               if span.parent == own.context)]
 
 
+@stint.task
+def ended_spans():
+    return [span.name for span in spans.get_finished_spans()]
+
+
 class Trace(WithServer):
+    def test_preloading_makes_no_span(self):
+        self.client.queue_task("ended_spans", id="first")
+        subprocess.run(
+            [PROGRAM, "worker", "--url", self.server.url, "--python",
+             "test_trace", "--preload", "--concurrency", "1", "--drain"],
+            cwd=os.path.dirname(__file__), check=True, timeout=120,
+            env={**os.environ, "STINT_PYTHON": sys.executable})
+        self.assertEqual(
+            self.client.task_status("first", output=True)["result"], [])
+
     def test_a_run_is_linked_to_its_queueing(self):
         worker_start(self.addCleanup, self.server, "test_trace", ["seen"])
         self.addCleanup(stint.set_default_client,

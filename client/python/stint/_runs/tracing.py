@@ -10,6 +10,7 @@ from typing import Any
 from . import run as _run
 
 _NO_SPAN = contextlib.nullcontext()
+_is_rehearsal = False
 
 Tasks = Iterable[Mapping[str, Any]]
 
@@ -69,10 +70,21 @@ def _sending(trace: Any, tasks: Tasks) -> Iterator[Tasks]:
         yield tasks
 
 
+@contextlib.contextmanager
+def rehearsal() -> Iterator[None]:
+    """The runs within are no tasks, so they get no span."""
+    global _is_rehearsal
+    _is_rehearsal = True
+    try:
+        yield
+    finally:
+        _is_rehearsal = False
+
+
 def running() -> Any:
     """Returns the context for the function of the current run."""
     trace = sys.modules.get("opentelemetry.trace")
-    return _span(trace) if trace else _NO_SPAN
+    return _span(trace) if trace and not _is_rehearsal else _NO_SPAN
 
 
 def stepping(run: _run.Run, name: str) -> Any:

@@ -17,7 +17,7 @@ from typing import NoReturn
 from .._base.files import PACKAGE
 from .._client.declared_schedules import sync_loaded
 from .._functions.registry import Handler, handlers
-from .._runs import hooks
+from .._runs import hooks, tracing
 from . import output, preload
 from .event_loop import Loop
 from .frames import frame
@@ -91,6 +91,7 @@ def _rehearse() -> None:
         stack.callback(handlers.clear)
         stack.enter_context(hooks.starts.suspended())
         stack.enter_context(hooks.arounds.suspended())
+        stack.enter_context(tracing.rehearsal())
         handlers.clear()
         handlers["f"] = Handler(lambda: 1, name="f", polls=False,
                                 collects=False, retry_on=None, settings={})

@@ -28,7 +28,7 @@ def _serve_launched(given: argparse.Namespace, launch: _launch.Launch) -> None:
     def serve_it(app: Any) -> None:
         _launch.apply_settings(app, launch)
         serve(app, launch["hostname"], _LEVELS[given.log_level], given.queues,
-              is_launched=True)
+              launched_with=launch["options"])
 
     def serve_and_exit(app: Any) -> NoReturn:
         """No process must go on with the script."""

@@ -25,6 +25,7 @@ SETTING_CHARS_MAX = 4096  # a variable has at most 128 KiB
 class Launch(TypedDict):
     hostname: str
     settings: dict[str, Any]
+    options: dict[str, Any]  # for celeryd_init
     broker: list[Any] | None  # see is_complete; None with -A
     path: list[str]
     argv: list[str]
@@ -51,9 +52,14 @@ def _broker_of(app: Any) -> list[Any]:
     return [str(app.conf.broker_transport), str(app.conf.broker_url)]
 
 
-def launch_of(worker: Any, settings: dict[str, Any], is_named: bool) -> Launch:
+def launch_of(worker: Any, settings: dict[str, Any], options: dict[str, Any],
+              is_named: bool) -> Launch:
     main = sys.modules[SCRIPT]
+    options = {name: list(value) if isinstance(value, tuple) else value
+               for name, value in options.items()}
     return {"hostname": worker.hostname, "settings": settings, "argv": sys.argv,
+            "options": {name: value for name, value in options.items()
+                        if _plain(value)},
             "broker": None if is_named else _broker_of(worker.app),
             "path": [os.path.abspath(folder) for folder in sys.path],
             "main_module": getattr(main.__spec__, "name", None),

@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import click
+from stint_program import environment
 
 from celery import beat, concurrency, platforms
 from celery.bin.worker import worker as command
@@ -111,12 +112,13 @@ def _command_of(worker: Any, context: Any) -> tuple[list[str], dict[str, str]]:
     is_named = isinstance(given, str)
     queues = list(map(_names.option_for, app.amqp.queues.consume_from.values()))
     settings = _settings_of(worker, context, is_named)
+    options = {**(context.params if context else {}), **worker.options}
     handed = {**described(app, queues, settings),
-              "launch": _launch.launch_of(worker, settings, is_named)}
+              "launch": _launch.launch_of(worker, settings, options, is_named)}
     return ([_program(), "worker", "--celery",
              given if is_named else _launch.name_of(app),
              *_words_of(worker, context, queues)],
-            {**os.environ, "STINT_PYTHON": sys.executable,
+            {**environment(), "STINT_PYTHON": sys.executable,
              "STINT_LAUNCHER_PID": str(os.getpid()),
              _launch.VARIABLE: json.dumps(handed)})
 

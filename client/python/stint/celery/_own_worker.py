@@ -10,6 +10,7 @@ import sys
 from typing import Any
 
 from celery import signals
+from celery.exceptions import ImproperlyConfigured
 
 from . import _names
 from ._switch import has_moved
@@ -40,10 +41,15 @@ def _check_worker(instance: Any = None, **_: Any) -> None:
         _refuse(instance.app)
 
 
-def _check_worker_of_tests(sender: Any = None, **_: Any) -> None:
+def _check_worker_of_tests(worker: Any) -> None:
     """The worker of Celery's fixtures does not send celeryd_after_setup."""
-    if hasattr(sender, "Blueprint") and not hasattr(sender, "emit_banner"):
-        _refuse(sender.app)
+    if (hasattr(worker, "Blueprint") and not hasattr(worker, "emit_banner")
+            and (moved := ",".join(_moved(worker.app)))):
+        raise ImproperlyConfigured(
+            "Celery's worker for tests would get no task of %s, because "
+            "broker_transport sends those to Stint. In place of start_worker "
+            "or the fixture celery_worker, use `with stint.celery.Worker(app):"
+            "`. Or set broker_url to memory:// in the tests." % moved)
 
 
 def _is_launcher(worker: Any) -> bool:
@@ -58,6 +64,7 @@ def watch() -> None:
     def send(sender: Any, **named: Any) -> Any:
         """The receivers may open a port or load a model, so a launcher leaves
         the signal to the worker that it starts."""
+        _check_worker_of_tests(sender)  # as a receiver, it could not raise
         if not _is_launcher(sender):
             return plain(sender, **named)
         from ._launcher import take_over  # a mere sender need not load it
@@ -65,5 +72,4 @@ def watch() -> None:
         return []
 
     signals.worker_init.send = send
-    signals.worker_init.connect(_check_worker_of_tests)
     signals.celeryd_after_setup.connect(_check_worker)

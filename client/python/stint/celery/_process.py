@@ -49,24 +49,45 @@ def _after_fork() -> None:
     util._run_after_forkers()
 
 
+def _default_options(app: Any) -> dict[str, Any]:
+    """Returns the options of a `celery worker` that has no flags."""
+    if not signals.celeryd_init.receivers:  # the import takes time
+        return {}
+    from celery.bin.base import CLIContext
+    from celery.bin.worker import worker as command
+
+    pool = app.conf.worker_pool
+    # Celery imports the pool, and Stint runs gevent and eventlet as threads.
+    words = ["--pool", pool if pool in ("prefork", "solo") else "threads"]
+    context = command.make_context("worker", words,
+                                   obj=CLIContext(app, False, None))
+    return {"pool_cls": None, "no_color": False, "quiet": False,
+            **context.params}
+
+
 def _load(app: Any, hostname: str, level: str, queues: Sequence[str],
-          is_launched: bool) -> Node:
+          launched_with: dict[str, Any] | None) -> Node:
     """Sends the signals of Celery's start in their order."""
     early = early_settings(app)
     app.loader.init_worker()
     trace.setup_worker_optimizations(app, hostname)
     node = Node(app, hostname, os.environ["STINT_WORKER"], queues)
-    node.is_launched = is_launched
-    signals.celeryd_init.send(
+    node.is_launched = launched_with is not None
+    answers = signals.celeryd_init.send(
         sender=hostname, instance=node, conf=app.conf,
-        options={"hostname": hostname, "queues": list(queues),
-                 "loglevel": logging.getLevelName(level), "logfile": None})
+        options={**_default_options(app), "queues": list(queues),
+                 "loglevel": logging.getLevelName(level),
+                 **(launched_with or {}), "hostname": hostname})
     if {"pickle", "application/x-python-serialize"} & set(
             app.conf.accept_content):
         platforms.check_privileges(app.conf.accept_content)
-    signals.worker_init.send(sender=node)
+    answers += signals.worker_init.send(sender=node)
     app.log.setup(level, None, app.conf.worker_redirect_stdouts,
                   app.conf.worker_redirect_stdouts_level, hostname=hostname)
+    for receiver, answer in answers:  # Celery has logged them to no handler
+        if isinstance(answer, Exception):
+            _log.error("Signal handler %r raised: %r", receiver, answer,
+                       exc_info=answer)
     node.make_bootsteps()
     signals.celeryd_after_setup.send(sender=hostname, instance=node,
                                      conf=app.conf)
@@ -199,10 +220,10 @@ class _ListenerProcess:
 
 
 def serve(app: Any, hostname: str, level: str, queues: Sequence[str], *,
-          is_launched: bool = False) -> None:
-    """Runs tasks until the worker ends. `is_launched` says that `celery worker`
-    has started it."""
-    node = _load(app, hostname, level, queues, is_launched)
+          launched_with: dict[str, Any] | None = None) -> None:
+    """Runs tasks until the worker ends. If `celery worker` has started it,
+    `launched_with` has the options of that."""
+    node = _load(app, hostname, level, queues, launched_with)
     listener = Listener(node)
     # The limits have to hold for the first task. If Redis is away, no task
     # comes, and the listener declares them.
