@@ -26,12 +26,14 @@ COPY --from=build /packages /packages
 RUN apt-get update && \
     apt-get install -y --no-install-recommends \
         /packages/*.deb ca-certificates tzdata && \
-    rm -rf /packages /var/lib/apt/lists/* && \
-    useradd --system --uid 10001 --home-dir /nonexistent --no-create-home \
-        --shell /usr/sbin/nologin stint
+    rm -rf /packages /var/lib/apt/lists/*
 # Without STINT_URL it fails, even where an image built from this has a Redis.
 ENV STINT_EMBEDDED=no
-USER 10001:10001
+# Libraries look up the name of the user and of the group. Compose passes its own ids.
+ARG STINT_USER=10001:10001
+RUN echo "stint:x:$STINT_USER::/tmp:/bin/false" >>/etc/passwd && \
+    echo "stint:x:${STINT_USER#*:}:" >>/etc/group
+USER $STINT_USER
 WORKDIR /tmp
 EXPOSE 7420
 # Stint ends its tasks' processes itself and takes in those that lost their

@@ -13,6 +13,7 @@ x-stint: &stint
   build:
     context: ../..
     dockerfile: deploy/docker/Dockerfile
+    args: {STINT_USER: "${STINT_USER}"}
   user: ${STINT_USER:?run deploy/docker/secrets-for-compose}
   restart: unless-stopped
   read_only: true

@@ -65,6 +65,8 @@ spec:
           # that crashes is started again without one.
           # Nor a preStop hook: SIGTERM is all it needs to drain, and the time of
           # a hook is taken from the grace period.
+          # At this limit of memory, Kubernetes kills the worker with all its runs,
+          # unless the kubelet has singleProcessOOMKill.
           resources:
             requests: {cpu: 250m, memory: 128Mi}
             limits: {memory: 1Gi}

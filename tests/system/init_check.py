@@ -6,7 +6,7 @@
     init_check.py probe FILE NAME     prints its probe in the same way
 
 A command runs in the application's folder, with `stint` from PATH. The paths
-of its mounts lead to deploy/, and its Redis is at 127.0.0.1:$port.
+of its mounts lead to deploy-stint/, and its Redis is at 127.0.0.1:$port.
 """
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def of_kubernetes(objects: list[Any], name: str) -> Container:
             assert ("ConfigMap", volume["configMap"]["name"]) in named
     env = {}
     if c.get("envFrom") == [{"secretRef": {"name": "stint-celery"}}]:
-        line = Path("deploy/secrets/celery.env").read_text().strip()
+        line = Path("deploy-stint/secrets/celery.env").read_text().strip()
         env.update([line.split("=", 1)])
     for e in c["env"]:
         key = e.get("valueFrom", {}).get("configMapKeyRef")
@@ -68,10 +68,11 @@ def of_kubernetes(objects: list[Any], name: str) -> Container:
 
 
 def on_this_host(word: str) -> str:
-    word = re.sub(r"/run/[\w/-]*/", os.getcwd() + "/deploy/secrets/", word)
+    word = re.sub(r"/run/[\w/-]*/", os.getcwd() + "/deploy-stint/secrets/",
+                  word)
     word = re.sub(r"@redis(:6379)?", "@127.0.0.1:" + os.environ["port"], word)
     word = word.replace("0.0.0.0:7420", "127.0.0.1:0")
-    return word.replace("/etc/stint/", "deploy/")
+    return word.replace("/etc/stint/", "deploy-stint/")
 
 
 def main(verb: str, *args: str) -> None:

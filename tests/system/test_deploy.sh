@@ -74,6 +74,11 @@ equal "twice makes the same" "" "$(
         cmp "$tmp/first/$file" "$tmp/docker/secrets/$file"
     done 2>&1
 )"
+token=$(<"$tmp/docker/secrets/token")
+equal "the token has no newline" 48 "$(wc -c <"$tmp/docker/secrets/token")"
+echo "$token" >"$tmp/docker/secrets/token"
+exits "a token with a newline" 0 "$tmp/docker/secrets-for-compose"
+equal "is repaired" "$token." "$(cat "$tmp/docker/secrets/token" && echo .)"
 equal "nobody else may read them" "" "$(find "$tmp/docker/secrets" -type f \
     -perm /077 ! -name users.acl.readable)"
 contains "who runs the containers" STINT_USER= "$(cat "$tmp/docker/.env")"
@@ -93,7 +98,6 @@ until_true 10 "the worker of compose.yaml comes in" \
 
 # The health of a container: its worker is known by its host.
 until_true 10 "healthy: the worker" "$STINT" healthy worker
-exits "nothing to say of others" 0 "$STINT" healthy cron
 kill_hard "$worker_pid"
 until_true 30 "a dead one is not healthy" \
     eval '! "$STINT" healthy worker'

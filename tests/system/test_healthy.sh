@@ -25,7 +25,7 @@ serving() { [ "$("$STINT" stats --group main --json | json_field workers)" = "$1
 
 exits "without a worker" 1 "$STINT" healthy worker
 contains "it says why" "no live worker" "$errout"
-exits "other commands are healthy" 0 "$STINT" healthy cron
+exits "there is nothing else to check" 2 "$STINT" healthy cron
 
 "$STINT" queue-task fine --id first >/dev/null
 touch broken
@@ -60,6 +60,27 @@ until_true 30 "one that has loaded is healthy" "$STINT" healthy worker
 exits "and runs the task" 0 "$STINT" wait first --timeout 100
 serving 1 || fail "it serves no group"
 equal "that ends the trouble" 0 "$("$STINT" doctor | grep -c load_failing)"
+
+# The probe without an argument, where process 1 is a shell. A command behind
+# "${as[@]}" WORD runs as the child of a process that looks like `stint WORD`.
+container=(unshare -rpf --mount-proc sh -c '"$@"; exit' -)
+as=(bash -c 'exec -a stint sh "$@"' -)
+echo '"$@"; exit' | tee worker >broker
+if "${container[@]}" true 2>/dev/null; then
+    exits "a container without a worker or broker" 1 "${container[@]}" "$STINT" healthy
+    contains "it says why" "no process here" "$errout"
+    # shellcheck disable=SC2016
+    exits "the child of a module named worker is none" 1 \
+        "${container[@]}" sh -c '"$STINT" healthy; exit' -m stint worker
+    exits "a worker need not be process 1" 0 "${container[@]}" "${as[@]}" worker "$STINT" healthy
+    exits "nor need a broker" 0 env STINT_HEALTH_PORT="${url##*:}" \
+        "${container[@]}" "${as[@]}" broker "$STINT" healthy
+    reserve_port
+    exits "both have to be healthy" 1 env STINT_HEALTH_PORT="$port" \
+        "${container[@]}" "${as[@]}" worker "${as[@]}" broker "$STINT" healthy
+else
+    skip "no namespaces here: the probe is not tried without an argument"
+fi
 kill "$worker_pid"
 ended "$worker_pid" 30
 

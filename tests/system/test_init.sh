@@ -67,13 +67,14 @@ containers_check() {
     container_start "$1" worker
     until_true 60 "$what: the probe passes" sh -c "$probe 2>/dev/null"
     task_check "$what" \
-        "redis://$user:$(sed -n "s/^$user //p" deploy/secrets/passwords)@127.0.0.1:$port"
+        "redis://$user:$(sed -n "s/^$user //p" deploy-stint/secrets/passwords)@127.0.0.1:$port"
     [ "$language" = python ] || return 0
     : >"$tmp/broker.out"
     container_start "$1" broker
     until_true 30 "$what: the broker listens" test -s "$tmp/broker.out"
     until_true 30 "$what: the token reads the metrics" curl -sf -o /dev/null --noproxy '*' \
-        -H "Authorization: Bearer $(<deploy/secrets/token)" "$(sed 's|/$||' "$tmp/broker.out")/metrics"
+        -H "Authorization: Bearer $(tr '\n' % <deploy-stint/secrets/token)" \
+        "$(sed 's|/$||' "$tmp/broker.out")/metrics"
     kill_hard "$pid"
 }
 
@@ -81,23 +82,24 @@ images_check() {
     local file
     exits "$language: the steps make the secrets" 0 sh -ec \
         "$(steps kubernetes | grep -vE '^(docker|kubectl|npm) ')"
-    chown -R "$(id -u)" deploy/secrets # Root has given them to the containers' user.
-    for file in $(steps kubernetes | grep -oE 'deploy/[^ ,)]*'); do
+    chown -R "$(id -u)" deploy-stint/secrets # Root has given them to the containers' user.
+    for file in $(steps kubernetes | grep -oE 'deploy-stint/[^ ,)]*'); do
         [ -e "$file" ] || fail "the steps name $file"
     done
-    exits "$language: Compose reads its file" 0 docker-compose -f deploy/compose.yaml config
+    exits "$language: Compose reads its file" 0 docker-compose -f deploy-stint/compose.yaml config
     echo "$out" >compose.out
-    contains "it builds this application" "context: $PWD"$'\n      dockerfile: deploy/Dockerfile' "$out"
+    contains "it builds this application" "context: $PWD"$'\n      dockerfile: deploy-stint/Dockerfile' "$out"
+    contains "for the user who runs it" "STINT_USER: $(sed -n 's/^STINT_USER=//p' deploy-stint/.env)" "$out"
     contains "under its name" "image: my-shop-stint" "$out"
-    sed -i 's/# - autoscale/- autoscale/' deploy/kubernetes/kustomization.yaml
-    exits "$language: kustomize reads its files" 0 kustomize build deploy/kubernetes
+    sed -i 's/# - autoscale/- autoscale/' deploy-stint/kubernetes/kustomization.yaml
+    exits "$language: kustomize reads its files" 0 kustomize build deploy-stint/kubernetes
     echo "$out" >kubernetes.out
     [ "$language" != celery ] || equal "autoscaling follows Celery's queue" "" \
         "$(grep -E 'group(: |_name=)main' kubernetes.out)"
 
     reserve_port
     export port
-    start_redis "$tmp/$language/redis/s" --port "$port" --aclfile "$PWD/deploy/secrets/users.acl"
+    start_redis "$tmp/$language/redis/s" --port "$port" --aclfile "$PWD/deploy-stint/secrets/users.acl"
     containers_check compose.out
     containers_check kubernetes.out
     kill_hard "$redis"
@@ -141,6 +143,8 @@ systemd_check() {
     equal "and warns of nothing" "" "$(grep -F "$sys" <<<"$errout")"
 
     unit=$sys/my-shop-worker.service
+    contains "a task that runs out of memory does not end the service" \
+        $'\nOOMPolicy=continue\n' "$(<"$unit")"
     mapfile -t variables <"$(sed -n 's/^EnvironmentFile=-//p' "$unit")"
     # shellcheck disable=SC2046
     env -C "$(sed -n 's/^WorkingDirectory=//p' "$unit")" "${variables[@]}" \
@@ -164,11 +168,11 @@ done
 # ---- Monitoring, and the schemas -----------------------------------------------------
 
 exits "Prometheus reads its files" 0 sh -ec "$(steps monitoring | grep ^promtool)"
-cmp "$root/deploy/grafana/stint.json" deploy/monitoring/grafana.json || fail "the dashboard"
-exits "kustomize reads the monitoring" 0 kustomize build deploy/monitoring
+cmp "$root/deploy/grafana/stint.json" deploy-stint/monitoring/grafana.json || fail "the dashboard"
+exits "kustomize reads the monitoring" 0 kustomize build deploy-stint/monitoring
 echo "$out" >monitoring.out
 contains "it has a ServiceMonitor" "kind: ServiceMonitor" "$out"
-sed '1,/^spec:/d' deploy/monitoring/prometheusrule.yaml >rules.yaml
+sed '1,/^spec:/d' deploy-stint/monitoring/prometheusrule.yaml >rules.yaml
 exits "the PrometheusRule has rules" 0 promtool check rules rules.yaml
 equal "they are all alerts" "$(cat "$root"/deploy/prometheus/*.yaml | grep -c -e '- alert:')" \
     "$(grep -c -e '- alert:' rules.yaml)"
@@ -176,16 +180,40 @@ exits "all manifests fit Kubernetes' schemas" 0 \
     "${check[@]}" schemas "$tmp"/*/*/kubernetes.out monitoring.out
 [ "$out" -ge 20 ] || fail "only $out objects"
 
-# ---- What is there, and wrong input --------------------------------------------------
+# ---- What is there -------------------------------------------------------------------
 
 exits "a second init" 0 stint init compose
 equal "writes nothing" "" "$(grep ^written <<<"$out")"
-echo mine >deploy/Dockerfile
-rm deploy/compose.yaml
+echo mine >deploy-stint/Dockerfile
+rm deploy-stint/compose.yaml
 exits "a file with another text" 1 stint init compose --json
-contains "is named" deploy/Dockerfile "$errout"
-equal "and stays" mine "$(<deploy/Dockerfile)"
-contains "the others are written" '"deploy/compose.yaml":"written"' "$out"
+contains "is named" deploy-stint/Dockerfile "$errout"
+equal "and stays" mine "$(<deploy-stint/Dockerfile)"
+contains "the others are written" '"deploy-stint/compose.yaml":"written"' "$out"
+
+# ---- The application's own files -----------------------------------------------------
+
+mkdir "$tmp/django" && cd "$tmp/django" || fail "no folder"
+printf '*.pem' >.dockerignore
+for kind in compose kubernetes systemd; do
+    exits "init $kind --django" 0 stint init "$kind" --django
+done
+equal "each kind serves Django" 4 "$(grep -rl -e --django deploy-stint | wc -l)"
+equal "autoscaling follows its queue" "" "$(grep -rE 'group(: |_name=)main' deploy-stint)"
+equal "the .dockerignore is extended, once" $'*.pem\ndeploy-stint/secrets\n!vendor-stint' \
+    "$(<.dockerignore)"
+equal "and no other replaces it" ./.dockerignore "$(find . -name '*dockerignore')"
+git init -q && git add -A && git -c user.name=test -c user.email=test@localhost commit -qm all &&
+    git clone -q . ../clone && cd ../clone || fail "no clone"
+deploy-stint/users deploy-stint/secrets && deploy-stint/secrets-for-compose || fail "no secrets"
+equal "a clone stages no password" "add 'deploy-stint/.env'" "$(git add -An)"
+for lock in "yarn.lock:yarn add stint@file:" "pnpm-lock.yaml:pnpm add "; do
+    touch "${lock%%:*}"
+    exits "with ${lock%%:*}" 0 stint init compose --node a.js --dir ../node
+    contains "the steps use its package manager" "    ${lock#*:}./vendor-stint/" "$out"
+done
+
+# ---- Other folders, and wrong input --------------------------------------------------
 
 mkdir "$tmp/app" && cd "$tmp/app" || fail "no folder"
 echo KEY=mine >.env
@@ -199,10 +227,10 @@ equal "the application's .env is kept" "KEY STINT_USER" "$(cut -d= -f1 .env | xa
 
 # shellcheck disable=SC2016
 for words in "" helm "compose systemd" "compose --python a --node b" "compose --node /a.js" \
-    'compose --celery $a' "compose --dir="; do
+    'compose --celery $a' "compose --django --celery a" "compose --dir="; do
     # shellcheck disable=SC2086
     exits "init $words" 2 stint init $words
 done
-[ ! -e deploy ] || fail "wrong input has written files"
+[ ! -e deploy-stint ] || fail "wrong input has written files"
 exits "a file in place of the folder" 1 stint init systemd --dir .env
 passed

@@ -2,6 +2,7 @@
 /* stint healthy: the probe of a container. It needs no shell and no other
  * program, so it works in any image. */
 #include <errno.h>
+#include <glob.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,31 +20,53 @@ const char cmd_healthy_usage[] =
     "code has loaded. A broker is healthy if it answers /healthz on\n"
     "127.0.0.1, at the port STINT_HEALTH_PORT or 7420.\n"
     "\n"
-    "Without an argument, it checks what process 1 runs. Any other command\n"
-    "than worker and broker counts as healthy.\n";
+    "Without an argument, it checks whichever of the two it finds among the\n"
+    "processes of the container. If it finds neither, it fails.\n";
 
 enum { TIMEOUT_S = 4, CMDLINE_CAP = 4096, HOST_CAP = 65 };
 
-/* Returns the command of Stint that process 1 runs. An interpreter, a shell or
- * an init may stand before the program. The result may point into `text`. */
-static const char *first_command(char text[static CMDLINE_CAP])
+enum kind { WORKER = 1, BROKER = 2 };
+
+/* Returns 0 for any other word. */
+static int kind_of_word(const char *word)
 {
-    FILE *f = fopen("/proc/1/cmdline", "re");
-    size_t len = f ? fread(text, 1, CMDLINE_CAP - 1, f) : 0;
+    return !strcmp(word, "worker")   ? WORKER
+           : !strcmp(word, "broker") ? BROKER
+                                     : 0;
+}
+
+/* Returns what the process with this command line is, or 0. An emulator may stand
+ * before the program. `python -m stint broker` is a worker's child. */
+static int kind_of_process(const char *path)
+{
+    char text[CMDLINE_CAP];
+    FILE *f = fopen(path, "re");
+    size_t len = f ? fread(text, 1, sizeof text - 1, f) : 0;
     if (f)
         fclose(f);
     text[len] = '\0';
-    for (size_t i = 0; i < len; i++)
-        if (text[i] == ' ')
-            text[i] = '\0';
-    const char *second = text + strlen(text) + 1, *end = text + len;
-    for (const char *word = text, *next; word < end; word = next) {
+    const char *end = text + len;
+    for (const char *word = text, *next; word < end && *word != '-';
+         word = next) {
         const char *slash = strrchr(word, '/');
         next = word + strlen(word) + 1;
-        if (next < end && !strcmp(slash ? slash + 1 : word, "stint"))
-            return next;
+        if (next < end && !strcmp(slash ? slash + 1 : word, "stint") &&
+            kind_of_word(next))
+            return kind_of_word(next);
     }
-    return second < end ? second : "worker";
+    return 0;
+}
+
+/* Returns the set of the kinds that run in this container. */
+static int kinds_find(void)
+{
+    glob_t found = {0};
+    int kinds = 0;
+    if (glob("/proc/[0-9]*/cmdline", GLOB_NOSORT, NULL, &found) == 0)
+        for (size_t i = 0; i < found.gl_pathc; i++)
+            kinds |= kind_of_process(found.gl_pathv[i]);
+    globfree(&found);
+    return kinds;
 }
 
 static int broker_check(void)
@@ -118,21 +141,29 @@ static int worker_check(const struct common *common)
     return f.is_healthy ? EXIT_DONE : EXIT_FAILED;
 }
 
+static int kinds_check(int kinds, const struct common *common)
+{
+    if (kinds == 0) {
+        message("no process here is a worker or a broker");
+        return EXIT_FAILED;
+    }
+    if ((kinds & BROKER) && broker_check() != EXIT_DONE)
+        return EXIT_FAILED;
+    return kinds & WORKER ? worker_check(common) : EXIT_DONE;
+}
+
 int cmd_healthy_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
-    char text[CMDLINE_CAP];
     int status = options_parse(c, NULL, 0, &common, argc, argv);
+    const char *word = common.words.n > 0 ? common.words.at[0] : "";
     if (status < 0 && common.words.n > 1)
         status = usage_fail(c, "unexpected word %s", common.words.at[1]);
-    if (status < 0) {
-        const char *kind = common.words.n && *common.words.at[0]
-                               ? common.words.at[0]
-                               : first_command(text);
-        status = !strcmp(kind, "worker")   ? worker_check(&common)
-                 : !strcmp(kind, "broker") ? broker_check()
-                                           : EXIT_DONE;
-    }
+    if (status < 0 && *word != '\0' && kind_of_word(word) == 0)
+        status = usage_fail(c, "%s: give worker or broker", word);
+    if (status < 0)
+        status =
+            kinds_check(*word ? kind_of_word(word) : kinds_find(), &common);
     words_free(&common.words);
     return status;
 }

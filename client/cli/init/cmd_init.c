@@ -19,13 +19,15 @@ const char cmd_init_usage[] =
     "Writes the files that run the application of this directory in\n"
     "production, and prints the next steps. It overwrites nothing. If a file\n"
     "exists with other content, it stays, and the exit status is 1.\n"
+    "For an image, it adds two lines to .dockerignore.\n"
     "\n"
-    "  --dir DIR         Write into this directory. Default: deploy.\n"
+    "  --dir DIR         Write into this directory. Default: deploy-stint.\n"
     "  --python MODULE   The worker serves this Python module.\n"
     "  --node FILE       The worker serves this JavaScript module.\n"
+    "  --django          The worker serves this Django project.\n"
     "  --celery APP      The worker serves this Celery application.\n"
     "\n"
-    "Without one of the last three, it serves the programs of a worker.json.\n";
+    "Without one of the last four, it serves the programs of a worker.json.\n";
 
 enum kind {
     COMPOSE = 1,
@@ -51,10 +53,9 @@ static const struct file {
     const char *from; /* below deploy/ */
     const char *to;   /* below --dir; NULL: the same */
 } files[] = {
-    {IMAGES, PYTHON | CELERY, "init/Dockerfile.python", "Dockerfile"},
+    {IMAGES, PYTHONS, "init/Dockerfile.python", "Dockerfile"},
     {IMAGES, NODE, "init/Dockerfile.node", "Dockerfile"},
     {IMAGES, PROGRAMS, "init/Dockerfile.programs", "Dockerfile"},
-    {IMAGES, ALL_LANGUAGES, "init/dockerignore", "Dockerfile.dockerignore"},
     {IMAGES, ALL_LANGUAGES, "init/gitignore", "secrets/.gitignore"},
     {IMAGES, ALL_LANGUAGES, "docker/secrets-for-compose",
      "secrets-for-compose"},
@@ -146,6 +147,8 @@ static void way_find(const char *from, const char *to,
 
 /* ---- Writing ------------------------------------------------------------- */
 
+#define DOCKERIGNORE ".dockerignore"
+
 /* Makes each folder of the path that a slash follows. If one cannot be made, the
  * next use of the path says why. */
 static void folders_make(char *path)
@@ -192,6 +195,45 @@ static const char *file_write(char *path, const char *text)
     return NULL;
 }
 
+static bool file_has_line(FILE *file, const char *wanted)
+{
+    char line[PATH_MAX + 16];
+    rewind(file);
+    while (fgets(line, sizeof line, file) != NULL) {
+        line[strcspn(line, "\r\n")] = '\0';
+        if (strcmp(line, wanted) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Keeps the passwords out of every image of the application, also out of those of
+ * its own Dockerfiles, and lets Stint's package in. An ignore file beside our
+ * Dockerfile would replace the application's. Returns as file_write does. */
+static const char *dockerignore_extend(const struct application *app)
+{
+    char *secrets = template_expand("@DIR@/secrets", app);
+    const char *lines[] = {secrets, "!vendor-stint"}, *outcome = "unchanged";
+    FILE *file = fopen(DOCKERIGNORE, "a+e");
+    bool has_failed = file == NULL;
+    for (size_t i = 0; !has_failed && i < sizeof lines / sizeof *lines; i++) {
+        if (file_has_line(file, lines[i]))
+            continue;
+        bool is_in_line = fseek(file, -1, SEEK_END) == 0 && fgetc(file) != '\n';
+        has_failed =
+            fseek(file, 0, SEEK_END) != 0 ||
+            fprintf(file, "%s%s\n", is_in_line ? "\n" : "", lines[i]) < 0 ||
+            fflush(file) != 0;
+        outcome = "extended";
+    }
+    if (has_failed)
+        message(DOCKERIGNORE ": %s", strerror(errno));
+    if (file != NULL)
+        fclose(file);
+    free(secrets);
+    return has_failed ? NULL : outcome;
+}
+
 /* Puts what has become of each file into `done`. Returns the exit status. */
 static int files_write(enum kind kind, const struct application *app,
                        json_t *done)
@@ -213,6 +255,14 @@ static int files_write(enum kind kind, const struct application *app,
         free(path);
         free(text);
     }
+    /* Docker sees nothing outside the application's folder. */
+    if (!(kind & IMAGES) || !strcmp(app->dir, "..") ||
+        !strncmp(app->dir, "../", 3))
+        return status;
+    const char *outcome = dockerignore_extend(app);
+    if (outcome == NULL)
+        return EXIT_FAILED;
+    json_put(done, DOCKERIGNORE, json_of_text(outcome));
     return status;
 }
 
@@ -243,14 +293,26 @@ static int kind_write(const struct kind_row *k, const struct application *app,
 
 struct given {
     const char *dir, *python, *node, *celery;
+    int django;
 };
+
+/* Returns how the application's package manager installs an archive. */
+static const char *add_command_find(void)
+{
+    return access("pnpm-lock.yaml", F_OK) == 0 ? "pnpm add "
+           : access("yarn.lock", F_OK) == 0    ? "yarn add stint@file:"
+                                               : "npm install ";
+}
 
 /* Returns -1 if the options are right, or else the exit status. */
 static int given_check(const struct command *c, const struct given *g)
 {
     const char *texts[] = {g->dir, g->python, g->node, g->celery};
-    if ((g->python != NULL) + (g->node != NULL) + (g->celery != NULL) > 1)
-        return usage_fail(c, "give only one of --python, --node and --celery");
+    if ((g->python != NULL) + (g->node != NULL) + (g->celery != NULL) +
+            (g->django != 0) >
+        1)
+        return usage_fail(
+            c, "give only one of --python, --node, --django and --celery");
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         if (texts[i] != NULL && !is_plain(texts[i]))
             return usage_fail(c, "\"%s\": use only " PLAIN, texts[i]);
@@ -276,8 +338,9 @@ static int init_run(const struct command *c, const struct kind_row *k,
     if (!is_plain(dir) || !is_plain(context))
         return usage_fail(c,
                           "--dir: the way there and back may have only " PLAIN);
-    struct application app = {PROGRAMS, name_make(here, name),
-                              "--config=/etc/stint/worker.json", dir, context};
+    struct application app = {
+        PROGRAMS, name_make(here, name), "--config=/etc/stint/worker.json", dir,
+        context,  add_command_find()};
     const struct {
         enum language language;
         const char *option, *value;
@@ -290,6 +353,10 @@ static int init_run(const struct command *c, const struct kind_row *k,
         snprintf(serve, sizeof serve, "--%s=%s", apps[i].option, apps[i].value);
         app.language = apps[i].language;
         app.serve = serve;
+    }
+    if (g->django) {
+        app.language = DJANGO;
+        app.serve = "--django";
     }
     return kind_write(k, &app, is_json);
 }
@@ -305,11 +372,12 @@ static const struct kind_row *kind_find(const struct words *words)
 int cmd_init_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
-    struct given g = {.dir = "deploy"};
+    /* With its hyphen, setuptools does not take the folder for a package. The
+     * same holds for vendor-stint. */
+    struct given g = {.dir = "deploy-stint"};
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &g.dir},
-        {"python", OPTION_LIST, &g.python},
-        {"node", OPTION_TEXT, &g.node},
+        {"dir", OPTION_TEXT, &g.dir},       {"python", OPTION_LIST, &g.python},
+        {"node", OPTION_TEXT, &g.node},     {"django", OPTION_FLAG, &g.django},
         {"celery", OPTION_TEXT, &g.celery},
     };
     int status =

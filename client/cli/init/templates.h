@@ -11,17 +11,20 @@ enum language {
     PYTHON = 2,
     NODE = 4,
     CELERY = 8,
-    APPS = PYTHON | NODE | CELERY,
+    DJANGO = 16,
+    PYTHONS = PYTHON | CELERY | DJANGO,
+    APPS = PYTHONS | NODE,
     ALL_LANGUAGES = PROGRAMS | APPS
 };
 
-/* None of its texts needs quotes in YAML, JSON, a unit or a shell. */
+/* None of its texts but `add` needs quotes in YAML, JSON, a unit or a shell. */
 struct application {
     enum language language;
     const char *name;    /* for images, services and folders */
     const char *serve;   /* the worker's option, such as --python=tasks */
     const char *dir;     /* the way from the application to the files */
     const char *context; /* the way back */
+    const char *add;     /* what stands before an archive to install it */
 };
 
 /* Returns the text of deploy/PATH for the application. Free it. */
