@@ -40,7 +40,7 @@ local STRIDE = rounds.STRIDE
 
 local RATE_STRIDE = 2 ^ 30      -- of a start that costs a whole rate
 local RATE_STRIDE_MIN = 2 ^ 13  -- A shorter stride could not be divided by a weight.
-local LAG_MAX = 16       -- Without a rate, no tag is so many strides after the clock.
+local LAG_MAX = 16       -- A tag is seldom so many strides after the clock.
 local TOUCHES_STEP = 100 -- the budget of a call for what it has touched; the rest goes to :timers
 local TIMERS_STEP = 30   -- how many entries of :timers a call takes
 local LINES_STEP = 25    -- how many lines one entry *LINE looks at
@@ -245,24 +245,27 @@ end
 
 -- ---- What calls have touched, and what :timers brings up ----------------------------
 
--- Returns true if the line's tag is from a rate that has been lifted. The strides of a rate are so
--- much longer that other lines would pass it a thousand times.
-local function is_left_behind(w, line, at, rank)
-    if limits.of(w, at).rate then
+-- Returns true if the line's tag is from a rate that has been lifted or raised. Its strides were so
+-- much longer that other lines might pass it a thousand times. A costly start also leaves a line
+-- behind, so at a rate this counts only after a change of the settings.
+local function is_left_behind(w, head, at, rank)
+    local line = head.line
+    if limits.of(w, at).rate and not w.has_new_settings then
         return false
     end
     local _, first = rounds.first(lines.turns_at(w, at))
     local is_comparable = rounds.band_of(first) == line.band and not rounds.is_senior(first)
     local lag = rank - (is_comparable and first or rounds.clock(lines.turns_at(w, at), line.band))
-    return lag > LAG_MAX * STRIDE and lag > LAG_MAX * lines.stride_at(w, line, at)
+    return (limits.of(w, at).rate or lag > LAG_MAX * STRIDE)
+        and lag > LAG_MAX * lines.stride_of(w, head, at)
 end
 
 -- Returns true if the line's score at the limit no longer fits the settings of its limits.
-local function is_misplaced(w, line, at, rank, now)
-    local is_strict = limits.of(w, at).running == 1
+local function is_misplaced(w, head, at, rank, now)
+    local line, is_strict = head.line, limits.of(w, at).running == 1
     if not rounds.is_senior(rank) then
         return (rank == rounds.FRONT) ~= (is_strict and line.keeps_place == true)
-            or not is_strict and is_left_behind(w, line, at, rank)
+            or not is_strict and is_left_behind(w, head, at, rank)
     end
     for _, name in ipairs(line) do
         if limits.of(w, name).closed_by or obstacles.held_until(w, name, now) then
@@ -289,7 +292,7 @@ local function reconsider(w, name, now)
         at, rank = lines.place_of(w, line)
         is_ready = rounds.score_of(lines.ready(w), name)
     end
-    local stays = at and is_due and not is_ready and not is_misplaced(w, line, at, rank, now)
+    local stays = at and is_due and not is_ready and not is_misplaced(w, head, at, rank, now)
     if at and not stays then
         rounds.set(lines.turns_at(w, at), name, false)
     end
@@ -317,9 +320,11 @@ local function reconsider_all(w, after, now)
     local rank, is_there = ranges.rank_of(key, '0', after)
     rank = rank + (is_there and 1 or 0)
     local names = redis.call('ZRANGE', key, num(rank), num(rank + LINES_STEP - 1))
+    w.has_new_settings = true
     for _, name in ipairs(names) do
         cost = cost + reconsider(w, name, now)
     end
+    w.has_new_settings = nil
     if #names == LINES_STEP then
         lines.set_timer(w, '*' .. names[#names], now)
     end

@@ -64,6 +64,15 @@ local function add_slice(window, cost, at)
     window.time = max(window.time, at)
 end
 
+-- A debt is paid at the present rate, so a higher rate shortens it. Returns true if it does.
+local function shorten_debt(window, now)
+    local paid_at = now + max(ceil(window.period * (window.sum - window.most) / window.most), 0)
+    if window.time > paid_at then
+        shift(window, paid_at - window.time)
+        return true
+    end
+end
+
 -- Fills a window from :starts:LIMIT, in which versions up to 0.3 have listed each start.
 local function take_over(window, key, now)
     local from = now - window.period
@@ -105,6 +114,7 @@ function rates.of(w, name, limit, now)
             rate.is_changed = true
         end
         drop_old_slices(window, now)
+        rate.is_changed = window.time > now and shorten_debt(window, now) or rate.is_changed
     end
     w.rates, all[name], all[#all + 1] = all, rate, rate
     return rate

@@ -233,16 +233,16 @@ TEST(test_keys_get_equal_parts_of_a_rate)
     assert_in_range(RUN(120)['b'], 18, 22);
 }
 
-TEST(test_keys_take_turns_at_once_when_a_rate_is_lifted)
+TEST(test_keys_take_turns_at_once_when_a_rate_is_lifted_or_raised)
 {
-    for (int n_before = 3; n_before <= 4; n_before++) {
+    for (int i = 0; i < 4; i++) {
         rules_clean(NULL);
         ASK("set_limit", "llm", "running", "2", "rate", "1", "per", "100");
         rules_bring("r", "RUNNING", "limit=llm");
         queue_many("a", 25, "limit=llm limit=tenant/a");
         queue_many("b", 25, "limit=llm limit=tenant/b");
-        RUN(n_before);
-        ASK("set_limit", "llm", "rate", "none");
+        RUN(3 + i % 2);
+        ASK("set_limit", "llm", "rate", i < 2 ? "none" : "100000");
         assert_in_range(RUN(20)['a'], 8, 12);
     }
 }
@@ -260,6 +260,20 @@ TEST(test_a_cost_above_the_rate_starts_alone_and_is_paid_off)
     TAKES("");
     rules_now += 1;
     TAKES("z");
+}
+
+TEST(test_a_higher_rate_pays_a_debt_off_sooner)
+{
+    set_tokens();
+    queue_many("t", 3, "limit=llm cost=llm:60");
+    rules_is_quick = 0;
+    TAKES("t000");
+    ends("t000", "COMPLETED $llm=1000000 @f");
+    ASK("set_limit", "llm", "rate", "1000000");
+    TAKES("");
+    ASK("set_limit", "llm", "rate", "100");
+    rules_now += 1000;
+    TAKES("t001");
 }
 
 TEST(test_a_run_corrects_its_cost)
