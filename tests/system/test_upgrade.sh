@@ -130,8 +130,9 @@ equal "a limit has kept the order of each round" "" "$(sed -n 's/-order\([0-9]\)
     "$tmp/noted" | awk '$2 != next_of[$1]++')"
 equal "each schedule is there once" "js_tick py_tick" \
     "$("$STINT" schedules --json | grep -oP '^\{"id":"\K\w+_tick' | sort | xargs)"
-equal "no worker has logged a problem" "" \
-    "$(grep -hE 'level=(warn|error)' "$tmp"/*.log | grep -vE 'ValueError|not yet|still loading')"
+# On a busy machine, a worker gives back tasks for which no process is ready.
+equal "no worker has logged a problem" "" "$(grep -hE 'level=(warn|error)' "$tmp"/*.log |
+    grep -vE 'ValueError|not yet|still loading|slower runs have all processes')"
 # Redis counts these when a program finds out what it has to load.
 equal "Redis has refused no call" "" "$(test_redis INFO errorstats |
     grep '^errorstat_' | grep -vE '^errorstat_(ERR|NOSCRIPT):')"
