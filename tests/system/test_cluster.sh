@@ -20,7 +20,7 @@ ok "groups ${groups[*]}, the fleet is with ${groups[$fleet]}"
 
 cat >"$tmp/worker.json" <<END
 {"concurrency": 8, "tasks": {"sleep_ms": {"module": "$NOOP_MODULE"},
- "echo": {"exec": ["sh", "-c", "echo '\"{args.0}\"' >&\$STINT_RESULT_FD"]},
+ "echo": {"exec": ["sh", "-c", "printf '\"%s\"' \"\$0\" >&\$STINT_RESULT_FD", "{args.0}"]},
  "nap": {"exec": ["sleep", "{args.0}"]}}}
 END
 node "$third" CONFIG SET maxmemory-policy allkeys-lru >/dev/null

@@ -176,7 +176,6 @@ TEST(test_success)
                     (char *)"{args}",
                     (char *)"x{args.1}-{vars.size}",
                     (char *)"<{args}>",
-                    (char *)"{vars.n}",
                     NULL};
     struct fixture f;
 
@@ -187,7 +186,7 @@ TEST(test_success)
     assert_string_equal(f.result, "[1]");
     assert_string_equal(f.output, TASK
                         "|a b|7|{\"k\":[1,2]}|x7-10x10|<a b 7 {\"k\":[1,2]}>"
-                        "|null|t1 t1@42 42 2 fn 1970-01-01T00:00:01.000Z "
+                        "|t1 t1@42 42 2 fn 1970-01-01T00:00:01.000Z "
                         "w1.test 3,\n");
     teardown(&f);
 }

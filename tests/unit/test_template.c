@@ -86,7 +86,9 @@ TEST(test_task)
     assert_filled(&f, "no braces", "no braces");
     assert_filled(&f, "{args.0}{args.1}", "a b7");
     assert_filled(&f, "<{args}>", "<a b 7 {\"k\":[1,2]}>");
-    assert_filled(&f, "{vars.size}!{vars.n}", "10x10!null");
+    assert_filled(&f, "{vars.size}!{step.state}", "10x10!null");
+    assert_unfilled(&f, "/data/{vars.n}/x", "vars.n is null");
+    assert_unfilled(&f, "{vars.n}", "vars.n is null");
     assert_unfilled(&f, "{args.3}", "args.3 is missing");
     assert_unfilled(&f, "{vars.none}", "vars.none is missing");
     f.argv[1] = (char *)"{args}";
@@ -114,6 +116,8 @@ TEST(test_parents)
     assert_filled(&f, "{parents.x.result.result}", "{\"n\":[0,false]}");
     assert_filled(&f, "{parents.x.result.status}", "COMPLETED");
     assert_filled(&f, "{parents.gone.result}", "null");
+    assert_unfilled(&f, "/data/{parents.gone.result}",
+                    "parents.gone.result is null");
     assert_filled(&f, "{parents.gone.status}", "GONE");
     assert_unfilled(&f, "{parents.p2.result}", "parents.p2.result is missing");
     assert_unfilled(&f, "{parents.other/p1.status}",
@@ -259,6 +263,85 @@ TEST(test_check_long)
     assert_int_equal(program_check(&f.program, &err), -1);
     assert_non_null(strstr(err.text, "and {parents.ID.stat"));
     teardown(&f);
+}
+
+/* Splits a command at each "|". */
+static void command_split(char *argv[static 12], char *text)
+{
+    for (int i = 0; i < 12; i++)
+        argv[i] = strtok(i == 0 ? text : NULL, "|");
+}
+
+TEST(test_a_value_is_no_part_of_a_script)
+{
+    static const struct {
+        const char *command;
+        int is_refused;
+    } rows[] = {{"sh|-c|printf '<%s>' {args.0}", 1},
+                {"/bin/bash|-lc|{args.0} x", 1},
+                {"bash|-eo|pipefail|-c|--|cat {vars.a}", 1},
+                {"dash|-c|-e|{args.0}{args.1}", 1},
+                {"env|A=b|timeout|5|zsh|--norc|-c|echo {id}", 1},
+                {"su|app|-c|echo {args}", 1},
+                {"flock|-w|5|lock|-c|echo {args}", 1},
+                {"flock|lock|grep|-c|a{args}", 0},
+                {"sh|-c|{args.0}", 0},
+                {"sh|-c|echo \"$1\" ${id} {{args.0}}|sh|a{args.0}", 0},
+                {"sh|script|-c|a{args.0}", 0},
+                {"grep|-c|a{args.0}", 0},
+                {"sh|-o", 0},
+                {"sh|-c", 0}};
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        struct stint_err err = {STINT_OK, ""};
+        char text[100], *argv[12];
+        struct program program = {.argv = argv};
+
+        strcpy(text, rows[i].command);
+        command_split(argv, text);
+        if (program_check(&program, &err) != -rows[i].is_refused)
+            fail_msg("%s: %s", rows[i].command, err.text);
+        if (i == 0)
+            assert_string_equal(
+                err.text,
+                "exec: the shell would run {args.0} as code. Pass it as $1: "
+                "[\"sh\", \"-c\", \"echo \\\"$1\\\"\", \"sh\", \"{args.0}\"]");
+    }
+}
+
+TEST(test_a_value_is_no_option)
+{
+    static const struct {
+        const char *command, *args;
+        int is_refused;
+    } rows[] = {{"sort|{args}", "\"a\",\"-ovictim\"", 1},
+                {"sort|{args.0}.txt", "\"-ovictim\"", 1},
+                {"sort|{args.0}-{args.1}", "\"\",\"ovictim\"", 1},
+                {"sort|{args.0}|--", "\"--output=victim\"", 1},
+                {"sort|{args}", "\"--\"", 1},
+                {"sort|{args}", "-5,-0.5,\"-\",\"a-b\"", 0},
+                {"sort|--|a|{args}", "\"-ovictim\"", 0},
+                {"sort|--key={args.0}|./{args.0}", "\"-ovictim\"", 0},
+                {"{args}", "\"sort\",\"-r\"", 0}};
+
+    for (size_t i = 0; i < 2 * sizeof(rows) / sizeof(*rows); i++) {
+        struct stint_err err = {STINT_OK, ""};
+        char text[100], json[100], *argv[12];
+        struct program program = {.argv = argv, .allows_options = i % 2};
+        struct run run = {.json = json};
+
+        run.json_len =
+            (size_t)sprintf(json, "{\"args\":[%s]}", rows[i / 2].args);
+        strcpy(text, rows[i / 2].command);
+        command_split(argv, text);
+        char **filled = template_fill(&program, &run, &err);
+        if ((filled == NULL) != (rows[i / 2].is_refused && i % 2 == 0))
+            fail_msg("%s: %s", rows[i / 2].command, err.text);
+        assert_true(filled || strstr(err.text, "would become an option"));
+        assert_null(strstr(err.text, "victim"));
+        string_list_free(filled);
+        json_decref(run.task);
+    }
 }
 
 static const char *env_get(char *const *env, const char *name)

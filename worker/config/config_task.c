@@ -265,6 +265,15 @@ static int read_steps(struct entry *e, const json_t *v, struct stint_err *err)
                : err_set(err, STINT_INVALID, "must be true or false");
 }
 
+static int read_allow_options(struct entry *e, const json_t *v,
+                              struct stint_err *err)
+{
+    e->type->program.allows_options = json_is_true(v);
+    return json_is_boolean(v)
+               ? 0
+               : err_set(err, STINT_INVALID, "must be true or false");
+}
+
 #define KIND_POOL (KIND_CHILD | KIND_FUNCTION)
 
 static const struct entry_key keys[] = {
@@ -278,6 +287,7 @@ static const struct entry_key keys[] = {
     {"log_output", KIND_ANY, 0, read_log_output},
     {"collect", KIND_ANY, 0, read_collect},
     {"keep_background", KIND_EXEC, 0, read_background},
+    {"allow_options", KIND_EXEC, 0, read_allow_options},
     {"steps", KIND_EXEC, 0, read_steps},
     {"processes", KIND_POOL, 0, read_processes},
     {"concurrency", KIND_CHILD, 0, read_concurrency},

@@ -319,7 +319,8 @@ struct program {
     struct confine confine; /* owned */
     /* Processes that a successful run has left live on. */
     int keeps_background;
-    int has_steps; /* It may save a state, and exit with AGAIN_STATUS. */
+    int allows_options; /* A task's strings may become its options. */
+    int has_steps;      /* It may save a state, and exit with AGAIN_STATUS. */
 };
 /* Checks the template. Errors: INVALID. */
 int program_check(const struct program *p, struct stint_err *err);

@@ -4,4 +4,5 @@ target_sources(stintworker PRIVATE
   placeholder.c
   program.c
   program_steps.c
+  shell.c
   template.c)

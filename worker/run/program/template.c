@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Both the check of a configuration and filling a run's argv read elements by
  * token_read: so a template that was accepted can be filled. There is no shell,
- * so nothing is quoted. */
+ * so nothing is quoted. A task's value must stay a value: it becomes neither a
+ * part of a shell's script nor an option. */
 #include "template.h"
 
 #include <jansson.h>
@@ -14,6 +15,7 @@
 #include "placeholder.h"
 #include "run/base/string_list.h"
 #include "run/executor.h"
+#include "shell.h"
 #include "task/task.h"
 #include "text/buf.h"
 #include "text/json_text.h"
@@ -21,6 +23,7 @@
 struct argv {
     char **at;
     size_t n, cap;
+    int allows_options; /* A task's value may begin with a dash here. */
 };
 
 static int bad_tell(const struct token *t, struct stint_err *err)
@@ -46,6 +49,23 @@ static int element_check(const char *element, struct stint_err *err)
     return 0;
 }
 
+/* A placeholder that is the whole script is meant to be run. */
+static int script_check(const char *script, struct stint_err *err)
+{
+    const char *p = script;
+    struct token t;
+
+    while (token_read(&p, &t) == TOKEN_LITERAL)
+        continue;
+    if (t.kind == TOKEN_END || (t.text == script + 1 && *p == '\0'))
+        return 0;
+    int len = t.len < 24 ? (int)t.len : 24;
+    return err_set(err, STINT_INVALID,
+                   "exec: the shell would run {%.*s} as code. Pass it as $1: "
+                   "[\"sh\", \"-c\", \"echo \\\"$1\\\"\", \"sh\", \"{%.*s}\"]",
+                   len, t.text, len, t.text);
+}
+
 int program_check(const struct program *p, struct stint_err *err)
 {
     if (!p->argv || !p->argv[0] || !p->argv[0][0])
@@ -53,6 +73,13 @@ int program_check(const struct program *p, struct stint_err *err)
     for (size_t i = 0; p->argv[i]; i++)
         if (element_check(p->argv[i], err) < 0)
             return -1;
+    /* The shell may stand behind a program such as env or sudo. */
+    for (size_t i = 0; p->argv[i]; i++) {
+        const char *script = shell_script(p->argv + i);
+
+        if (script && script_check(script, err) < 0)
+            return -1;
+    }
     return 0;
 }
 
@@ -61,22 +88,38 @@ static int nomem(struct stint_err *err)
     return err_set(err, STINT_NOMEM, "out of memory, or arguments too big");
 }
 
+/* The error never quotes the value, which may be encrypted in Redis. */
+static int value_refuse(const struct token *t, const char *why,
+                        struct stint_err *err)
+{
+    return err_set(err, STINT_INVALID, "%.*s %s",
+                   (int)(t->len < 80 ? t->len : 80), t->text, why);
+}
+
+/* For these placeholders, null is the documented way to say "none". */
+static int may_be_null(const struct token *t, int is_whole)
+{
+    return t->kind == TOKEN_STATE || t->kind == TOKEN_SIGNAL ||
+           (t->kind == TOKEN_RESULT && is_whole);
+}
+
+/* `is_whole` says that the placeholder is a whole argument. */
 static int value_add(struct buf *b, const json_t *value, const struct token *t,
-                     struct stint_err *err)
+                     int is_whole, struct stint_err *err)
 {
     char *text;
     int rc;
 
     if (!value)
-        return err_set(err, STINT_INVALID, "%.*s is missing",
-                       (int)(t->len < 150 ? t->len : 150), t->text);
+        return value_refuse(t, "is missing", err);
+    if (json_is_null(value) && !may_be_null(t, is_whole))
+        return value_refuse(t, "is null", err);
     if (json_is_string(value)) {
         const char *s = json_string_value(value);
         size_t len = json_string_length(value);
 
         if (memchr(s, '\0', len))
-            return err_set(err, STINT_INVALID, "%.*s contains a NUL byte",
-                           (int)(t->len < 150 ? t->len : 150), t->text);
+            return value_refuse(t, "contains a NUL byte", err);
         return buf_add(b, s, len) < 0 ? nomem(err) : 0;
     }
     text = json_write(value, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -118,29 +161,44 @@ static const json_t *parent_find(const struct token *t, json_t *parents)
     return NULL;
 }
 
-static int parent_add(struct buf *b, const struct token *t,
-                      const struct run *run, struct stint_err *err)
+static const json_t *parent_value(const struct token *t, json_t *parents)
 {
-    const json_t *parent = parent_find(t, run->parents);
-    const json_t *value;
+    const json_t *parent = parent_find(t, parents);
+    const json_t *result = json_object_get(parent, "result");
 
-    if (json_is_string(run->parents))
-        return err_set(err, STINT_INVALID, "%s",
-                       json_string_value(run->parents));
     if (t->kind == TOKEN_STATUS)
-        return value_add(b, json_object_get(parent, "status"), t, err);
-    value = json_object_get(parent, "result");
-    return value_add(b, parent && !value ? json_null() : value, t, err);
+        return json_object_get(parent, "status");
+    return parent && !result ? json_null() : result;
 }
 
-static int step_add(struct buf *b, const struct token *t, const struct run *run,
-                    struct stint_err *err)
+static const json_t *step_value(const struct run *run, const char *key)
 {
     const json_t *value =
-        json_object_get(json_object_get(run->task, "step"),
-                        t->kind == TOKEN_STATE ? "state" : "signal");
+        json_object_get(json_object_get(run->task, "step"), key);
 
-    return value_add(b, value ? value : json_null(), t, err);
+    return value ? value : json_null();
+}
+
+/* Returns the value of a placeholder, or NULL if the task's JSON has none. For
+ * {args}, it returns the first argument. */
+static const json_t *token_value(const struct token *t, const struct run *run)
+{
+    const json_t *args = json_object_get(run->task, "args");
+
+    switch (t->kind) {
+    case TOKEN_ARGS: return json_array_get(args, 0);
+    case TOKEN_ARG: return json_array_get(args, t->index);
+    case TOKEN_VAR: return token_find(t, json_object_get(run->task, "vars"));
+    case TOKEN_RESULT:
+    case TOKEN_STATUS: return parent_value(t, run->parents);
+    case TOKEN_STATE: return step_value(run, "state");
+    case TOKEN_SIGNAL: return step_value(run, "signal");
+    case TOKEN_LITERAL:
+    case TOKEN_ID:
+    case TOKEN_END:
+    case TOKEN_BAD: break;
+    }
+    return NULL;
 }
 
 static int args_add(struct buf *b, const struct token *t, const json_t *args,
@@ -149,40 +207,45 @@ static int args_add(struct buf *b, const struct token *t, const json_t *args,
     for (size_t i = 0; i < json_array_size(args); i++) {
         if (i > 0 && buf_add(b, " ", 1) < 0)
             return nomem(err);
-        if (value_add(b, json_array_get(args, i), t, err) < 0)
+        if (value_add(b, json_array_get(args, i), t, 0, err) < 0)
             return -1;
     }
     return 0;
 }
 
-static int token_add(struct buf *b, const struct token *t,
+static int token_add(struct buf *b, const struct token *t, int is_whole,
                      const struct run *run, struct stint_err *err)
 {
-    const json_t *args = json_object_get(run->task, "args");
-
-    switch (t->kind) {
-    case TOKEN_LITERAL: return buf_add(b, t->text, t->len) < 0 ? nomem(err) : 0;
-    case TOKEN_ARG: return value_add(b, json_array_get(args, t->index), t, err);
-    case TOKEN_VAR:
-        return value_add(b, token_find(t, json_object_get(run->task, "vars")),
-                         t, err);
-    case TOKEN_ID: return buf_add_str(b, run->id) < 0 ? nomem(err) : 0;
-    case TOKEN_RESULT:
-    case TOKEN_STATUS: return parent_add(b, t, run, err);
-    case TOKEN_STATE:
-    case TOKEN_SIGNAL: return step_add(b, t, run, err);
-    case TOKEN_ARGS: return args_add(b, t, args, err);
-    case TOKEN_END:
-    case TOKEN_BAD: break;
-    }
-    return err_set(err, STINT_INVALID, "exec: a wrong template");
+    if (t->kind == TOKEN_BAD)
+        return err_set(err, STINT_INVALID, "exec: a wrong template");
+    if (t->kind == TOKEN_LITERAL)
+        return buf_add(b, t->text, t->len) < 0 ? nomem(err) : 0;
+    if (t->kind == TOKEN_ID)
+        return buf_add_str(b, run->id) < 0 ? nomem(err) : 0;
+    if (t->kind == TOKEN_ARGS)
+        return args_add(b, t, json_object_get(run->task, "args"), err);
+    if ((t->kind == TOKEN_RESULT || t->kind == TOKEN_STATUS) &&
+        json_is_string(run->parents))
+        return err_set(err, STINT_INVALID, "%s",
+                       json_string_value(run->parents));
+    return value_add(b, token_value(t, run), t, is_whole, err);
 }
 
-/* Takes the buffer's text as one element. */
-static int argv_add(struct argv *a, struct buf *b, struct stint_err *err)
+/* Takes the buffer's text as one element. That begins with the token `first`,
+ * which has `value`. An empty value may leave a dash of the template in front,
+ * so the whole text decides. A dash by itself is no option. */
+static int argv_add(struct argv *a, struct buf *b, const struct token *first,
+                    const json_t *value, struct stint_err *err)
 {
     char *text;
 
+    if (b->len > 1 && b->data[0] == '-' && first->kind != TOKEN_LITERAL &&
+        !json_is_number(value) && !a->allows_options)
+        return value_refuse(
+            first,
+            "would become an option: in exec, put \"--\" before "
+            "it, or set \"allow_options\": true",
+            err);
     if (ARRAY_RESERVE(&a->at, &a->cap, a->n + 2))
         return nomem(err);
     text = b->len > 0 ? buf_take(b) : calloc(1, 1);
@@ -198,10 +261,13 @@ static int args_expand(struct argv *a, struct buf *b, const struct run *run,
 {
     const json_t *args = json_object_get(run->task, "args");
 
-    for (size_t i = 0; i < json_array_size(args); i++)
-        if (value_add(b, json_array_get(args, i), t, err) < 0 ||
-            argv_add(a, b, err) < 0)
+    for (size_t i = 0; i < json_array_size(args); i++) {
+        const json_t *value = json_array_get(args, i);
+
+        if (value_add(b, value, t, 1, err) < 0 ||
+            argv_add(a, b, t, value, err) < 0)
             return -1;
+    }
     return 0;
 }
 
@@ -209,15 +275,17 @@ static int element_fill(struct argv *a, struct buf *b, const char *element,
                         const struct run *run, struct stint_err *err)
 {
     const char *p = element;
-    struct token t;
+    struct token first = {0};
 
-    token_read(&p, &t);
-    if (t.kind == TOKEN_ARGS && *p == '\0')
-        return args_expand(a, b, run, &t, err);
-    for (; t.kind != TOKEN_END; token_read(&p, &t))
-        if (token_add(b, &t, run, err) < 0)
+    token_read(&p, &first);
+    int is_whole = *p == '\0';
+    if (first.kind == TOKEN_ARGS && is_whole)
+        return args_expand(a, b, run, &first, err);
+    for (struct token t = first; t.kind != TOKEN_END; token_read(&p, &t))
+        if (token_add(b, &t, is_whole, run, err) < 0)
             return -1;
-    return argv_add(a, b, err);
+    a->allows_options |= strcmp(element, "--") == 0;
+    return argv_add(a, b, &first, token_value(&first, run), err);
 }
 
 static int task_parse(const struct program *p, struct run *run,
@@ -246,7 +314,9 @@ int template_lets_task_choose(const struct program *p)
 char **template_fill(const struct program *p, struct run *run,
                      struct stint_err *err)
 {
-    struct argv a = {NULL, 0, 0};
+    /* A task that is the whole command also has its options. */
+    struct argv a = {.allows_options = p->allows_options ||
+                                       strcmp(p->argv[0], "{args}") == 0};
     struct buf b;
     int rc = task_parse(p, run, err);
 

@@ -13,8 +13,8 @@ struct program;
  * Parses run->json into run->task if a placeholder needs it.
  *
  * {args} alone becomes one element for each argument. Strings go in as they
- * are, other values as JSON; a parent without a result is null. A missing value
- * is an error. */
+ * are, other values as JSON; a parent without a result is null. It is an error
+ * if a value is missing or null, or would become an option. */
 char **template_fill(const struct program *p, struct run *run,
                      struct stint_err *err);
 /* Returns whether a task's values go into the name of the program. */
