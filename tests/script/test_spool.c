@@ -44,19 +44,32 @@ static int fails(void)
     return 0;
 }
 
-#define WRAP(type, name, params, args)                                         \
+/* While the disk is full, a write gets no new block. */
+static enum { DISK_HAS_ROOM, DISK_IS_FULL, DISK_IS_FILLED_BY_OTHERS } disk;
+
+static int lacks_room(int fd)
+{
+    char reserve[200];
+    if (disk == DISK_HAS_ROOM || lseek(fd, 0, SEEK_END) != 0)
+        return 0;
+    snprintf(reserve, sizeof(reserve), "%s/reserve", dir);
+    return disk == DISK_IS_FILLED_BY_OTHERS || access(reserve, F_OK) == 0;
+}
+
+#define WRAP_IF(lacks, type, name, params, args)                               \
     type __real_##name params;                                                 \
     type __wrap_##name params;                                                 \
     type __wrap_##name params                                                  \
     {                                                                          \
-        if (fails()) {                                                         \
+        if (fails() || (lacks)) {                                              \
             errno = ENOSPC;                                                    \
             return -1;                                                         \
         }                                                                      \
         return __real_##name args;                                             \
     }
-WRAP(ssize_t, pwrite, (int fd, const void *p, size_t n, off_t at),
-     (fd, p, n, at))
+#define WRAP(...) WRAP_IF(0, __VA_ARGS__)
+WRAP_IF(lacks_room(fd), ssize_t, pwrite,
+        (int fd, const void *p, size_t n, off_t at), (fd, p, n, at))
 WRAP(ssize_t, pread, (int fd, void *p, size_t n, off_t at), (fd, p, n, at))
 WRAP(int, fsync, (int fd), (fd))
 WRAP(int, ftruncate, (int fd, off_t n), (fd, n))
@@ -559,6 +572,22 @@ TEST(failing_replays)
                 break;
             assert_true(n < 100);
         }
+}
+
+TEST(a_full_disk_drains)
+{
+    stint *s = handle();
+    put_old(s, "a", 1000, 0);
+    put_old(s, "old", 3 * HOUR_MS, 1);
+    disk = DISK_IS_FULL;
+    replay(s, 0, 1, 1);
+    disk = DISK_HAS_ROOM;
+    put_old(s, "b", 1000, 0);
+    disk = DISK_IS_FILLED_BY_OTHERS;
+    replay(s, 0, 1, 0);
+    disk = DISK_HAS_ROOM;
+    assert_true(exists(s, "a") && exists(s, "b"));
+    stint_close(s);
 }
 
 /* ---- One group takes nothing ----------------------------------------------- */

@@ -107,10 +107,15 @@ if mkdir "$tmp/small" && mount -t tmpfs -o size=64k,mode=700 none \
         acked=$i
     done
     kept=$("$STINT" spool status --spool "$tmp/small" --json | json_field tasks)
+    start_redis "$tmp/other.sock"
+    "$STINT" queue-task note --spool "$tmp/small" --url "unix://$tmp/other.sock" >/dev/null 2>"$tmp/drain.log"
+    drained=$(redis-cli -s "$tmp/other.sock" HLEN '{stint:main}:task')
+    kill_hard "$redis"
     umount "$tmp/small"
     [ "$acked" -gt 5 ] && [ "$acked" -lt 100 ] || fail "no full disk: $acked"
     contains "a full disk is an error" "No space left" "$(cat "$tmp/errout")"
     equal "and keeps what was said to be kept" "$acked" "$kept"
+    equal "and drains when Redis is back" $((acked + 1)) "$drained"
 else
     skip "a full disk needs a tmpfs, and so root"
 fi

@@ -33,8 +33,15 @@ static int fn_segv(stint_run *run, void *arg)
 {
     (void)run, (void)arg;
     printf("before the end, ");
+    signal(SIGSEGV, SIG_DFL); /* in place of the test's or a sanitizer's */
     raise(SIGSEGV);
     return 0;
+}
+
+static int fn_bus(stint_run *run, void *arg)
+{
+    (void)run, (void)arg;
+    return raise(SIGBUS);
 }
 
 static int fn_abort(stint_run *run, void *arg)
@@ -139,7 +146,7 @@ const struct function *function_find(const char *name, void *arg)
         {"exit", {fn_exit, NULL}},     {"spin", {fn_spin, NULL}},
         {"polite", {fn_polite, NULL}}, {"talk", {fn_talk, NULL}},
         {"hog", {fn_hog, NULL}},       {"lock", {fn_lock, NULL}},
-        {"oom", {fn_oom, NULL}},
+        {"oom", {fn_oom, NULL}},       {"bus", {fn_bus, NULL}},
     };
     (void)arg;
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
@@ -209,6 +216,25 @@ TEST(c_function_that_crashes_costs_one_run)
         job_free(&other);
         works(&f, 0);
     }
+    teardown(&f);
+}
+
+static void crash_report(int number)
+{
+    _exit(number == SIGBUS && write(2, "a report\n", 9) == 9 ? 23 : 1);
+}
+
+/* A sanitizer prints its report from such a handler. */
+TEST(a_crash_reaches_the_handler_of_the_program)
+{
+    struct fixture f;
+    struct job j;
+    void (*before)(int) = signal(SIGBUS, crash_report);
+    setup(&f, NULL, 1);
+    job_run(&f, &j, "bus", "[]");
+    signal(SIGBUS, before);
+    assert_string_equal(j.error, "exit status 23: a report");
+    job_free(&j);
     teardown(&f);
 }
 

@@ -2,6 +2,7 @@
 /* C functions as runs, on a pool of real threads. */
 #include <event2/event.h>
 #include <jansson.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <time.h>
 
@@ -205,6 +206,47 @@ static int big_result(stint_run *run, void *arg)
 static int any_result(stint_run *run, void *arg)
 {
     return stint_run_set_result(run, arg);
+}
+
+static int forgetful(stint_run *run, void *arg)
+{
+    stint_run_set_error(run, "no such user");
+    stint_run_set_error(run, arg);
+    return 0;
+}
+
+TEST(test_an_error_fails_the_run)
+{
+    struct fixture f;
+
+    setup(&f, 1);
+    run_one(&f, forgetful, (char *)"no such host", 60000);
+    assert_int_equal(f.outcome, RUN_FAILED);
+    assert_string_equal(f.error, "no such host");
+    run_one(&f, forgetful, NULL, 60000);
+    assert_int_equal(f.outcome, RUN_COMPLETED);
+    teardown(&f);
+}
+
+/* Completes if a crash would reach its handler, and SIGTERM a program that it starts. */
+static int has_signals(stint_run *run, void *arg)
+{
+    sigset_t mask;
+
+    (void)run, (void)arg;
+    pthread_sigmask(SIG_SETMASK, NULL, &mask);
+    return sigismember(&mask, SIGSEGV) || sigismember(&mask, SIGTERM) ||
+           sigismember(&mask, SIGINT);
+}
+
+TEST(test_signals_are_not_blocked)
+{
+    struct fixture f;
+
+    setup(&f, 1);
+    run_one(&f, has_signals, NULL, 60000);
+    assert_int_equal(f.outcome, RUN_COMPLETED);
+    teardown(&f);
 }
 
 TEST(test_ends)

@@ -374,13 +374,18 @@ int64_t stint_run_mono_ms(struct stint_run *r)
     return r->ops->mono_ms != NULL ? r->ops->mono_ms(r) : clock_mono_ms();
 }
 
+static int has_failed(const struct stint_run *r, int status)
+{
+    return status != 0 || r->refused[0] != '\0' || r->error[0] != '\0';
+}
+
 /* A handler that knows nothing of "collect" must not complete tasks unseen. */
 int stint_run_call(struct stint_run *r, const struct function *f)
 {
     int status = f->fn(r, f->arg);
     if (r->is_answered)
         status = r->status;
-    if (status != 0 || r->refused[0] != '\0')
+    if (has_failed(r, status))
         return status; /* open members fail with the call */
     for (size_t i = 0; i < r->n_members; i++) {
         if (!r->members[i]->is_seen)
@@ -422,12 +427,10 @@ void stint_run_clear(struct stint_run *r)
 
 void stint_run_judge(struct stint_run *r, int status, struct run_result *result)
 {
-    result->outcome = RUN_COMPLETED;
-    if (status != 0 || r->refused[0] != '\0')
-        result->outcome = RUN_FAILED;
+    result->outcome = has_failed(r, status) ? RUN_FAILED : RUN_COMPLETED;
     /* A handler may return the -1 of stint_run_set_result: `refused` says
      * more. */
-    if (r->refused[0] != '\0' && (status == 0 || r->error[0] == '\0'))
+    if (r->refused[0] != '\0' && r->error[0] == '\0')
         snprintf(r->error, sizeof(r->error), "%s", r->refused);
     else if (status != 0 && r->error[0] == '\0')
         snprintf(r->error, sizeof(r->error), "returned %d", status);

@@ -657,18 +657,21 @@ void thread_executor_abandon(struct executor *e)
     threads_dismiss(p);
 }
 
-/* Threads block all signals, which are for the loop. */
+/* The threads get the caller's mask of signals, because the programs that a
+ * function starts inherit it, and a crash must reach its handler. They also block
+ * SIGPIPE, so that a function that writes to a closed socket ends no worker. */
 static int threads_start(struct thread_pool *p, int n, struct stint_err *err)
 {
-    sigset_t all, old;
+    sigset_t sigpipe, old;
     int rc = 0;
     pthread_t *threads = realloc(p->threads, (size_t)n * sizeof(*threads));
 
     if (!threads)
         return err_set(err, STINT_NOMEM, "out of memory");
     p->threads = threads;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
+    sigemptyset(&sigpipe);
+    sigaddset(&sigpipe, SIGPIPE);
+    pthread_sigmask(SIG_BLOCK, &sigpipe, &old);
     while (rc == 0 && p->n_threads < n) {
         rc = pthread_create(&p->threads[p->n_threads], NULL, thread_main, p);
         p->n_threads += rc == 0;

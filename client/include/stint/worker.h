@@ -96,8 +96,8 @@ STINT_API int stint_run_set_result(stint_run *r, const char *json);
 STINT_API int stint_run_set_result_json(stint_run *r,
                                         const struct json_t *value);
 
-/* Sets the message that says why the run has failed. It is copied, and cut
- * at 1,000 bytes. */
+/* Makes the run fail, even if its function returns 0, and says why. The text is
+ * copied, and cut at 1,000 bytes. NULL or "" takes that back. */
 STINT_API void stint_run_set_error(stint_run *r, const char *text);
 
 /* A delay for stint_run_set_retry: retry at once. */
@@ -167,7 +167,7 @@ STINT_API int stint_run_await_signal(stint_run *r, double deadline_s,
                                      const char *state);
 
 /* The C function that does a task. It returns 0 for COMPLETED, and anything
- * else for FAILED.
+ * else for FAILED. After stint_run_set_error, the run fails in any case.
  *
  * With STINT_THREAD, many threads call it at once, and it must not fork without
  * exec. With STINT_PROCESS, it runs on the only thread of its process. */

@@ -19,6 +19,7 @@
 #define NAME_DIGITS   20
 #define LOCK_PAUSE_MS 5       /* between two tries for a lock */
 #define FILES_MAX     1000000 /* in the directory */
+#define RESERVE_BYTES 32768
 
 typedef char file_name[NAME_DIGITS + 16];
 
@@ -375,6 +376,36 @@ static int write_all(int fd, const char *data, size_t len, off_t at)
     return 0;
 }
 
+/* Writes for the replay, which may use the room of the reserve. After -1, errno says why it has failed. */
+static int write_with_reserve(struct spool *sp, int fd, const char *data,
+                              size_t len, off_t at)
+{
+    if (write_all(fd, data, len, at) == 0)
+        return 0;
+    int error = errno;
+    if ((error == ENOSPC || error == EDQUOT) &&
+        unlinkat(sp->dir, "reserve", 0) == 0)
+        return write_all(fd, data, len, at);
+    errno = error;
+    return -1;
+}
+
+/* Makes the files that a replay needs, before tasks can fill the disk. */
+static int replay_prepare(struct spool *sp, struct stint_err *err)
+{
+    static const char zeros[RESERVE_BYTES];
+    if (faccessat(sp->dir, "reserve", F_OK, 0) == 0)
+        return 0;
+    int fd = file_open(sp, "replay.lock", O_RDWR | O_CREAT, err);
+    if (fd < 0)
+        return -1;
+    close(fd);
+    if (faccessat(sp->dir, "cursor", F_OK, 0) &&
+        spool_cursor_store(sp, &(struct spool_cursor){0}, err))
+        return -1;
+    return spool_file_replace(sp, "reserve", zeros, sizeof(zeros), err);
+}
+
 /* Back to how it was, and that on the disk; what was appended failed with
  * errno. */
 static int append_undo(struct spool *sp, int fd, const char *name, off_t end,
@@ -390,14 +421,18 @@ static int append_undo(struct spool *sp, int fd, const char *name, off_t end,
     return err_set(err, why.code, "%s", why.text);
 }
 
-/* Appends to a file at `end`, all or nothing. */
+/* Appends to a file at `end`, all or nothing. Only new tasks have a `start`, which
+ * may be empty. They never get the room of the reserve. */
 static int file_append(struct spool *sp, int fd, const char *name,
                        const struct buf *start, const struct buf *data,
                        off_t end, struct stint_err *err)
 {
     size_t n = start != NULL ? start->len : 0;
-    if ((n > 0 && write_all(fd, start->data, n, end)) ||
-        write_all(fd, data->data, data->len, end + (off_t)n) || fsync(fd))
+    int rc = start == NULL
+                 ? write_with_reserve(sp, fd, data->data, data->len, end)
+                 : write_all(fd, start->data, n, end) ||
+                       write_all(fd, data->data, data->len, end + (off_t)n);
+    if (rc || fsync(fd))
         return append_undo(sp, fd, name, end, err);
     if (end == 0 && fsync(sp->dir)) /* a new file's name */
         return append_undo(sp, fd, name, end, err);
@@ -484,7 +519,7 @@ int spool_append(struct spool *sp, const struct buf *frame,
                  struct stint_err *err)
 {
     struct spool_list list;
-    if (spool_list(sp, &list, err))
+    if (replay_prepare(sp, err) || spool_list(sp, &list, err))
         return -1;
     uint64_t segment = tail_choose(sp, &list, err);
     int rc =
@@ -535,10 +570,12 @@ int spool_file_replace(struct spool *sp, const char *name, const char *data,
     int fd = file_open(sp, made, O_WRONLY | O_CREAT | O_TRUNC, err);
     if (fd < 0)
         return -1;
-    int rc = write_all(fd, data, len, 0) || fsync(fd)
+    int rc = write_with_reserve(sp, fd, data, len, 0) || fsync(fd)
                  ? err_errno(err, "spool %.80s/%.50s", sp->path, made)
                  : 0;
     close(fd);
+    if (rc != 0)
+        unlinkat(sp->dir, made, 0);
     if (rc == 0 && (renameat(sp->dir, made, sp->dir, name) || fsync(sp->dir)))
         rc = err_errno(err, "spool %.80s/%.50s", sp->path, name);
     return rc;
@@ -562,6 +599,15 @@ int spool_cursor_store(struct spool *sp, const struct spool_cursor *c,
                        struct stint_err *err)
 {
     char data[SPOOL_CURSOR_BYTES];
+    struct stint_err why = {0};
     spool_cursor_write(c, data);
-    return spool_file_replace(sp, "cursor", data, sizeof(data), err);
+    if (spool_file_replace(sp, "cursor", data, sizeof(data), &why) == 0)
+        return 0;
+    /* Others may have taken the room of the reserve. Writing over the old cursor
+     * needs none. If a power cut tears that write, the cursor counts as lost. */
+    int fd = file_open(sp, "cursor", O_WRONLY, &why);
+    int rc = fd < 0 || write_all(fd, data, sizeof(data), 0) || fsync(fd);
+    if (fd >= 0)
+        close(fd);
+    return rc ? err_set(err, why.code, "%s", why.text) : 0;
 }

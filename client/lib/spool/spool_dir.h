@@ -6,6 +6,7 @@
  *   replay.lock          held by the one who replays
  *   N.spool              segments, N of 20 digits: 1, 2, … (spool_format.h)
  *   cursor               how far the replay is
+ *   reserve              zeros, deleted if a replay finds the disk full
  *   N.damaged            a segment that is done, but had bytes that are no
  *                        frames
  *   N-OFFSET.aside       frames that wait for a group (spool_aside.c), as a
@@ -97,7 +98,7 @@ int64_t spool_refused_count(struct spool *sp, struct stint_err *err);
 /* 1: read; 0: there is none, *c is all zero; -1: it is damaged; -2: err. */
 int spool_cursor_load(struct spool *sp, struct spool_cursor *c,
                       struct stint_err *err);
-/* Hold `lock`. */
+/* Hold `lock`. It also works on a full disk. */
 int spool_cursor_store(struct spool *sp, const struct spool_cursor *c,
                        struct stint_err *err);
 

@@ -15,6 +15,7 @@
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include "bounds.h"
 #include "err.h"
@@ -60,6 +61,7 @@ struct store_async {
     struct tls *tls;           /* the TLS state of c, or NULL */
     struct reply_arena *arena; /* the memory for the replies of c */
     unsigned gen;              /* counts connections */
+    pid_t pid;                 /* the process that has made c */
     /* These watch c, or before that the lookup of the name. */
     struct event *readable, *writable;
     struct event *timer, *soon;
@@ -414,6 +416,15 @@ static void async_read(struct store_async *s)
 
 static void async_shake(struct store_async *s);
 
+/* After a fork, both processes would read each other's replies. */
+static void async_drop_inherited(struct store_async *s)
+{
+    struct stint_err why = {0};
+
+    err_set(&why, STINT_UNREACHABLE, "the process has forked");
+    async_drop(s, &why, 0);
+}
+
 static void async_on_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct store_async *s = arg;
@@ -421,7 +432,9 @@ static void async_on_readable(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     s->busy++;
-    if (s->state == ASYNC_SHAKING)
+    if (s->pid != getpid())
+        async_drop_inherited(s);
+    else if (s->state == ASYNC_SHAKING)
         async_shake(s);
     else
         async_read(s);
@@ -505,7 +518,9 @@ static void async_on_writable(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     s->busy++;
-    if (s->state == ASYNC_CONNECTING)
+    if (s->pid != getpid())
+        async_drop_inherited(s);
+    else if (s->state == ASYNC_CONNECTING)
         async_connected(s);
     else if (s->state == ASYNC_SHAKING)
         async_shake(s);
@@ -535,6 +550,7 @@ static void async_dial(struct store_async *s, const char *host)
     }
     net_tune(s->c->fd, !*conf->path);
     reply_arena_serve(s->arena, s->c->reader);
+    s->pid = getpid();
     s->queued = 0;
     s->state = ASYNC_CONNECTING;
     s->readable = event_new(s->events, s->c->fd, EV_READ | EV_PERSIST,

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/time.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "err.h"
 #include "net_name.h"
@@ -37,6 +38,7 @@ struct store_sync {
     int64_t timeout_ms;
     redisContext *c; /* NULL: not connected */
     struct tls *tls; /* of c; NULL: without */
+    pid_t pid;       /* the process that has made c */
     struct reply_limit limit;
     struct pending_list calls;
     struct stint_err why; /* why the last connection failed */
@@ -199,6 +201,7 @@ static int sync_dial(struct store_sync *s, const struct conf *conf,
                        : redisConnectWithTimeout(host, conf->port, tv);
     if (!s->c)
         return err_set(err, STINT_NOMEM, "out of memory");
+    s->pid = getpid();
     s->limit.is_over = 0;
     if (s->c->err) {
         s->address++;
@@ -333,11 +336,12 @@ static int sync_connect(struct store_sync *s, struct stint_err *err)
 }
 
 /* Connected, if it can be. A connection that died while idle is made anew, so
- * that a restart of Redis between two calls is not noticed. */
+ * that a restart of Redis between two calls is not noticed. So is one from before
+ * a fork: both processes would read each other's replies. */
 static void sync_ready(struct store_sync *s)
 {
     if (s->c && s->calls.n == 0 &&
-        (s->is_bad || s->c->err || net_is_dead(s->c->fd)))
+        (s->is_bad || s->c->err || s->pid != getpid() || net_is_dead(s->c->fd)))
         sync_disconnect(s);
     if (s->c || s->tried)
         return;

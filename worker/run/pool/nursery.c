@@ -104,7 +104,7 @@ static _Noreturn void nest_child(const struct nest *nest, struct request *req,
     const char *step = NULL;
     orphan_mark_set(req->mark);
     life_tie(nest->worker);
-    process_signals_reset();
+    process_signals_reset(1);
     process_oom_first();
     prctl(PR_SET_NAME, "stint-child");
     fds_keep(fds, 4);
@@ -178,7 +178,7 @@ static _Noreturn void nest_run(struct nest *nest, int fd)
     orphan_mark_set(nest->mark);
     life_tie(nest->worker);
     prctl(PR_SET_NAME, "stint-nursery");
-    process_signals_reset();
+    process_signals_reset(1);
     signal(SIGINT, SIG_IGN); /* it ends with the worker only */
     signal(SIGTERM, SIG_IGN);
     signal(SIGHUP, SIG_IGN);

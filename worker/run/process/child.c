@@ -103,7 +103,7 @@ static void child_run(const struct start *s, const char **step)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != s->parent)
         _exit(127);
-    process_signals_reset();
+    process_signals_reset(0);
     *step = NULL;
     execve(c->path, c->argv, c->env);
 }

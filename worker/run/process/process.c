@@ -9,7 +9,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-void process_signals_reset(void)
+static int is_crash(int number)
+{
+    return number == SIGSEGV || number == SIGBUS || number == SIGFPE ||
+           number == SIGILL || number == SIGABRT || number == SIGTRAP;
+}
+
+void process_signals_reset(int keeps_crash_handlers)
 {
     struct sigaction sa;
     sigset_t none;
@@ -17,7 +23,8 @@ void process_signals_reset(void)
     memset(&sa, 0, sizeof(sa));
     sa.sa_handler = SIG_DFL;
     for (int i = 1; i < NSIG; i++)
-        sigaction(i, &sa, NULL);
+        if (!keeps_crash_handlers || !is_crash(i))
+            sigaction(i, &sa, NULL);
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
 }

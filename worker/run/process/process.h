@@ -4,8 +4,9 @@
 #define STINT_WORKER_PROCESS_H
 
 /* Gives all signals their default action and unblocks them: a program would
- * inherit what we ignore or block. */
-void process_signals_reset(void);
+ * inherit what we ignore or block. A process that goes on with our code keeps the
+ * handlers of crashes, such as those of a sanitizer. */
+void process_signals_reset(int keeps_crash_handlers);
 /* Closes the descriptors from first to last (~0U: all). */
 void process_fds_close(unsigned first, unsigned last);
 /* Makes the kernel kill this process before the worker when memory runs out:
