@@ -431,6 +431,9 @@ class Show(unittest.TestCase):
         stint("queue-task", "f", "--group", "c", "--start-time", "+1h")
         ours = json.loads(fcall("counts", "c"))
         theirs = json.loads(stint("stats", "--group", "c", "--json"))
+        kept = json.loads(stint("stats", "--group", "c", "--kept", "--json"))
+        self.assertEqual({"group_name": "c", **ours.pop("kept")}, kept)
+        self.assertIsNone(ours.pop("cursor"))
         self.assertLessEqual(ours.pop("oldest_due_ms"),
                              theirs.pop("oldest_due_ms"))
         self.assertEqual(ours, theirs)

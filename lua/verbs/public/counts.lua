@@ -2,13 +2,17 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: none
+-- Arguments: [<cursor>]
+--   ARGV[1] cursor  The `cursor` of the last reply.
 -- Reply: <counts>
---   counts  The JSON that `stint stats --json` prints for the group. In a group with parts, it
+--   counts  The JSON that `stint stats --json` prints for the group. Its member `kept` counts the
+--           tasks that Redis has now, as `stint stats --kept` does. If `cursor` is not null,
+--           these counts are not complete, and a call with it goes on. In a group with parts, it
 --           counts the part that the key names, and also has `part` and `parts`.
 -- Refuses: INVALID
 -- end generated: call
 local num = require('base.numbers').num
+local statuses = require 'features.statuses'
 local options = require 'public.options'
 local place = require 'public.place'
 local stats = require 'verbs.look.stats'
@@ -17,10 +21,34 @@ local COUNTS = {'queued', 'due', 'unknown', 'disabled', 'waiting', 'broadcasts',
                 'running', 'completed', 'failed', 'timeout', 'stopped', 'expired', 'retained',
                 'workers'}
 
+local STATUSES = {'QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
+                  'EXPIRED'}
+
+-- Returns the JSON that counts the tasks that Redis has now, as `stint stats --kept` does.
+local function kept_json(here, cursor)
+    local call = {base = here.base, now = here.now, counts = {}, read = 0, guessed = 0}
+    local before, rest = string.match(cursor or '', '^([%d,]+) (.+)$')
+    local next_cursor = (not cursor or rest) and statuses.count(call, rest or '', math.huge)
+    if not next_cursor then
+        return nil
+    end
+    local text, sums, earlier = '{', {}, string.gmatch(before or '', '%d+')
+    for i, status in ipairs(STATUSES) do
+        sums[i] = num((call.counts[status] or 0) + tonumber(string.sub(earlier() or '0', 1, 15)))
+        text = string.format('%s"%s":%s,', text, string.lower(status), sums[i])
+    end
+    if next_cursor == '' then
+        return text .. '"complete":true},"cursor":null'
+    end
+    return string.format('%s"complete":false},"cursor":"%s %s"', text, table.concat(sums, ','),
+                         next_cursor)
+end
+
 return function(KEYS, ARGV)
     local here = place.enter(KEYS)
-    if #ARGV > 0 then
-        return redis.error_reply('INVALID stint_counts takes nothing but the key')
+    local kept = #ARGV <= 1 and kept_json(here, ARGV[1])
+    if not kept then
+        return redis.error_reply('INVALID stint_counts takes only the cursor of its last answer')
     end
     local reply, counts = place.call(here, stats, 'breakers'), {}
     for i, name in ipairs(options.STATS_REPLY) do
@@ -40,5 +68,5 @@ return function(KEYS, ARGV)
     if here.parts ~= 1 then
         text = text .. string.format(',"part":%d,"parts":%d', here.part, here.parts)
     end
-    return text .. '}'
+    return text .. ',"kept":' .. kept .. '}'
 end
