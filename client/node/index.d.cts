@@ -574,7 +574,8 @@ export interface TaskOptions extends OfGroup {
      * `Europe/Rome`. Default: UTC. */
     timezone?: string;
     /** The task becomes FAILED when this many of its runs in a row are lost with their
-     * worker. With -1, it is always run again. Default: 3. */
+     * worker. With -1, it is always run again. With 1, a run that was cut off is never
+     * repeated. Default: 3. */
     max_crashes?: number;
     /** The task waits until the tasks with these ids are COMPLETED. Write `GROUP/ID` for
      * a task of another group. */
@@ -799,7 +800,8 @@ export interface TaskStatus {
      * `Europe/Rome`. Default: UTC. */
     timezone: string | null;
     /** The task becomes FAILED when this many of its runs in a row are lost with their
-     * worker. With -1, it is always run again. Default: 3. */
+     * worker. With -1, it is always run again. With 1, a run that was cut off is never
+     * repeated. Default: 3. */
     max_crashes: number;
     /** The task waits until the tasks with these ids are COMPLETED. Write `GROUP/ID` for
      * a task of another group. */

@@ -45,6 +45,7 @@ keys.CAST_OF = ':cast:'             -- WORKER, zset: QUEUED copies of broadcasts
 keys.ASSIGNED_OF = ':assigned:'     -- WORKER, set: ASSIGNED
 keys.RUNNING_OF = ':running:'       -- WORKER, set: RUNNING
 keys.CASTING = ':casting'           -- zset: RUNNING broadcasts
+keys.FIRED = ':fired'               -- string: TIME:ID of the last broadcast
 keys.FINISHED = ':finished'         -- zset: ended; the score says when to delete the task
 keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older version has kept
 

@@ -8,6 +8,7 @@
 --   :broadcast    the QUEUED broadcasts
 --   :casting      the RUNNING broadcasts
 --   :cast:WORKER  the QUEUED copies for one worker
+--   :fired        the last broadcast, for workers that come back after they were cut off
 --
 -- A copy has the id of its broadcast in the field copy_of. The record of a RUNNING broadcast
 -- counts how many `copies` were made, how many have not ended (open_copies), and how many have
@@ -59,6 +60,8 @@ function broadcasts.gather(w, id, r, status, now, outcome, next_match)
     end
     if status == 'LOST' or status == 'STOPPED' and r.status == 'QUEUED' then
         ended.lost = (ended.lost or 0) + 1
+        ended.has_missed = ended.has_missed or status == 'LOST'
+        ended.has_begun = ended.has_begun or r.status == 'RUNNING'
         ended.blame = ended.blame or r.blame
     elseif status ~= 'COMPLETED' and status ~= 'SKIPPED' then
         ended.failed = ended.failed + 1
@@ -70,9 +73,10 @@ function broadcasts.gather(w, id, r, status, now, outcome, next_match)
     w.must_settle = true
 end
 
--- Returns the status and the outcome of a broadcast whose copies have all ended. A lost copy
--- is no failure, because the broadcast is meant only for live workers. If every copy that
--- counts as a run was lost, the status is LOST.
+-- Returns the status and the outcome of a broadcast whose copies have all ended. A worker that
+-- has stopped taking tasks needs no run. But one that was lost may only be cut off, and then lives on
+-- without its run, so the broadcast fails. If every copy that counts as a run was lost, the status
+-- is LOST.
 local function sum_up(r)
     local ran, lost = tonumber(r.copies_run), tonumber(r.copies_lost or 0)
     local missed = tonumber(r.copies_failed) + lost
@@ -90,6 +94,12 @@ local function sum_up(r)
     elseif missed > lost then
         return 'FAILED', outcome .. ',"error":"' .. num(missed) .. ' of '
             .. r.copies_run .. ' runs did not complete"}'
+    elseif r.copy_was_missed and lost < ran then
+        -- A schedule must not end because one worker has died.
+        if r.continue_after_failure or not recent.is_schedule(r) then
+            return 'FAILED', outcome .. ',"error":"' .. num(lost) .. ' of ' .. r.copies_run
+                .. ' workers were lost, and may not have run it"}'
+        end
     end
     return lost == ran and 'LOST' or 'COMPLETED', outcome .. '}'
 end
@@ -107,6 +117,10 @@ local function judge_broadcast(r, now)
         return series.judge(r, 'STOPPED', now, tonumber(r.next_match), '!missed')
     end
     local status, outcome = sum_up(r)
+    if status == 'LOST' and r.lost_copy_began and r.max_crashes == '1' then
+        status = 'FAILED'
+        outcome = '{"error":"its workers were lost, and the run is not repeated (max_crashes)"}'
+    end
     -- series.judge decides about the next run or a retry. Each failed copy has had its own
     -- retries, so a broadcast is normally not retried. There are two exceptions, in which it is
     -- judged like any failed task: no copy has run, because no worker knew the function, or the
@@ -145,6 +159,8 @@ function broadcasts.copies_ended(w, id, ended, now)
     if ended.lost then
         r.copies_lost = num(tonumber(r.copies_lost or 0) + ended.lost)
         r.blame = r.blame or ended.blame and '1'
+        r.copy_was_missed = r.copy_was_missed or ended.has_missed and '1' or nil
+        r.lost_copy_began = r.lost_copy_began or ended.has_begun and '1' or nil
     end
     -- Workers report the next time that matches the cronline. The last copy may be skipped and
     -- report none, so remember the time from any copy.
@@ -159,6 +175,7 @@ function broadcasts.copies_ended(w, id, ended, now)
     r.copies_run, r.copies_failed, r.copies_lost, r.open_copies, r.copies = nil, nil, nil, nil, nil
     local is_tried, next_match = outcome or not r.zone_was_missing, tonumber(r.next_match or nil)
     r.next_match, r.stopping, r.blame, r.zone_was_missing = nil, nil, nil, nil
+    r.copy_was_missed, r.lost_copy_began = nil, nil
     if status then
         moves.finish(w, id, r, status, now, outcome, next_match)
     else
@@ -202,6 +219,7 @@ local function make_copies(w, id, r, task, workers, now)
                   retry_backoff = r.retry_backoff, retry_max_delay = r.retry_max_delay,
                   period = r.period, has_cronline = r.has_cronline,
                   discard_results = r.discard_results,
+                  max_crashes = r.max_crashes == '1' and '1' or nil,
                   planned = recent.is_schedule(r) and (r.planned or num(r.next)),
                   parents = r.parents, seal = r.seal}
     if r.has_cronline and tonumber(r.start_time or 0) > now then
@@ -245,7 +263,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
     if #workers == 0 then
         return 0
     end
-    local n, verb = 0, events.tell_as(w, 'fire')
+    local n, verb, last = 0, events.tell_as(w, 'fire'), nil
     for _, id in ipairs(due) do
         local r, task = reads.look_up(base, id)
         if n > 0 and (n + 1) * #workers > COPIES_STEP then
@@ -267,8 +285,12 @@ function broadcasts.fire_due(w, now, now_us, limit)
                 events.tell(w, id, r, payloads.function_of(task))
                 put(w, 'ZADD', base .. keys.CASTING, r.fence, id)
                 make_copies(w, id, r, task, workers, now)
+                last = not r.dropped_due and id or last
             end
         end
+    end
+    if last then
+        put(w, 'SET', base .. keys.FIRED, num(now) .. ':' .. last)
     end
     events.tell_as(w, verb)
     return n

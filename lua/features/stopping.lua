@@ -60,6 +60,17 @@ function stopping.stop(w, id, r, task, now, only_run)
     return stop_one(w, id, r, task, now, only_run) or is_running
 end
 
+-- Drops what a schedule has of its unfinished run, and queues it for `due`.
+function stopping.leave_run(w, id, r, now, due)
+    steps.restart(w, id, r)
+    signals.drop_unread(w, id, r)
+    if r.limits then
+        limits.free_slots(w, id, r)
+    end
+    r.stop = now
+    moves.requeue(w, id, r, due)
+end
+
 -- Queues a task with stops_run for its next run. Only a worker knows when a cronline matches next.
 -- If none has reported that, as when the worker was lost, the task is due at once with dropped_due,
 -- and the worker that gets it skips the run. The copies of a broadcast are all skipped.
@@ -79,13 +90,7 @@ function stopping.go_on(w, id, r, status, now, outcome, next_match)
     else
         r.dropped_due = num(now)
     end
-    steps.restart(w, id, r)
-    signals.drop_unread(w, id, r)
-    if r.limits then
-        limits.free_slots(w, id, r)
-    end
-    r.stop = now
-    moves.requeue(w, id, r, due)
+    stopping.leave_run(w, id, r, now, due)
     return true
 end
 

@@ -25,7 +25,7 @@ known_keys.GROUP = {
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
     {keys.READY, 'zset'}, {keys.TIMERS, 'zset'}, {keys.HOLDS, 'zset'}, {keys.LEFT_AT, 'hash'},
     {keys.DECLARED_LIMITS, 'hash'},
-    {keys.KNOWN, 'hash'}, {keys.UNKNOWN, 'zset'},
+    {keys.KNOWN, 'hash'}, {keys.UNKNOWN, 'zset'}, {keys.FIRED, 'string'},
     {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
     {keys.SCHEDULES, 'zset'}, {keys.TAGS, 'zset'}, {keys.TAGGED, 'hash'},
     {keys.TOTALS, 'hash'}, {keys.RETRIES, 'zset'}, {keys.FAILED, 'zset'},

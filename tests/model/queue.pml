@@ -264,6 +264,10 @@ end: do
     :: atomic { fence != 0 && is_held(mem.status) && OWN(me, fence, token) &&
         !left ->
         left = 1; CAUSE; give_back(T_release); fence = 0; token = 0 }
+    :: atomic { fence != 0 && mem.status == RUNNING && OWN(me, fence, token) &&
+        !left && !mem.stopping -> /* with max_crashes=1 */
+        left = 1; move(T_release, mem.status, FAILED);
+        mem.token = 0; mem.holder = NOBODY; dirty = 1; fence = 0; token = 0 }
     :: atomic { fence != 0 && !OWN(me, fence, token) ->
         fence = 0; token = 0 } /* told by a heartbeat, or STALE */
     :: fence != 0 && !(mem.status == ASSIGNED && OWN(me, fence, token)) ->

@@ -217,7 +217,7 @@ TEST(test_function_not_known_now)
     assert_string_equal(rules_field("b", "failed"), "");
 }
 
-/* What a lost worker had of it is no failure: the others have run it. */
+/* A lost worker may only be cut off, and then lives on without its run. */
 TEST(test_worker_lost)
 {
     for (int running = 0; running < 2; running++) {
@@ -228,15 +228,19 @@ TEST(test_worker_lost)
         run("w2", "COMPLETED");
         ASK("heartbeat", "w1", "0", "0");
         EXPECT("1 0", "recover", "9", "0");
-        assert_ended("COMPLETED",
-                     "{\"result\":{\"runs\":2,\"completed\":1,\"lost\":1}}");
+        assert_ended("FAILED",
+                     "{\"result\":{\"runs\":2,\"completed\":1,\"lost\":1},"
+                     "\"error\":\"1 of 2 workers were lost, and may not have "
+                     "run it\"}");
         assert_memory_equal(rules_redis("LINDEX {stint:main}:run:b 0"), "LOST ",
                             5);
         REDIS("", "ZSCORE {stint:main}:workers w1");
+        EXPECT(rules_text("NEW 0 fired=%lld:b 0 0 0", (long long)RULES_START),
+               "heartbeat", "w1", LEASE, "0");
     }
 }
 
-/* But one that failed is, whoever was lost beside it. */
+/* The error counts the failed runs, too. */
 TEST(test_one_lost_one_failed)
 {
     fired("");
@@ -362,8 +366,10 @@ TEST(test_dropped_before_the_retry)
     run("w1", "FAILED");
     run("w2", "COMPLETED");
     EXPECT("1 0", "recover", "9", "0", "w1", "");
-    assert_ended("COMPLETED",
-                 "{\"result\":{\"runs\":2,\"completed\":1,\"lost\":1}}");
+    assert_ended("FAILED",
+                 "{\"result\":{\"runs\":2,\"completed\":1,\"lost\":1},"
+                 "\"error\":\"1 of 2 workers were lost, and may not have run "
+                 "it\"}");
     assert_memory_equal(rules_redis("LINDEX {stint:main}:run:b 0"),
                         "LOST 0 w1 0 ", 12);
     assert_memory_equal(rules_redis("LINDEX {stint:main}:run:b 2"),
@@ -432,7 +438,7 @@ TEST(test_repeats)
     assert_string_equal(rules_status("b"), "QUEUED");
     assert_int_equal(rules_number("b", "next"), RULES_START + 60000);
     assert_no_parts();
-    EXPECT("NEW 0 0 0 0", "heartbeat", "w3", LEASE, "0");
+    EXPECT("NEW 0 fired=1000000000000:b 0 0 0", "heartbeat", "w3", LEASE, "0");
     rules_now = RULES_START + 59999;
     EXPECT("0 0", "fire", "9");
     rules_now++;

@@ -2,6 +2,7 @@
 /* A worker inside of a program: on the program's own event base, beside
  * another worker, and with handlers that do not return. */
 #include <event2/event.h>
+#include <hiredis/hiredis.h>
 #include <stdatomic.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -332,6 +333,45 @@ TEST(test_a_slot_is_written_off)
     until_ended(p, 1);
     assert_int_equal(p->rc, 0);
     assert_true(has_status(p, "deaf", "TIMEOUT")); /* reported once */
+    stint_worker_free(w);
+}
+
+/* The first run is deaf. */
+static int is_deaf_once(stint_run *run, void *arg)
+{
+    struct program *p = arg;
+
+    return atomic_fetch_add(&p->n_runs, 1) == 0 ? is_deaf(run, arg) : 0;
+}
+
+TEST(test_a_retry_waits_for_the_function)
+{
+    struct program *p = *state;
+    struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
+    stint_worker *w = worker_new(p, 0);
+    int64_t until = clock_mono_ms() + 90000;
+
+    add(w, "is_deaf_once", is_deaf_once, p);
+    o.id = o.function = "is_deaf_once";
+    o.timeout_s = 1;
+    o.retry_failed = -1;
+    o.retry_delay_s = 0;
+    assert_int_equal(stint_queue_task(p->client, &o, NULL, NULL, NULL), 0);
+    start(p, w);
+    for (int waits = 0; !waits; event_base_loop(p->base, EVLOOP_ONCE)) {
+        redisContext *c = redisConnectUnix(p->server.url + strlen("unix://"));
+        redisReply *r = redisCommand(c, "HGET {stint:main}:state %s", o.id);
+        waits = strstr(r->str, " stuck=timeout") != NULL;
+        freeReplyObject(r);
+        redisFree(c);
+        assert_true(atomic_load(&p->n_runs) <= 1 && clock_mono_ms() < until);
+    }
+    assert_true(has_status(p, o.id, "RUNNING"));
+    atomic_store(&p->may_return, 1);
+    until_status(p, o.id, "COMPLETED");
+    assert_int_equal(atomic_load(&p->n_runs), 2);
+    stint_worker_stop(w);
+    until_ended(p, 1);
     stint_worker_free(w);
 }
 

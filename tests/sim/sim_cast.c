@@ -74,6 +74,9 @@ static const char *part_outcome(struct sim *s, const struct sim_call_view *c,
          strcmp(c->verb, "release") == 0) &&
         is_held && is_stopping)
         return "STOPPED";
+    if (strcmp(c->verb, "release") == 0 && part->of->options.max_crashes == 1 &&
+        strcmp(part->rec.status, "RUNNING") == 0)
+        return "FAILED";
     if (strcmp(c->verb, "assign") == 0 && !is_held &&
         strcmp(c->argv[0], part->caster->worker.name) == 0 &&
         (part->caster->dead || !sim_seal_may_run(part->caster, part)))
@@ -170,17 +173,44 @@ static const char *cast_lost(struct sim *s, struct sim_task *t)
     return more ? sim_lost_status(t) : "QUEUED";
 }
 
+/* Returns 1 if a part of its last run was lost with its worker, in a status that
+ * begins with `status`. */
+static int cast_has_lost(const struct sim *s, const struct sim_task *t,
+                         const char *status)
+{
+    uint64_t last = 0;
+    for (const struct sim_task *p = s->parts; p != NULL; p = p->next_part)
+        if (p->of == t && (uint64_t)p->made > last)
+            last = (uint64_t)p->made;
+    for (const struct sim_task *p = s->parts; p != NULL; p = p->next_part)
+        if (p->of == t && (uint64_t)p->made == last && p->ended != NULL &&
+            strcmp(p->ended, "LOST") == 0 &&
+            strncmp(p->rec.status, status, strlen(status)) == 0)
+            return 1;
+    return 0;
+}
+
+/* Returns 1 if lost parts make the broadcast's run fail. */
+static int cast_is_missed(const struct sim *s, const struct sim_task *t)
+{
+    if (t->n_gone == t->n_ran)
+        return t->options.max_crashes == 1 && cast_has_lost(s, t, "RUNNING");
+    return cast_has_lost(s, t, "") &&
+           (sim_goes_on(t) || (t->repeats == 1 && t->cronline == NULL));
+}
+
 /* Its last part has ended. */
 static void cast_ended(struct sim *s, const struct sim_call_view *c,
                        struct sim_task *t)
 {
     int is_stopped = t->was_stopping || strcmp(c->verb, "stop_task") == 0;
-    const char *status = is_stopped                      ? "STOPPED"
-                         : t->n_ran == 0 || t->n_bad > 0 ? "FAILED"
-                         : t->n_gone == t->n_ran         ? cast_lost(s, t)
-                                                         : "COMPLETED";
+    int is_bad = t->n_bad > 0 || cast_is_missed(s, t);
+    const char *status = is_stopped                ? "STOPPED"
+                         : t->n_ran == 0 || is_bad ? "FAILED"
+                         : t->n_gone == t->n_ran   ? cast_lost(s, t)
+                                                   : "COMPLETED";
     if (strcmp(status, "COMPLETED") == 0 || (t->n_ran == 0 && !is_stopped) ||
-        (t->n_bad > 0 && !is_stopped && sim_goes_on(t)))
+        (is_bad && !is_stopped && sim_goes_on(t)))
         sim_judge_report(s, t, &t->before, status, 0);
     else if (strcmp(status, t->rec.status) != 0)
         sim_fail(s,

@@ -45,6 +45,7 @@ static const struct {
     {"start", S_ASSIGNED, S_RUNNING | S_EXPIRED | S_QUEUED},
     {"report", S_RUNNING, S_QUEUED | S_ENDED},
     {"release", S_HELD, S_QUEUED | S_STOPPED},
+    {"release", S_RUNNING, S_FAILED}, /* max_crashes=1 */
     {"heartbeat", S_HELD, S_QUEUED | S_STOPPED},
     {"expire", S_QUEUED | S_ASSIGNED, S_EXPIRED},
     {"recover", S_HELD, S_QUEUED | S_FAILED | S_STOPPED},
@@ -303,7 +304,7 @@ static void fate_lost(struct sim *s, struct sim_task *t,
 {
     int64_t ran_ms = ends_ms - before->start_ms;
     t->n_lost++;
-    if (t->of != NULL)
+    if (t->of != NULL || (uint64_t)record_number(t, " spent=") == before->fence)
         return;
     int64_t calm = record_number(t, " calm=") - t->n_calm;
     int is_blamed = ran_ms >= 0 && ran_ms < 60000;
@@ -428,9 +429,44 @@ const char *sim_lost_status(const struct sim_task *t)
     return crashes >= 0 && n >= crashes ? "FAILED" : "QUEUED";
 }
 
+/* Returns 1 if the task's last run must not be repeated, once it has begun. */
+static int is_once(const struct sim_task *t)
+{
+    return t->options.max_crashes == 1 && t->of == NULL && !t->was_stopping &&
+           !t->is_renewed && !task_run_is_dropped(&t->before);
+}
+
+static int has_gone_on(const struct sim_task *t)
+{
+    return (uint64_t)record_number(t, " spent=") == t->before.fence;
+}
+
+/* A run that is given up counts as a failure of its schedule, which goes on. */
+static void check_cut_off(struct sim *s, const struct sim_call_view *c,
+                          struct sim_task *t)
+{
+    const struct sim_run *r = sim_run_find(s, t->id, t->before.ticket);
+    int has_failed = strcmp(t->rec.status, "FAILED") == 0;
+    int is_release = strcmp(c->verb, "release") == 0;
+    if ((has_gone_on(t) || (is_release && has_failed)) && !is_once(t))
+        sim_fail(s, "%s has given up a run of %s", c->verb, t->id);
+    if (is_release && is_once(t) && r->start_ms != 0 && t->redo_ms == 0 &&
+        !has_failed && !has_gone_on(t) && !strstr(t->text, " asked="))
+        sim_fail(s, "%s is repeated after a release: %s", t->id, t->text);
+    if (!has_gone_on(t))
+        return;
+    if (!sim_goes_on(t))
+        sim_fail(s, "%s goes on after a failure: %s", t->id, t->text);
+    t->n_past = ++t->n_failed;
+    t->n_lost = t->n_calm = 0;
+    sim_steps_restart(t);
+    sim_steps_end_round(t);
+}
+
 static void check_lost(struct sim *s, struct sim_task *t)
 {
-    int is_running = has_lost_run(s, t, &t->before);
+    int is_running = has_lost_run(s, t, &t->before) && !has_gone_on(t) &&
+                     (t->options.max_crashes != 1 || is_once(t));
     const char *status = t->redo_ms != 0 || t->was_stopping_run ? "QUEUED"
                          : t->was_stopping                      ? "STOPPED"
                          : is_running ? sim_lost_status(t)
@@ -565,6 +601,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
         sim_check_fate(s, c, t, before);
         if (strcmp(c->verb, "recover") == 0)
             check_lost(s, t);
+        check_cut_off(s, c, t);
     }
     if (strcmp(before->status, "ASSIGNED") == 0 &&
         strcmp(t->rec.status, "RUNNING") == 0)

@@ -10,6 +10,10 @@ pick() {
     python3 -c "import json, sys; j = json.load(sys.stdin); print($1)" <<<"$out"
 }
 
+json_ids() {
+    grep -o '^{"id":"[^"]*' | sort
+}
+
 cat >./crontab <<'END'
 # m h dom mon dow command
 MAILTO=ops
@@ -28,28 +32,45 @@ WORD=later
 0	0  1 1 *	/bin/cat >/dev/null
 END
 exits "a crontab" 0 env TZ=Asia/Tokyo "$STINT" schedules import crontab --config worker.json
-equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *","timezone":"Asia/Tokyo","group_name":"cron","timeout":315360000,"task_name":"Say it"}
-{"id":"cat","function":"cat","cronline":"@yearly","timezone":"Europe/Rome","group_name":"cron","timeout":315360000}
-{"id":"cat-2","function":"cat-2","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315360000}' "$out"
+equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *","timezone":"Asia/Tokyo","group_name":"cron","timeout":315360000,"max_crashes":1,"task_name":"Say it"}
+{"id":"cat-d0a00a3d","function":"cat-d0a00a3d","cronline":"@yearly","timezone":"Europe/Rome","group_name":"cron","timeout":315360000,"max_crashes":1}
+{"id":"cat-c6ff78e1","function":"cat-c6ff78e1","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315360000,"max_crashes":1}' "$out"
 contains "MAILTO is named" "crontab:2: warning: MAILTO is not carried over" "$errout"
 contains "and the PATH" "crontab:6: warning: the jobs get PATH=/usr/bin:/bin" "$errout"
 contains "and CRON_TZ" "crontab:7: warning: CRON_TZ moves the times" "$errout"
 contains "and @reboot" "crontab:11: warning: @reboot is not carried over: use a systemd" "$errout"
-contains "and an id that depends on the order" "crontab:15: cat-2: warning: an earlier job" "$errout"
 equal "the configuration is private" 600 "$(stat -c %a worker.json)"
 echo "$out" >schedules.jsonl
 exits "a configuration is not overwritten" 2 "$STINT" schedules import crontab --config worker.json
 
+# Version 0.3 has made ids of the arguments.
+sed 's/cat-d0a00a3d/cat/g; s/cat-c6ff78e1/cat-2/g; s/,"max_crashes":1//' schedules.jsonl >old.jsonl
+exits "an earlier import is in Redis" 0 "$STINT" schedules sync old.jsonl --owner cron
 exits "sync takes the file" 0 "$STINT" schedules sync schedules.jsonl --owner cron
+equal "and leaves one schedule for each job" "$(json_ids <schedules.jsonl)" "$("$STINT" list --json | json_ids)"
 mkdir user
 HOME=$tmp/user LEAK=leaked worker w
-for id in say-it cat; do
+for id in say-it cat-d0a00a3d; do
     exits "$id is queued" 0 "$STINT" queue-task $id --group cron --wait
 done
 # shellcheck disable=SC2016
 equal "variables, braces, the directory and an empty input" \
     '[ two $words ] 100% {id} {a.b} clean '"$tmp/user" "$(<user/said)"
 equal "the input behind %" $'Dear all,\n\n50% off\n.' "$(cat user/letter && echo .)"
+
+cat >secrets <<'END'
+@daily /usr/bin/mysqldump -uroot -phunter2 shop
+@weekly /usr/bin/mysqldump -uroot -phunter2 shop
+@daily A=hunter2 B="x hunter2" pg_dump hunter2/x
+@daily A=$(echo hunter2) pg_dump
+@daily A=x\ hunter2 pg_dump
+@daily login;hunter2%hunter2
+END
+exits "commands with passwords" 0 "$STINT" schedules import secrets --json --timezone UTC --user-column no
+equal "get ids of the program and a digest" "mysqldump-D mysqldump-D-2 pg-dump-D job-D job-D login-D" \
+    "$(pick "*[s['id'] for s in j['schedules']]" | sed -E 's/[0-9a-f]{8}/D/g')"
+equal "and the schedules have no password" False "$(pick "'hunter2' in str(j['schedules'])")"
+contains "an id that depends on the order is named" "warning: an earlier job" "$errout"
 
 printf '17 * * * * root cd / && run-parts /etc/cron.hourly\r\n@daily app report\r\n' >system
 exits "a user column" 0 "$STINT" schedules import system --json --group web --timezone UTC
@@ -76,7 +97,7 @@ equal "is rewritten, with a warning for the step" \
 
 printf '%s\n' '61 * * * * a' '* * *' '@daily good' 'CRON_TZ=Nowhere/Atall' '@daily b' >wrong
 exits "wrong lines" 1 "$STINT" schedules import wrong --json --timezone UTC
-equal "are named, and the rest is printed" "[1, 2, 3, 4, 5] ['good']" \
+equal "are named, and the rest is printed" "[1, 2, 3, 4, 5] ['good-145834ac']" \
     "$(pick "[n['line'] for n in j['notes']], [s['id'] for s in j['schedules']]")"
 printf '%s\n' PATH=/bin '*/10 * * * * * poll' '@daily good' >seconds
 exits "a field for seconds" 1 "$STINT" schedules import seconds --json --timezone UTC

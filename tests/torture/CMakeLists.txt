@@ -86,6 +86,11 @@ stint_add_test(torture/workflows ENV ${python_env}
 stint_add_test(torture/workflows_long ENV ${python_env}
   COMMAND ${workflows} --workflows 1000)
 
+# Tasks with max_crashes=1 and imported jobs, under partitions and restarts.
+set(once ${python} ${CMAKE_CURRENT_SOURCE_DIR}/once.py $<TARGET_FILE:stint-cli>)
+stint_add_test(torture/once ENV ${python_env} COMMAND ${once} --rounds 5)
+stint_add_test(torture/once_long ENV ${python_env} COMMAND ${once})
+
 # The outbox on PostgreSQL, while senders, workers and Redis are killed.
 function(outbox_test name)
   stint_add_test(torture/${name} WITH outbox-python outbox-node

@@ -15,7 +15,7 @@
 #define CONTINUED_MAX 100
 /* The most members of batches in a report. Each may end its batch. */
 #define MEMBERS_MAX 150
-#define ZONE_LABEL  " !zone"
+#define REASON_CAP  sizeof(" unbegun")
 
 struct chunk {
     struct worker *worker;
@@ -127,7 +127,7 @@ static void labels_init(struct labels *l, const struct chunk *b)
     size_t cap = 1;
     for (int i = 0; i < b->n; i++)
         cap += strlen(chunk_word(b, b->held[i])) +
-               strlen(b->held[i]->type->name) + sizeof(ZONE_LABEL) +
+               strlen(b->held[i]->type->name) + REASON_CAP +
                (b->held[i]->limit_words ? strlen(b->held[i]->limit_words) : 0);
     *l = (struct labels){.room = malloc(cap)};
     check(l->room != NULL);
@@ -161,15 +161,11 @@ static const char *labels_add_ending(struct labels *l, const struct held *h)
     return text;
 }
 
-/* Adds the label "TICKET !zone", which tells the verb release that the worker
- * lacks the task's time zone. */
-static const char *labels_add_zone(struct labels *l, const struct held *h)
+/* Adds the label "TICKET REASON" for the release of a task that has not begun. */
+static const char *labels_add_unbegun(struct labels *l, const struct held *h)
 {
-    const char *text = l->at;
-    size_t len = strlen(h->record.ticket);
-    memcpy(l->at, h->record.ticket, len);
-    memcpy(l->at + len, ZONE_LABEL, sizeof(ZONE_LABEL));
-    l->at += len + sizeof(ZONE_LABEL);
+    const char *text = l->at, *reason = h->lacks_zone ? " !zone" : " unbegun";
+    l->at = stpcpy(stpcpy(l->at, h->record.ticket), reason) + 1;
     return text;
 }
 
@@ -180,7 +176,7 @@ static const char *labels_add_ticket(struct labels *l, const struct chunk *b,
         return labels_add(l, h->record.ticket, h->type);
     if (h->release[0] != '\0')
         return h->release;
-    return h->lacks_zone ? labels_add_zone(l, h) : h->record.ticket;
+    return h->has_begun ? h->record.ticket : labels_add_unbegun(l, h);
 }
 
 static void chunk_call(struct chunk *b)
@@ -284,7 +280,7 @@ static void done_send(struct worker *w, struct worker_group *g,
         next = h->next;
         if (h->group != g || (h->status[0] != '\0') != has_status ||
             h->is_undated || h->doubt != NULL || h->step.unsaved != NULL ||
-            held_has_step_calls(h))
+            held_has_step_calls(h) || held_awaits_return(w, h))
             continue;
         bytes += h->payload_len + 256 + limits_bytes(h);
         if (h->record.is_member)

@@ -6,6 +6,7 @@
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
@@ -86,6 +87,37 @@ static void unset_hear(struct worker_group *g, const char *words)
     g->has_unset_limits = has_unset;
 }
 
+/* A worker that comes back after its lease has ended may have missed broadcasts.
+ * Redis names the last one. */
+static void fired_hear(struct worker_group *g, const char *words)
+{
+    const char *at = strstr(words, " fired=");
+    char *id = NULL;
+    int64_t fired_ms = at ? strtoll(at + strlen(" fired="), &id, 10) : 0;
+    if (g->cast_ms == 0 || fired_ms <= g->cast_ms || id == NULL || *id != ':' ||
+        worker_rests(g->worker))
+        return;
+    g->cast_ms = fired_ms;
+    log_warn(g->worker->log, log_event("missed_broadcast"),
+             log_text("group", g->shown), log_text("id", id + 1),
+             log_text("text", "this worker was cut off, and has not run this "
+                              "broadcast. It may have missed earlier ones"));
+}
+
+/* A schedule may have two runs here, if the first was given up but goes on. */
+static void stop_hear(struct worker_group *g, const char *id)
+{
+    struct worker *w = g->worker;
+    struct held *last = NULL;
+    for (int s = 0; s < HELD_N; s++)
+        for (struct held *h = w->held.in[s].first; h != NULL; h = h->next)
+            if (h->group == g && strcmp(h->run.id, id) == 0 &&
+                (last == NULL || h->record.fence > last->record.fence))
+                last = h;
+    if (last != NULL)
+        held_stop(w, last);
+}
+
 static void on_heartbeat(const struct redisReply *reply,
                          const struct stint_err *err, void *arg)
 {
@@ -112,22 +144,28 @@ static void on_heartbeat(const struct redisReply *reply,
         /* A lease has ended. Look ourselves, because the dead worker may be the
          * leader. */
         reaper_look(&w->reaper, g->name);
-    unwoken_hear(g, reply_str(reply, 2, &len));
-    due_hear(g, reply_str(reply, 2, &len));
-    unset_hear(g, reply_str(reply, 2, &len));
-    g->has_others = strstr(reply_str(reply, 2, &len), "others") != NULL;
-    g->has_idle = strstr(reply_str(reply, 2, &len), "idle") != NULL;
+    /* The id of a broadcast comes last, and must not be taken for words. */
+    char words[128];
+    const char *all = reply_str(reply, 2, &len),
+               *fired = strstr(all, " fired=");
+    snprintf(words, sizeof(words), "%.*s",
+             (int)(fired != NULL ? (size_t)(fired - all) : len), all);
+    fired_hear(g, all);
+    if (reply_i64(reply, 3) == 0 || g->cast_ms == 0)
+        g->cast_ms = reply_i64(reply, 0) / 1000;
+    unwoken_hear(g, words);
+    due_hear(g, words);
+    unset_hear(g, words);
+    g->has_others = strstr(words, "others") != NULL;
+    g->has_idle = strstr(words, "idle") != NULL;
     if (reply_i64(reply, 3) == 1 && !worker_rests(w))
         g->has_casts = g->is_hungry = 1;
     g->n_lists = was_listed ? g->n_lists + 1 : 0;
     size_t stops = 6 + 2 * (size_t)reply_i64(reply, 5);
     stale_drop(g, reply, 6, stops);
     counts_compare(w, g, reply_i64(reply, 4));
-    for (size_t i = stops; i < reply_n(reply); i++) {
-        struct held *h = held_find(&w->held, reply_str(reply, i, &len), NULL);
-        if (h != NULL && h->group == g)
-            held_stop(w, h);
-    }
+    for (size_t i = stops; i < reply_n(reply); i++)
+        stop_hear(g, reply_str(reply, i, &len));
     worker_wake(w);
 }
 

@@ -55,6 +55,29 @@ static char *progress_text(const struct worker *w, struct held *h,
     return json == NULL && is_step_new ? strdup("") : held_seal(w, h, json);
 }
 
+/* Tells Redis of the reports that wait for a function, so that `why` can say so. */
+static void overstays_tell(struct worker *w, const struct worker_group *g)
+{
+    for (struct held *h = w->held.in[HELD_DONE].first; h != NULL; h = h->next) {
+        char ticket[TICKET_WAITS_CAP];
+        struct args a;
+        if (h->group != g || h->has_told_wait || !held_awaits_return(w, h))
+            continue;
+        h->has_told_wait = 1;
+        snprintf(ticket, sizeof(ticket), "%s %s", h->record.ticket,
+                 h->status[0] == 'T' ? "timeout" : "cancel");
+        args_init(&a);
+        args_add_str(&a, w->name);
+        args_add_str(&a, h->run.id);
+        args_add_str(&a, ticket);
+        args_add_str(&a, "");
+        w->redis.publishing++;
+        script_call(w->redis.caller, SCRIPT_PROGRESS, g->name, &a, on_progress,
+                    w);
+        args_close(&a);
+    }
+}
+
 void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
 {
     char *texts[CHUNK_TASKS_MAX]; /* The call borrows these and the tickets. */
@@ -86,4 +109,6 @@ void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
     args_close(&a);
     while (n > 0)
         free(texts[--n]);
+    if (w->held.in[HELD_OVERSTAYED].n > 0)
+        overstays_tell(w, g);
 }

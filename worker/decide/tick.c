@@ -111,7 +111,8 @@ static void tick_reports(struct worker *w)
 static int64_t tick_live_output(struct worker *w, int64_t now_ms)
 {
     int64_t next = INT64_MAX;
-    if (w->held.n_live == 0 || w->redis.publishing > 0)
+    if ((w->held.n_live == 0 && w->held.in[HELD_OVERSTAYED].n == 0) ||
+        w->redis.publishing > 0)
         return next;
     for (int i = 0; i < w->groups.n; i++)
         call_progress(w, &w->groups.at[i], now_ms);
@@ -142,8 +143,15 @@ static int64_t tick_parents(struct worker *w, int64_t now_ms)
     struct held *next;
     for (struct held *h = w->held.in[HELD_STARTING].first; h; h = next) {
         next = h->next;
-        if (h->parents.stage != PARENTS_WANTED)
+        if (h->parents.stage != PARENTS_WANTED ||
+            (h->follows_lost_run &&
+             (w->stop.n_asked > 0 || held_follows_lost_run(w, h))))
             continue;
+        if (h->follows_lost_run) {
+            h->parents.stage = PARENTS_KNOWN;
+            held_begin(w, h);
+            return now_ms; /* The run has deadlines, and the list may change. */
+        }
         if (now_ms < w->redis.parents_mono_ms)
             return w->redis.parents_mono_ms;
         if (held_lacks_step(h))

@@ -60,11 +60,27 @@ static void held_end(struct worker *w, struct held *h, enum run_outcome outcome,
     held_on_done(&h->run, &result, w);
 }
 
+int held_follows_lost_run(const struct worker *w, const struct held *h)
+{
+    static const enum held_state lists[] = {HELD_RUNNING, HELD_OVERSTAYED};
+    /* Only the answer to our list tells which runs are lost. */
+    int is_in_doubt = h->group->must_list || h->group->is_listing;
+    if (h->is_stopping || (w->held.n_lost == 0 && !is_in_doubt))
+        return 0;
+    for (int i = 0; i < 2; i++)
+        for (const struct held *o = w->held.in [lists[i]].first; o; o = o->next)
+            if ((o->is_lost || is_in_doubt) && o->group == h->group &&
+                strcmp(o->run.id, h->run.id) == 0)
+                return 1;
+    return 0;
+}
+
 void held_begin(struct worker *w, struct held *h)
 {
     if (!h->is_cast)
         h->group->share.start_turn = ++w->groups.n_turns;
-    if (held_lacks_step(h) ||
+    h->follows_lost_run = held_follows_lost_run(w, h);
+    if (h->follows_lost_run || held_lacks_step(h) ||
         (h->record.parents > 0 && h->run.parents == NULL)) {
         h->parents.stage = PARENTS_WANTED;
         worker_wake(w);
@@ -77,6 +93,7 @@ void held_run(struct worker *w, struct held *h)
 {
     h->run.deadline_wall_ms = worker_redis_ms(w) + h->run.timeout_ms;
     held_move(&w->held, h, HELD_RUNNING);
+    h->has_begun = 1;
     h->run_mono_ms = w->clock.mono_ms();
     h->live_mono_ms = h->run_mono_ms + h->live_ms;
     w->held.n_live += h->live_ms > 0;
@@ -86,7 +103,10 @@ void held_run(struct worker *w, struct held *h)
     }
     if (task_run_is_dropped(&h->record)) {
         h->is_missed = 1;
-        held_end(w, h, RUN_STOPPED, "skipped, because it was stopped");
+        held_end(w, h, RUN_STOPPED,
+                 h->record.next_ms < h->record.begin_ms
+                     ? "skipped: the worker only had to find the first match"
+                     : "skipped, because it was stopped or cut off");
         return;
     }
     h->is_missed = h->record.missed == MISSED_NONE &&
@@ -143,9 +163,14 @@ void held_drop(struct worker *w, struct held *h)
     int is_starting = h->state == HELD_STARTING;
     if (h->state == HELD_RUNNING) {
         h->is_lost = 1;
-        held_halt(w, h, 1);
+        w->held.n_lost++;
+        held_halt(w, h, 0);
     } else if (h->state == HELD_ASSIGNED || h->state == HELD_DONE ||
                (is_starting && h->parents.stage == PARENTS_WANTED)) {
+        if (h->awaited != NULL && !h->awaited->is_lost) {
+            h->awaited->is_lost = 1;
+            w->held.n_lost++;
+        }
         held_free(w, h);
     } else if (is_starting && h->parents.stage == PARENTS_ASKED) {
         h->is_lost = 1;
@@ -227,6 +252,21 @@ static void held_count_end(struct worker *w, struct held *h,
     free(end.payload);
 }
 
+/* Returns 1 if Redis would have the task run again after this report. */
+static int held_runs_again(const struct held *h)
+{
+    int has_failed = h->status[0] == 'F' || h->status[0] == 'T';
+    return h->status[0] == '\0' || h->record.cron || h->record.repeats != 1 ||
+           (has_failed && !task_attempt_is_last(&h->record));
+}
+
+/* A worker that is about to end cannot wait any longer. */
+int held_awaits_return(const struct worker *w, const struct held *h)
+{
+    return h->awaited != NULL && !h->is_stopping && held_runs_again(h) &&
+           (w->stop.n_asked == 0 || w->held.in[HELD_RUNNING].n > 0);
+}
+
 void held_on_done(struct run *run, const struct run_result *result, void *arg)
 {
     struct worker *w = arg;
@@ -241,7 +281,9 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         result->again.for_signal)
         result = &unheard;
     if (result->overstays) {
+        struct held *overstayed = h;
         h = held_overstay(&w->held, h);
+        h->awaited = overstayed;
         log_warn(w->log, log_event("overstay"), log_text("id", h->run.id),
                  log_text("function", h->run.function),
                  log_n("lost", w->held.in[HELD_OVERSTAYED].n),
@@ -314,6 +356,9 @@ void held_on_return(struct run *run, void *arg)
     log_warn(w->log, log_event("return"), log_text("id", h->run.id),
              log_text("function", h->run.function),
              log_text("text", "the worker no longer waits for its function"));
+    for (int in = HELD_DONE; in <= HELD_SENT; in++)
+        for (struct held *o = w->held.in[in].first; o != NULL; o = o->next)
+            o->awaited = o->awaited == h ? NULL : o->awaited;
     held_free(w, h);
     worker_wake(w);
 }

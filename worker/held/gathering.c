@@ -280,9 +280,12 @@ void gathering_on_done(struct worker *w, struct collection *call,
     struct gathering *g = call->owner;
     if (result->overstays)
         call->owner = g->runs[0];
-    for (int i = 0; i < g->n; i++)
+    for (int i = 0; i < g->n; i++) {
+        if (result->overstays && i > 0)
+            ((struct held *)g->runs[i])->awaited = call->owner;
         member_deliver(w, &call->members[i], result,
                        result->overstays && i == 0);
+    }
     /* The count is of slots that became free, and the call had one. */
     w->slots.n_ended -= g->n - 1;
     gathering_free(&w->held, g);

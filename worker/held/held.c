@@ -233,6 +233,8 @@ struct held *held_new(struct worker *w, struct worker_group *g,
     w->rooms.took_wide = h->type->room >= w->rooms.widest;
     h->is_cast = strchr(h->run.id, '@') != NULL;
     w->held.casts += h->is_cast;
+    if (h->is_cast && h->record.next_ms > g->cast_ms)
+        g->cast_ms = h->record.next_ms;
     held_link(&w->held, h,
               h->record.status[0] == 'R' ? HELD_STARTING : HELD_ASSIGNED);
     w->held.n++;
@@ -245,6 +247,7 @@ void held_free(struct worker *w, struct held *h)
 {
     held_unlink(&w->held, h);
     w->held.n -= h->state != HELD_OVERSTAYED;
+    w->held.n_lost -= h->is_lost && h->has_begun;
     w->held.n_undated -= h->is_undated;
     w->held.n_doubted -= h->doubt != NULL;
     w->held.casts -= h->is_cast;
@@ -275,6 +278,7 @@ struct held *held_overstay(struct held_tasks *tasks, struct held *h)
     memcpy(text, h->text, h->text_cap);
     *twin = *h;
     twin->config->n_uses++;
+    tasks->n_lost += twin->is_lost;
     twin->text = text;
     twin->text_cap = cap;
     twin->queued = text + json_at;

@@ -49,14 +49,20 @@ void held_close_spare(struct held_tasks *tasks);
 /* ---- execute.c: from start to end ---------------------------------------- */
 
 /* Begins a task that Redis counts as running. If it has a state or parents,
- * this first asks Redis for them. */
+ * this first asks Redis for them. It also waits as held_follows_lost_run says. */
 void held_begin(struct worker *w, struct held *h);
 /* Gives the task to its executor. */
 void held_run(struct worker *w, struct held *h);
 /* Cancels the run because stop_task was called. It is reported as STOPPED. */
 void held_stop(struct worker *w, struct held *h);
-/* Gives up a task that this worker has lost. It ends the run at once, and
- * reports nothing. */
+/* Returns 1 if the task must not begin yet, because an earlier run of it that
+ * this worker has lost goes on. */
+int held_follows_lost_run(const struct worker *w, const struct held *h);
+/* Returns 1 if a task in DONE must not be sent yet, because its next run would
+ * begin beside a function that overstays. */
+int held_awaits_return(const struct worker *w, const struct held *h);
+/* Gives up a task that this worker has lost. It cancels the run, and reports
+ * nothing. */
 void held_drop(struct worker *w, struct held *h);
 /* For a shutdown: cancels all runs, and releases their tasks when they have
  * ended. A run that has its outcome already keeps that. Returns the longest

@@ -52,7 +52,7 @@ enum held_state {
     HELD_DONE,    /* It is in the outbox, to be reported or released. */
     HELD_SENT,    /* Its report or release is under way. */
     HELD_N,
-    /* It was reported, but its function has not returned. It keeps its slot,
+    /* Its run is over, but its function has not returned. It keeps its slot,
      * and is not counted in held_tasks.n. */
     HELD_OVERSTAYED = HELD_N,
     HELD_LISTS
@@ -127,6 +127,12 @@ struct held {
     int is_lost;
     int is_released; /* It is released instead of reported when its run ends. */
     int is_killed;   /* Its executor was told to end it at once. */
+    int follows_lost_run; /* It waits as held_follows_lost_run says. */
+    int has_begun;   /* It has been RUNNING. */
+    /* While its report waits for a function that overstays, this is the task in
+     * HELD_OVERSTAYED that has the function. Otherwise it is NULL. */
+    struct held *awaited;
+    int has_told_wait; /* Redis has heard of that wait. */
     /* How often its output is published. With 0, that happens only at its
      * end. */
     int64_t live_ms;
@@ -158,7 +164,8 @@ struct held_list {
 struct held_tasks {
     struct held_list in[HELD_LISTS]; /* by state */
     int n;                           /* in all states but OVERSTAYED */
-    int suspects;                    /* tasks that may have killed a worker */
+    int n_lost;    /* runs that go on, although Redis has taken their tasks */
+    int suspects;  /* tasks that may have killed a worker */
     int casts;     /* runs of broadcasts that we hold or have asked for */
     int slotless;  /* those of them that run as programs, and take no slot */
     int n_live;    /* RUNNING tasks whose output is published */
@@ -212,8 +219,10 @@ struct worker_group {
     int has_passed_on;       /* We leave, and have passed the marker on. */
     int has_others;          /* The last heartbeat has seen other workers. */
     int has_idle;            /* One of them runs nothing. */
-    int has_casts;           /* Runs of broadcasts wait for us. */
-    int has_more;            /* The last assign was full, and has left tasks. */
+    /* We have missed no broadcast up to this time of Redis, in ms. */
+    int64_t cast_ms;
+    int has_casts; /* Runs of broadcasts wait for us. */
+    int has_more;  /* The last assign was full, and has left tasks. */
     /* Redis has taken back a task that we had prefetched: see
      * assigned_lose. */
     int lost_prefetched;

@@ -71,7 +71,8 @@
     "                        lets retries grow. Default: 3600.\n" \
     "  --max-crashes N       The task becomes FAILED when this many of its runs in a\n" \
     "                        row are lost with their worker. With -1, it is always\n" \
-    "                        run again. Default: 3.\n" \
+    "                        run again. With 1, a run that was cut off is never\n" \
+    "                        repeated. Default: 3.\n" \
     "  --on-failure next|end\n" \
     "                        What a repeating task does when a run has failed and no\n" \
     "                        retries are left. With next it goes on to its next run,\n" \

@@ -11,6 +11,7 @@
 
 #include "bounds.h"
 #include "cli.h"
+#include "text/sha1.h"
 #include "text/utf8.h"
 #include "time/cron.h"
 
@@ -19,7 +20,8 @@ enum { NO_TIMEOUT_S = 315360000 };
 
 _Static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");
 
-enum { SLUG_BYTES = 48, ID_BYTES = 80, VARIABLES_MAX = 256, NOTES_MAX = 1000 };
+enum { SLUG_BYTES = 48, DIGEST_BYTES = 8, ID_BYTES = 80 };
+enum { VARIABLES_MAX = 256, NOTES_MAX = 1000 };
 
 #define USUAL_PATH "/usr/bin:/bin"
 
@@ -97,22 +99,17 @@ static void variable_take(struct crontab_import *c)
 
 /* ---- Jobs --------------------------------------------------------------- */
 
-/* Writes the first words of a text in lower case, with dashes between them. Of a
- * command it skips directories, and stops at a redirection. */
+/* Writes the first words of a text in lower case, with dashes between them. */
 static void slug_write(char slug[static SLUG_BYTES + 1], const char *at,
-                       bool is_command)
+                       size_t n)
 {
-    size_t len = 0, word = 0;
-    for (; *at && !(is_command && *at == '>'); at++) {
+    size_t len = 0;
+    for (; n > 0 && len < SLUG_BYTES; at++, n--) {
         unsigned char letter = (unsigned char)*at;
-        if (is_command && letter == '/')
-            len = word;
-        else if (len < SLUG_BYTES && letter < 128 && isalnum(letter))
+        if (letter < 128 && isalnum(letter))
             slug[len++] = (char)tolower(letter);
-        else if (len > 0 && len < SLUG_BYTES && slug[len - 1] != '-')
+        else if (len > 0 && slug[len - 1] != '-')
             slug[len++] = '-';
-        if (letter == ' ' || letter == '\t')
-            word = len;
     }
     if (len == SLUG_BYTES) /* drops the word that was cut */
         while (len > SLUG_BYTES / 2 && slug[len - 1] != '-')
@@ -121,16 +118,53 @@ static void slug_write(char slug[static SLUG_BYTES + 1], const char *at,
     slug[len] = '\0';
 }
 
-/* The id does not depend on the line's number, so that a second import of an
- * edited crontab keeps the history of its schedules. Returns false if the name
- * was taken, so that the id has got a number. */
+/* Returns the length of a word of the shell, or 0 if only a shell can tell it. */
+static size_t word_len(const char *word)
+{
+    const char *at = word;
+    char quote = 0;
+    for (; *at && (quote || !strchr(" \t;&|<>", *at)); at++) {
+        if (quote != '\'' && strchr("`({\\", *at))
+            return 0;
+        if (*at == quote)
+            quote = 0;
+        else if (!quote && (*at == '"' || *at == '\''))
+            quote = *at;
+    }
+    return (size_t)(at - word);
+}
+
+/* Writes the name of the command's program, or "" if that is in doubt. Arguments
+ * and the variables before the program may be passwords. */
+static void program_write(char slug[static SLUG_BYTES + 1], const char *at)
+{
+    size_t len = word_len(at);
+    while (memchr(at, '=', len)) {
+        at += len + strspn(at + len, " \t");
+        len = word_len(at);
+    }
+    size_t name = len;
+    while (name > 0 && at[name - 1] != '/')
+        name--;
+    slug_write(slug, at + name, len - name);
+}
+
+/* The id depends neither on the line's number nor on its times, so that a second
+ * import of an edited crontab keeps the history of its schedules. Returns false
+ * if the name was taken, so that the id has got a number. */
 static bool id_write(const struct crontab_import *c, char id[static ID_BYTES])
 {
-    char slug[SLUG_BYTES + 1];
-    slug_write(slug, c->title, false);
-    if (strlen(slug) < 3)
-        slug_write(slug, c->line.text, true);
-    const char *stem = slug[0] ? slug : "job";
+    const struct crontab_line *l = &c->line;
+    char slug[SLUG_BYTES + 1], stem[SLUG_BYTES + DIGEST_BYTES + 2];
+    slug_write(stem, c->title, strlen(c->title));
+    if (strlen(stem) < 3) {
+        char job[sizeof l->user + sizeof l->text + sizeof l->input], digest[41];
+        snprintf(job, sizeof job, "%s\n%s\n%s", l->user, l->text, l->input);
+        sha1_hex(job, strlen(job), digest);
+        program_write(slug, l->text);
+        snprintf(stem, sizeof stem, "%s-%.*s", slug[0] ? slug : "job",
+                 DIGEST_BYTES, digest);
+    }
     snprintf(id, ID_BYTES, "%s", stem);
     for (int n = 2; json_object_get(c->tasks, id); n++)
         snprintf(id, ID_BYTES, "%s-%d", stem, n);
@@ -169,10 +203,11 @@ static void job_add(struct crontab_import *c, const char *zone)
                  "search /usr/local/bin and /usr/sbin; set PATH in the crontab "
                  "to choose");
     c->is_path_known = true;
+    /* Cron never repeats a run. */
     json_t *schedule =
-        json_pack("{sssssssssssI}", "id", id, "function", id, "cronline",
+        json_pack("{sssssssssssIsi}", "id", id, "function", id, "cronline",
                   c->line.when, "timezone", zone, "group_name", c->group,
-                  "timeout", (json_int_t)NO_TIMEOUT_S);
+                  "timeout", (json_int_t)NO_TIMEOUT_S, "max_crashes", 1);
     if (c->title[0])
         json_put(schedule, "task_name", json_string(c->title));
     json_add(c->schedules, schedule);

@@ -3,6 +3,7 @@
 --
 -- A task that has been lost too often is FAILED (task/series.lua), and one that a user has asked
 -- to stop is STOPPED. The copy of a broadcast cannot go to another worker, so it ends as LOST.
+-- For max_crashes=1, see features/cut_off.lua.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -33,6 +34,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local series = require 'task.series'
+local cut_off = require 'features.cut_off'
 local damage = require 'features.damage'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
@@ -80,11 +82,14 @@ end
 local function lose_run(w, id, r, task, lost, now)
     r.stop = now
     moves.add_to_history(w, id, r, 'LOST', now, outcome_of(lost, 'its worker'))
-    if series.lose_run(r, blame_for(r, lost), now) then
-        local opening = format('its worker was lost %s (max_crashes); the last time',
-                               series.times_lost(r))
+    local is_too_often = series.lose_run(r, blame_for(r, lost), now)
+    local verdict = is_too_often and outcome_of(lost, format(
+        'its worker was lost %s (max_crashes); the last time', series.times_lost(r)))
+    if cut_off.is_final(r) then
+        cut_off.give_up(w, id, r, now, verdict)
+    elseif is_too_often and r.max_crashes ~= '1' then
         r.token = '-'
-        moves.finish(w, id, r, 'FAILED', now, outcome_of(lost, opening))
+        moves.finish(w, id, r, 'FAILED', now, verdict)
     else
         moves.give_back(w, id, r, now, task)
     end

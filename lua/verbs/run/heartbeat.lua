@@ -28,7 +28,9 @@
 --               follows if the group may have due tasks. The word `unset` follows if a task has
 --               named a limit without settings within a minute. The word `others` follows if the
 --               worker has ASSIGNED tasks and the group has other workers. The word `idle`
---               follows it if one of these takes tasks, and runs none of this group.
+--               follows it if one of these takes tasks, and runs none of this group. With NEW,
+--               the last word may be `fired=TIME:ID`: the last broadcast of the group, which the
+--               worker may have missed.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
 --   lost        How many of the listed runs the worker must end, because their tasks were stopped
@@ -75,7 +77,11 @@ local function is_last_run(base, id, record, ticket)
         return redis.call('HSTRLEN', base .. keys.TASK, id) == 0
     end
     local status, fence = match(record, '^(%u+) (%S+)')
-    return GIVEN_UP[status] and fence == match(ticket, '^%S+')
+    local own, given_up = match(ticket, '^%d+'), match(record, ' spent=(%d+)')
+    if given_up and own and status ~= 'STOPPED' and tonumber(own) <= tonumber(given_up) then
+        return true -- The schedule has gone on to its next run.
+    end
+    return GIVEN_UP[status] and fence == own
 end
 
 -- Checks the worker's list. Appends the id and the ticket of each run that must end to the reply,
@@ -174,6 +180,14 @@ local function idle_worker(base, worker, now)
     return ''
 end
 
+-- Returns " fired=TIME:ID" for the group's last broadcast, unless that came during the lease that
+-- has ended at `lease`. Otherwise it returns ''. Without a lease, the worker compares the time.
+local function missed_broadcast(base, lease)
+    local fired = redis.call('GET', base .. keys.FIRED)
+    local is_later = fired and tonumber(match(fired, '^%d+') or 0) > tonumber(lease or 0)
+    return is_later and format(' fired=%s', fired) or ''
+end
+
 -- Stops the copies of broadcasts that wait for a resting worker, which will never run them.
 local function stop_waiting_copies(w, worker, now)
     local ids = redis.call('ZRANGE', w.base .. keys.CAST_OF .. worker, 0, bounds.COPIES_STEP - 1)
@@ -226,6 +240,9 @@ return function(KEYS, ARGV)
             and redis.call('ZCARD', base .. keys.WORKERS) > 1 then
             reply[3] = format('%s others%s', reply[3], idle_worker(base, worker, now))
         end
+    end
+    if reply[2] == 'NEW' then
+        reply[3] = format('%s%s', reply[3], missed_broadcast(base, lease))
     end
     reply[5], reply[6] = num(n_held), num((#reply - 6) / 2)
     for _, id in ipairs(redis.call('ZRANGE', base .. keys.STOPS_OF .. worker, '0',

@@ -1,5 +1,6 @@
 -- release: takes back ASSIGNED and RUNNING tasks that a worker gives up. They are QUEUED again,
 -- due as before, and lose no attempt. A task that a user has asked to stop is STOPPED instead.
+-- With max_crashes=1, a run that has begun is given up (features/cut_off.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -12,6 +13,7 @@
 --                     run the task.
 --                   - `@KEY`: the run needs that encryption key, and the worker lacks it.
 --                   - `unrun`: the worker could not start the run.
+--                   - `unbegun`: the run has not begun.
 --                   - `apart`: the worker ran the task together with others in one call of their
 --                     function, and that call has failed. The task will next be run by itself.
 --                   - `disturbed`: the run did not complete in a process that was disturbed. The
@@ -21,12 +23,16 @@
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local recent = require 'task.recent'
+local cut_off = require 'features.cut_off'
 local hooks = require 'features.hooks'
+local measures = require 'features.measures'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
@@ -60,6 +66,30 @@ local function release_for_key(w, id, r, task, now, turn, key)
     end
 end
 
+-- Returns why a run that has begun was cut off, or nil if `reason` says that it has not begun.
+-- Workers of 0.3 give no reason for a task that still waited, which then counts as begun.
+local function cause_of_cut(reason)
+    return reason == 'apart' and 'its call of many tasks has failed'
+        or reason == 'disturbed' and 'its process was disturbed'
+        or reason == '' and 'its worker was shut down, or its shared process ended'
+        or nil
+end
+
+local function give_up(w, id, r, task, now, cause)
+    local fn = payloads.function_of(task)
+    measures.tally_lost(w, fn ~= '*' and fn or measures.OTHER)
+    local outcome = format('{"error":"%s, and the run is not repeated (max_crashes)"}', cause)
+    if r.copy_of then
+        moves.finish(w, id, r, 'FAILED', now, outcome)
+        return
+    elseif recent.is_schedule(r) then
+        recent.note(r, 'FAILED', now)
+    end
+    r.stop = now
+    moves.add_to_history(w, id, r, 'FAILED', now, outcome)
+    cut_off.give_up(w, id, r, now, outcome)
+end
+
 -- Returns the outcome that the task's history shows for the released run.
 local function outcome_of(reason)
     return format('{"error":"released: %s"}',
@@ -72,7 +102,11 @@ end
 
 local function release(w, id, r, task, now, turn, reason)
     moves.leave(w, id, r, task)
-    if r.status == 'RUNNING' and reason ~= '!zone' then
+    local cause = r.status == 'RUNNING' and cut_off.is_final(r) and cause_of_cut(reason)
+    if cause then
+        give_up(w, id, r, task, now, cause)
+        return
+    elseif r.status == 'RUNNING' and reason ~= '!zone' then
         if not r.copy_of then
             moves.add_to_history(w, id, r, 'STOPPED', now, outcome_of(reason))
         end

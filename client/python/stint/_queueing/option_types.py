@@ -74,7 +74,8 @@ class Options(TypedDict, total=False):
     `Europe/Rome`. Default: UTC."""
     max_crashes: int | None
     """The task becomes FAILED when this many of its runs in a row are lost with
-    their worker. With -1, it is always run again. Default: 3."""
+    their worker. With -1, it is always run again. With 1, a run that was cut
+    off is never repeated. Default: 3."""
     depends_on: Sequence[str | int | UUID] | None
     """The task waits until the tasks with these ids are COMPLETED. Write
     `GROUP/ID` for a task of another group."""
