@@ -7,6 +7,7 @@ const {LazyClient: Client} = require('./lib/client/client.js');
 const {currentRun, logFields} = require('./lib/runs/current.js');
 const {syncSchedules} = require('./lib/client/declared_schedules.js');
 const {defaultClientOf, setDefaultClient} = require('./lib/client/default_client.js');
+const {idFor} = require('./lib/base/ids.js');
 const {limit} = require('./lib/tasks/limit.js');
 const {onStart, task} = require('./lib/tasks/task.js');
 const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
@@ -25,6 +26,6 @@ function defaultClient() {
 
 // Node.js finds the names for `import` in this text, so it has to stay a plain list.
 module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
-                  TaskFailed, around, configure, currentRun, defaultClient, limit, logFields, onQueue,
-                  onStart, onStop, outbox, outboxTable, serve, setDefaultClient, startWorker,
-                  syncSchedules, task, testing, useSentry};
+                  TaskFailed, around, configure, currentRun, defaultClient, idFor, limit, logFields,
+                  onQueue, onStart, onStop, outbox, outboxTable, serve, setDefaultClient,
+                  startWorker, syncSchedules, task, testing, useSentry};

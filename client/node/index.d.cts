@@ -1064,6 +1064,11 @@ export interface LimitValues {
  * operator sets afterwards stays, until this declaration changes. */
 export function limit(name: string, settings?: Partial<LimitValues>): void;
 
+/** Returns your own id with five more characters, which put it into the part of `key`. In a group
+ * with parts, a task with limits needs such an id, or none. `key` is the key of its limits, such as
+ * `acme` for `tenant/acme`. The same arguments always give the same id. */
+export function idFor(id: string | number | bigint, key: string): string;
+
 /** A limit, with its settings and its present counts. */
 export interface Limit extends LimitValues {
     limit: string;

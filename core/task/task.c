@@ -196,6 +196,23 @@ static void task_note_named(struct stint_task *t, const struct task_fields *f)
             at = stpcpy(stpcpy(at, names[i]), ",");
 }
 
+/* Makes an id that lies where the task belongs in a group with parts: with the
+ * key of its limits, or else with its unique key. */
+static void task_make_id(struct stint_task *t, const struct task_fields *f,
+                         const char *unique_key)
+{
+    char customer[KEY_STORED_CAP];
+    const char *limit = json_string_value(json_array_get(f->limits, 0));
+    const char *slash = limit != NULL ? strchr(limit, '/') : NULL;
+    do { /* With a "u", the id would not count as one that tells its time. */
+        task_id_make(t->id);
+        if (slash != NULL)
+            part_id_join(t->id, part_customer(customer, slash + 1));
+        else if (*unique_key != '\0')
+            part_id_join(t->id, unique_key);
+    } while (slash != NULL && strchr(t->id, 'u') != NULL);
+}
+
 static int task_fill(struct stint_task *t, const struct task_fields *f,
                      const struct keyring *keys, struct stint_err *err)
 {
@@ -210,9 +227,7 @@ static int task_fill(struct stint_task *t, const struct task_fields *f,
     if (f->id != NULL)
         snprintf(t->id, sizeof(t->id), "%s", f->id);
     else
-        task_id_make(t->id);
-    if (f->id == NULL && *key != '\0')
-        part_id_join(t->id, key);
+        task_make_id(t, f, key);
     snprintf(t->group, sizeof(t->group), "%s",
              f->group_name != NULL ? f->group_name : "main");
     snprintf(t->function, sizeof(t->function), "%s", f->function);
@@ -382,6 +397,26 @@ void stint_task_free(stint_task *t)
 const char *stint_task_id(const stint_task *t)
 {
     return t == NULL ? NULL : t->duplicate != NULL ? t->holder : t->id;
+}
+
+int stint_id_for(char out[STINT_ID_LEN + 1], const char *id, const char *key,
+                 struct stint_err *err)
+{
+    ERR_OWN(err);
+    char customer[KEY_STORED_CAP], joined[STINT_ID_LEN + 1];
+    if (out == NULL || id == NULL || key == NULL)
+        return err_null(err, "out, id, key");
+    if (!task_id_is_valid(id, strlen(id)) ||
+        snprintf(joined, sizeof(joined), "%s-0000", id) > STINT_ID_LEN)
+        return err_set(err, STINT_INVALID,
+                       "id: must be 1 to %d of A-Za-z0-9_.:-",
+                       STINT_ID_LEN - 5);
+    if (!key_is_valid(key, strlen(key)))
+        return err_set(err, STINT_INVALID, "key: must be 1 to %d bytes of text",
+                       KEY_BYTES_MAX);
+    part_id_join(joined, part_customer(customer, key));
+    memcpy(out, joined, strlen(joined) + 1);
+    return 0;
 }
 
 const char *stint_task_duplicate(const stint_task *t)

@@ -35,7 +35,7 @@ struct stint_task {
     /* This is 0 if the same call queues none of its parents. Otherwise it is
      * above the generations of all its parents. */
     size_t generation;
-    int has_made_id; /* Its id may still change, to fit a unique key. */
+    int has_made_id; /* Its id may still change, to fit its part. */
     /* It comes from a spool of 0.3.0, and so may lack options that it names. */
     int inherits_nothing;
     int sent; /* It was sent, so Redis may have it. */

@@ -129,6 +129,8 @@ int unique_key_follow(char key[static 41], const char *old, const char *before,
 {
     char made[41], former[41], unused[41];
     struct keyring keys;
+    if (old[strcspn(old, " @")] == '@') /* after the task's customer */
+        old += strcspn(old, "@") + 1;
     if (strcspn(old, " ") != sizeof(made) - 1)
         return 0;
     if (task_keys_load(&keys, err))

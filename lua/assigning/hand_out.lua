@@ -111,7 +111,7 @@ local function follow_function(a, id, score, r, task)
     if line == r.limits then
         return false
     end
-    local fault = functions.fault_of(a.base, line)
+    local fault = functions.fault_of(a.base, id, line)
     local turn = r.slot and limits.turn_of_holder(a.w, id, r) or turns.turn_of(score)
     if fault then
         r.inherited_limits = nil

@@ -246,7 +246,7 @@ function lone.queue(base, argv, now, now_us, waiter)
     local k = keys.of(base)
     local parts, events_kept, turn, is_next = survey(base, k, id, fn, due, now, limited)
     if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3))
-        or (limited or key) and parts ~= '1'
+        or parts ~= '1' and (key or limited and not lone_limited.is_at_home(limited, id))
         or limited and not lone_limited.is_admitted(limited, now) then
         return nil
     end

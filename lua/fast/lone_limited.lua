@@ -8,6 +8,7 @@ local turns = require 'base.turns'
 local line_fence = require 'task.line_fence'
 local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
+local customers = require 'features.customers'
 local limits = require 'features.limits'
 local lines = require 'features.lines'
 local obstacles = require 'features.obstacles'
@@ -27,10 +28,16 @@ function lone_limited.read(base, rules)
     local parsed = named.line and named.costs ~= false and named.n_names <= limits.NAMES_MAX
         and parse_rules(named.rest)
     return parsed, parsed and {
-        base = base, costs = named.costs, rules = named.rest, limits = {},
+        base = base, costs = named.costs, rules = named.rest, names = named.line, limits = {},
         pairs = limits.pairs_of(named.line, named.costs),
         line = limits.parse_line(parsed.priority and named.line .. '^' .. parsed.priority
                                  or named.line)}
+end
+
+-- Returns true if a group with parts accepts the task with this id.
+function lone_limited.is_at_home(w, id)
+    local customer = customers.of(w.names)
+    return not customer.fault and not customers.other_id(customer, id)
 end
 
 -- Returns true if each limit of the task has settings, and accepts one more waiting task.

@@ -135,7 +135,7 @@ end
 -- writes, and returns the reply of queue_task: KEPT, REPLACED or a refusal.
 function declarations.replace(base, id, task, new, now, now_us)
     local r = reads.read_record(base, id, task)
-    functions.follow_declaration(base, r, new, payloads.function_of(new.task))
+    functions.follow_declaration(base, id, r, new, payloads.function_of(new.task))
     local field, why = declarations.obstacle(r, new)
     if field then
         return {num(now_us), '0', 'STATE', field, why}

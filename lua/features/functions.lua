@@ -19,6 +19,7 @@ local payloads = require 'base.payloads'
 local texts = require 'base.texts'
 local request = require 'task.request'
 local costs = require 'features.costs'
+local customers = require 'features.customers'
 local limits = require 'features.limits'
 
 local concat, find, format = table.concat, string.find, string.format
@@ -293,25 +294,31 @@ function functions.change_limits(w, r, fn, line)
     r.costs = costs.encode(names, given)
 end
 
--- Returns why no task of this part can have the limits `line`, or nil.
-function functions.fault_of(base, line)
+-- Returns why the task `id` cannot have the limits `line`, or nil.
+function functions.fault_of(base, id, line)
     if line and #limits.names(line) > limits.NAMES_MAX then
         return 'with those of its function, it has more than ' .. num(limits.NAMES_MAX) .. ' limits'
-    elseif line and (redis.call('GET', base .. keys.PARTS) or '1') ~= '1' then
-        return 'the limits of its function need a group in one part'
+    elseif not line or not redis.call('GET', base .. keys.PARTS) then
+        return nil
+    end
+    local customer = customers.of(line)
+    if customer.fault then
+        return format('with those of its function, its limits %s', customer.fault)
+    elseif customers.other_id(customer, id) then
+        return 'its id does not lie in the part of the limits of its function: queue it anew'
     end
 end
 
 -- Gives `new`, a declaration of the stored task `r`, the options of its function. If it names the
 -- same limits as the task, it also keeps those that the task has inherited, since the task may hold
 -- their slots.
-function functions.follow_declaration(base, r, new, fn)
+function functions.follow_declaration(base, id, r, new, fn)
     local line, places = functions.follow({base = base}, new, fn)
     if line ~= r.limits and new.limits == functions.own(r).limits
         and new.declines_limits == r.declines_limits then
         functions.change_limits({base = base}, new, fn, r.limits)
         new.inherited_limits = r.inherited_limits
-    elseif not functions.fault_of(base, line) then
+    elseif not functions.fault_of(base, id, line) then
         functions.change_limits({base = base}, new, fn, line)
         new.inherited_limits = places
     end

@@ -8,6 +8,10 @@ local byte, match = string.byte, string.match
 
 local POLYNOMIAL = 4129 -- 0x1021
 local HASH_SLOTS = 16384
+-- For each bit of a hash slot, the bits of an id's last four characters that change it alone. See
+-- part_id_join in core/redis/part.c.
+local PATTERNS = {0x0158, 0x0aad, 0x27b3, 0x11c4, 0x31fb, 0x22aa, 0x0881, 0x27b7, 0x1104, 0x22c0,
+                  0x0048, 0x088d, 0x23f3, 0x022e}
 
 -- The high and the low byte of the CRC-16 of each byte. Only groups in parts need these
 -- tables, so they are filled at their first use.
@@ -46,6 +50,30 @@ function partition.finder(n_parts)
     end
 end
 
+-- Returns the hash slot of an id or a key.
+function partition.slot_of(id)
+    return partition.finder(HASH_SLOTS)(id)
+end
+
+-- Changes the last four characters of the id so that it has this hash slot.
+function partition.with_slot(id, slot)
+    local start, bits = string.sub(id, 1, -5), 0
+    local differ = bit.bxor(partition.slot_of(start .. '0000'), slot)
+    for i, pattern in ipairs(PATTERNS) do
+        bits = math.floor(differ / 2 ^ (i - 1)) % 2 == 1 and bit.bxor(bits, pattern) or bits
+    end
+    for shift = 12, 0, -4 do
+        local at = math.floor(bits / 2 ^ shift) % 16 + 1
+        start = start .. string.sub('01234567pqrstuvw', at, at)
+    end
+    return start
+end
+
+-- Returns the number of the part that has this base.
+function partition.index_of(base)
+    return tonumber(match(base, '~(%d+)}$') or 0)
+end
+
 -- Returns the name of the part that has the id, in a group with `n_parts`.
 function partition.part_of(group, n_parts, id)
     local k = n_parts > 1 and partition.finder(n_parts)(id) or 0
@@ -55,7 +83,7 @@ end
 -- Returns true if the id or key belongs to the part that has this base. `n_parts` is text.
 function partition.is_in_part(base, key, n_parts)
     return n_parts == '1'
-        or partition.finder(tonumber(n_parts))(key) == tonumber(match(base, '~(%d+)}$') or 0)
+        or partition.finder(tonumber(n_parts))(key) == partition.index_of(base)
 end
 
 return partition

@@ -1,5 +1,6 @@
 -- Keeps the settings of a group the same in all of its parts. The settings are in the hash
--- :settings: the pause, the retention, how many events are kept, and when breakers open.
+-- :settings: the pause, the retention, how many events are kept, and when breakers open. The limits
+-- without a key go with them (features/limit_copies.lua).
 --
 -- Part 0 has the original. No script sees two parts, so every other part has a copy. A
 -- client reads the settings of part 0 as text, and passes that to the verb set_parts of each
@@ -10,9 +11,11 @@ local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local writer = require 'base.writer'
 local put = require('base.writer').put
+local line_fence = require 'task.line_fence'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local hooks = require 'features.hooks'
+local limit_copies = require 'features.limit_copies'
 
 local find, match = string.find, string.match
 
@@ -21,7 +24,8 @@ local settings = {}
 local SETTINGS = {'paused', 'events', 'breaker', 'window', 'retention', 'version'}
 
 -- Returns the settings that are set, as text such as "paused=1795476318834 events=1000".
-function settings.settings_text(base)
+-- It leaves out the limits. A change of these changes the version, too.
+function settings.short_text(base)
     local values = redis.call('HMGET', base .. keys.SETTINGS, unpack(SETTINGS))
     local words = {}
     for i, name in ipairs(SETTINGS) do
@@ -30,6 +34,13 @@ function settings.settings_text(base)
         end
     end
     return table.concat(words, ' ')
+end
+
+-- Returns the same with the limits, if the group has parts or is getting them.
+function settings.settings_text(base)
+    local text = settings.short_text(base)
+    local words = redis.call('EXISTS', base .. keys.PARTS) == 1 and limit_copies.words(base) or {}
+    return words[1] and string.format('%s %s', text, table.concat(words, ' ')) or text
 end
 
 -- Gives the settings a new version, if this is part 0 of a group in parts. Call this after
@@ -105,6 +116,7 @@ function settings.take_settings(base, now, text)
             settings.end_pause(w, now)
         end
     end
+    limit_copies.take(w, text)
     if new.breaker == '0' then
         breaker.switch_off(w, now)
     end
@@ -112,6 +124,9 @@ function settings.take_settings(base, now, text)
         put(w, 'UNLINK', base .. keys.EVENTS)
     end
     writer.flush(w, now)
+    if w.touched then
+        line_fence.put_up(w)
+    end
 end
 
 return settings

@@ -116,6 +116,8 @@ end
 -- if the task cannot have the new key, and otherwise nil.
 function unique.follow_edit(w, id, r, task, key, now)
     r.origin = r.origin or origin_of(w, task)
+    local customer = match(r.unique, '^[^@]*@') -- see features/customers.lua
+    key = key and (customer or '') .. key
     if not key or key == r.unique then
         return nil
     end
@@ -123,8 +125,8 @@ function unique.follow_edit(w, id, r, task, key, now)
     if other then
         return redis.error_reply(format('EXISTS task %s has these arguments, and is unique',
                                         other))
-    elseif not partition.is_in_part(w.base, key,
-                                    redis.call('GET', w.base .. keys.PARTS) or '1') then
+    elseif not customer
+        and not partition.is_in_part(w.base, key, redis.call('GET', w.base .. keys.PARTS) or '1') then
         return redis.error_reply('INVALID the unique key of these arguments is in another '
                                  .. 'part of the group: delete the task and queue a new one')
     end
@@ -136,15 +138,12 @@ end
 -- ---- For queue_task ---------------------------------------------------------------
 
 -- Takes unique=KEY out of the rules of a task. Returns the key and the other rules. If the
--- key is invalid, it also returns the option to blame and the reason. `n_parts` is text.
-function unique.read_key(base, text, n_parts, now)
+-- key is invalid, it also returns the option to blame and the reason.
+function unique.read_key(base, text, now)
     local key = match(' ' .. text, ' unique=(%S+)') or ''
     local rest = string.gsub(text, 'unique=%S* ?', '', 1)
     if not texts.is_unique(key) then
         return key, rest, 'unique', 'must be 1 to 128 visible characters of ASCII, or encoded'
-    elseif not partition.is_in_part(base, key, n_parts) then
-        return key, rest, 'id', 'is in another part of the group than its unique '
-            .. 'key: leave it out'
     end
     -- former=KEY names the key that the task may have in older data. It holds while a task owns it.
     local former = find(rest, 'former=', 1, true) and match(' ' .. rest, ' former=(%x+)')

@@ -77,8 +77,6 @@ function admission.read_limits(q, i, rules)
         return parsed.rest
     elseif parsed.n_names > limits.NAMES_MAX then
         refuse(q, i, 'INVALID', 'limits', 'are more than four')
-    elseif q.parts ~= '1' then
-        refuse(q, i, 'INVALID', 'limits', 'need a group in one part')
     elseif string.find(rules, 'cast=', 1, true) then
         refuse(q, i, 'INVALID', 'limits', 'do not go with broadcast')
     end

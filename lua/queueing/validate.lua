@@ -66,7 +66,7 @@ local function read_feature_rules(q, i, rules)
         -- Remove unique=KEY first. KEY may contain a text such as "after=", which the searches
         -- below would mistake for a rule.
         local option, why
-        q.unique_keys[i], rules, option, why = unique.read_key(q.base, rules, q.parts, q.now)
+        q.unique_keys[i], rules, option, why = unique.read_key(q.base, rules, q.now)
         if why then
             refuse(q, i, 'INVALID', option, why)
         end

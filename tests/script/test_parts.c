@@ -418,14 +418,25 @@ TEST(test_everybody)
     server_stop(&server);
 }
 
-TEST(test_a_group_with_limits_gets_no_parts)
+TEST(test_settings_of_a_key_keep_the_parts_as_they_are)
 {
-    EXPECT("OK", "set_limit", "k", "running", "1");
+    EXPECT("OK", "set_limit", "k/acme", "running", "1");
     assert_non_null(strstr(ASK("set_parts", "see", "t1", "4", "4"), "STATE"));
     EXPECT("HELD 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
     EXPECT("OK 1 0 1 0 0 0 -", "set_parts", "see", "t1", "1", "1");
-    EXPECT("NONE", "set_limit", "k");
+    EXPECT("NONE", "set_limit", "k/acme");
+    EXPECT("OK", "set_limit", "k", "running", "2");
     EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
+    assert_non_null(strstr(ASK("set_parts", "settings"), " k(running:2;)"));
+}
+
+TEST(test_an_id_for_a_key_is_that_of_the_other_clients)
+{
+    char id[STINT_ID_LEN + 1];
+    assert_int_equal(stint_id_for(id, "order-1", "acme@hook1", NULL), 0);
+    assert_string_equal(id, "order-1-2ru3");
+    assert_int_equal(stint_id_for(id, "a b", "acme", NULL), -1);
+    assert_int_equal(stint_id_for(id, "a", "", NULL), -1);
 }
 
 /* A failover has taken a change from part 0, but another part has its copy. */

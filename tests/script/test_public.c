@@ -334,6 +334,8 @@ static int is_missing(int kind)
       stint_graph(N(s), O("g"), N("there"), 0, N(on_node), O(NULL), E))        \
     X(stint_history, stint_history(N(s), N("g"), STINT_HOUR, O(&step_ms),      \
                                    N(on_point), O(NULL), E))                   \
+    X(stint_id_for,                                                            \
+      stint_id_for(N((char[STINT_ID_LEN + 1]){0}), N("a"), N("k"), E))         \
     X(stint_ids_exist, stint_ids_exist(N(s), O("g"), N(ids), 1, N(exist), E))  \
     X(stint_keep_events, stint_keep_events(N(s), N("g"), 10, E))               \
     X(stint_library_load,                                                      \

@@ -217,6 +217,16 @@ STINT_API void stint_task_free(stint_task *t);
  * key, this is the id of that other task. */
 STINT_API const char *stint_task_id(const stint_task *t);
 
+/* Writes your own `id` with five more characters, which put it into the part of
+ * `key`. In a group with parts, a task with limits needs such an id, or none.
+ * `key` is the key of its limits, such as "acme" for "tenant/acme". The same
+ * arguments always give the same id.
+ *
+ * Errors: INVALID. */
+STINT_API STINT_CHECKED int stint_id_for(char out[STINT_ID_LEN + 1],
+                                         const char *id, const char *key,
+                                         struct stint_err *err);
+
 /* Returns the group of a task, which is valid until the task is freed, or NULL
  * if `t` is NULL. */
 STINT_API const char *stint_task_group(const stint_task *t);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* The settings of a group: whether it is paused, how many events it keeps. Part
- * 0 has them, the others have copies; here they are kept alike. */
+/* The settings of a group: whether it is paused, how many events it keeps, its
+ * limits without a key. Part 0 has them, the others have copies; here they are
+ * kept alike. */
 #ifndef STINT_LIB_SETTINGS_H
 #define STINT_LIB_SETTINGS_H
 
 #include "handle/client.h"
 
-enum { SETTINGS_CAP = 200 };
+enum { SETTINGS_CAP = 16384 }; /* with 50 limits */
 
 /* Those of part 0, as lua/features/settings.lua writes them. The handle knows
  * then how many parts there are. */

@@ -8,6 +8,7 @@
 #include "err.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
+#include "redis/part.h"
 
 enum { UNSET_MAX = 1000 }; /* of all groups */
 
@@ -24,24 +25,35 @@ struct straying {
     size_t n;
 };
 
+static void unset_add(struct straying *g, const char *group, const char *name)
+{
+    for (const struct unset *u = g->unset; u < g->unset + g->n; u++)
+        if (strcmp(u->name, name) == 0 && strcmp(u->group, group) == 0)
+            return; /* from another part */
+    struct unset *u = &g->unset[g->n++];
+    snprintf(u->name, sizeof(u->name), "%s", name);
+    snprintf(u->group, sizeof(u->group), "%s", group);
+}
+
 static int unset_gather(struct stint *s, const char *group, void *arg,
                         struct stint_err *err)
 {
     struct straying *g = arg;
-    struct args a;
-    size_t len;
-    args_init(&a);
-    args_add_str(&a, "unset");
-    struct redisReply *r = client_call(s, SCRIPT_LIMITS, group, &a, err);
-    args_close(&a);
-    if (r == NULL)
-        return -1;
-    for (size_t i = 2; i < reply_n(r) && g->n < UNSET_MAX; i++) {
-        struct unset *u = &g->unset[g->n++];
-        snprintf(u->name, sizeof(u->name), "%s", reply_str(r, i, &len));
-        snprintf(u->group, sizeof(u->group), "%s", group);
+    for (int k = 0; k < parts_of(s, group); k++) {
+        group_name part;
+        struct args a;
+        size_t len;
+        part_name(part, group, k);
+        args_init(&a);
+        args_add_str(&a, "unset");
+        struct redisReply *r = client_call(s, SCRIPT_LIMITS, part, &a, err);
+        args_close(&a);
+        if (r == NULL)
+            return -1;
+        for (size_t i = 2; i < reply_n(r) && g->n < UNSET_MAX; i++)
+            unset_add(g, group, reply_str(r, i, &len));
+        client_reply_free(r);
     }
-    client_reply_free(r);
     return 0;
 }
 

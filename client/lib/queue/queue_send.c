@@ -224,6 +224,32 @@ static int chunk_make_unique(const struct window *w, const struct chunk *b,
     return 0;
 }
 
+/* Gives the tasks whose ids Stint has made the ids that lie in the parts of their
+ * limits. Returns how many they are. The chunk has queued nothing. */
+static size_t chunk_move(const struct window *w, const struct chunk *b)
+{
+    const struct redisReply *r = b->answer.reply;
+    size_t len, k = 0, at = b->first, n = 0;
+    for (size_t i = 1; i + 3 < reply_n(r); i += 4) {
+        for (; k < (size_t)reply_i64(r, i) && k + 1 < b->n; k++)
+            at = w->next[at];
+        stint_task *t = w->q->tasks[w->q->done + at];
+        const char *id = strrchr(reply_str(r, i + 3, &len), ' ');
+        if (t->has_made_id && id != NULL) {
+            snprintf(t->id, sizeof(t->id), "%s", id + 1);
+            n++;
+        }
+    }
+    return n;
+}
+
+static int chunk_has_code(const struct chunk *b, const char *code)
+{
+    size_t len;
+    return reply_n(b->answer.reply) >= 5 &&
+           strcmp(reply_str(b->answer.reply, 2, &len), code) == 0;
+}
+
 static int is_duplicate(const char *word)
 {
     return strcmp(word, "KEPT") == 0 || strcmp(word, "REPLACED") == 0;
@@ -263,7 +289,7 @@ static int chunk_judge(const struct window *w, const struct chunk *b,
                    : strcmp(word, "NOTFOUND") == 0 ? STINT_NOT_FOUND
                    : strcmp(word, "STATE") == 0    ? STINT_STATE
                                                    : STINT_INVALID,
-                   "%.90s: %s %.120s", q->tasks[q->bad]->id,
+                   "%.90s: %s %.220s", q->tasks[q->bad]->id,
                    reply_str(r, 3, &len), reply_str(r, 4, &len));
 }
 
@@ -308,10 +334,10 @@ static int chunk_hear(struct window *w, struct chunk *b, struct stint_err *err)
     const struct stint_err *why = &b->answer.err;
     if (b->answer.reply != NULL || why->code != STINT_UNREACHABLE)
         w->q->sent = 1;
-    size_t len;
-    if (b->answer.reply != NULL && reply_n(b->answer.reply) >= 5 &&
-        strcmp(reply_str(b->answer.reply, 2, &len), "UNIQUE") == 0)
+    if (chunk_has_code(b, "UNIQUE"))
         return chunk_make_unique(w, b, err);
+    if (chunk_has_code(b, "ELSEWHERE") && chunk_move(w, b) > 0)
+        return 0;
     if (b->answer.reply != NULL) {
         if (chunk_judge(w, b, err))
             return -1;

@@ -9,6 +9,7 @@ from ._client.declared_schedules import sync_schedules
 from ._client.default_client import default_client, set_default_client
 from ._base.errors import (ChildFailed, Error, NotFound, Refused, StateError,
                            StepFailed, TaskFailed, Unreachable, WaitTimeout)
+from ._base.ids import id_for
 from ._runs.hooks import NewTask, around, on_queue, on_start, on_stop
 from ._tasks.limit import limit
 from ._client.job import Job
@@ -29,6 +30,6 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
            "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
            "check_result", "NewTask", "limit", "Outbox", "outbox",
-           "outbox_table"]
+           "outbox_table", "id_for"]
 
 _name_errors()

@@ -3,6 +3,10 @@
 -- The new settings hold for every task that has not started. This call reconsiders some of the
 -- lines that wait, and later calls the others (features/lines.lua).
 --
+-- In a group with parts, a client sets NAME in part 0 and then copies that part's settings to the others.
+-- It sets NAME/KEY in the part of the customer. If the settings of part 0 lack the NAME, it then also
+-- sets that with an empty `hold`, which changes no value.
+--
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
 -- Arguments: <limit> [<setting:running|rate|per|burst|waiting|weight|paused|hold> <value>]...
@@ -23,10 +27,13 @@ local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
+local customers = require 'features.customers'
 local hooks = require 'features.hooks'
+local limit_copies = require 'features.limit_copies'
 local limit_holds = require 'features.limit_holds'
 local limit_settings = require 'features.limit_settings'
 local limits = require 'features.limits'
+local settings = require 'features.settings'
 
 local LIMITS_MAX = 100000 -- in one group
 
@@ -36,8 +43,13 @@ return function(KEYS, ARGV)
     if not name then
         return redis.error_reply('INVALID a limit is NAME or NAME/KEY, with a NAME of '
                                  .. 'A-Za-z0-9_.- and any KEY of up to 512 bytes')
-    elseif (redis.call('GET', base .. keys.PARTS) or '1') ~= '1' then
-        return redis.error_reply('STATE limits need a group in one part')
+    end
+    local has_original, plain_name = customers.has_original(base, name), limits.plain_name(name)
+    local is_copied = has_original and name == plain_name
+    local is_new = has_original and not limit_copies.is_known(base, plain_name)
+    if has_original == false then
+        return redis.error_reply('STATE this limit is set in another part of the group: use a client of '
+                                 .. 'release 0.4.0 or later')
     end
     local key = base .. keys.LIMITS
     local stored = redis.call('HGET', key, name)
@@ -47,13 +59,22 @@ return function(KEYS, ARGV)
     elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
         return redis.error_reply('STATE the group has 100000 limits already')
     end
+    refusal = is_new and limit_copies.refusal_of_new(base)
+    if refusal then
+        return refusal
+    end
 
     local w = hooks.writer(base, 'set_limit')
     local has_settings = limit_settings.store(w, name, values)
-    if values.hold then
+    if values.hold and is_copied then
+        limit_copies.hold(w, name, now + values.hold)
+    elseif values.hold then
         limit_holds.set(w, name, now + values.hold)
     end
     writer.flush(w, now)
     line_fence.put_up(w)
+    if is_new or is_copied then
+        settings.note_settings(base, now)
+    end
     return {num(now_us), has_settings and 'OK' or 'NONE'}
 end

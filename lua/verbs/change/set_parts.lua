@@ -10,10 +10,10 @@
 -- FLAGS: allow-oom
 -- Arguments: <step:see|settings|outdo|close|open|take> [<token> [<wanted> [<touched>
 --            [<condition>]]]]
---   ARGV[3] step       `see` and `settings` only read. `see` is refused if a group with limits is
---                      to get several parts. `take` gives the part the settings of the group,
---                      unless it is open and has newer ones. `outdo` makes the settings of part 0
---                      newer than those of another part.
+--   ARGV[3] step       `see` and `settings` only read. `see` is refused if the number is to
+--                      change while single keys of limits have settings. `take` gives the part
+--                      the settings of the group, unless it is open and has newer ones. `outdo`
+--                      makes the settings of part 0 newer than those of another part.
 --   ARGV[4] token      A word that identifies the caller's change. It is the same in all calls of
 --                      that change.
 --   ARGV[5] wanted     The new number of parts.
@@ -24,8 +24,9 @@
 --                      that the part's last change must have had.
 -- Reply: <now_us> <verdict:OK|HELD|TAKEN|CHANGED> <parts> <closed:0|1> <touched> <tasks> <ended>
 --        <ids> [<extra>]
---   verdict  HELD means that the part still has tasks or limits. TAKEN means that somebody else
---            has taken the change over. CHANGED means that the part has other settings.
+--   verdict  HELD means that the part still has tasks, or settings of single keys. TAKEN means
+--            that somebody else has taken the change over. CHANGED means that the part has other
+--            settings.
 --   parts    The number of parts before the call.
 --   closed   1 if the part was closed before the call.
 --   tasks    How many tasks and kept ids the part has.
@@ -40,6 +41,7 @@ local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local kept_ids = require 'features.kept_ids'
+local limit_copies = require 'features.limit_copies'
 local settings = require 'features.settings'
 
 local match = string.match
@@ -71,12 +73,9 @@ local function read_part(base, now)
     }
 end
 
--- Returns true if the change would give several parts to a group that has limits. That is not
--- allowed, because a limit can count only the tasks of one part.
-local function spreads_limits(part, wanted)
-    local base = part.base
-    return part.index == 0 and part.number == '1' and (tonumber(wanted) or 1) > 1
-        and redis.call('EXISTS', base .. keys.LIMITS) == 1
+-- Returns true if the part has limits that the change would leave in a wrong part.
+local function strands_limits(part, wanted)
+    return part.number ~= (wanted or part.number) and not limit_copies.movable_names(part.base)
 end
 
 local function note_change(base, token)
@@ -99,10 +98,13 @@ local function close(part, token, wanted, touched, changed_by)
         redis.call('HSET', base .. keys.ENDED, 'served', touched)
     end
     if (part.tasks > 0 or part.has_messages) and part.number ~= wanted
-        or spreads_limits(part, wanted) then
+        or strands_limits(part, wanted) then
         return 'HELD'
     end
     local most = math.max(tonumber(part.touched), tonumber(touched))
+    for name in pairs(part.number ~= wanted and limit_copies.movable_names(base) or {}) do
+        redis.call('HSETNX', base .. keys.KNOWN, name, '')
+    end
     note_change(base, token)
     redis.call('SET', base .. keys.PARTS, '0 ' .. token .. ' ' .. num(most) .. ' ' .. part.number)
     return 'OK'
@@ -148,9 +150,11 @@ return function(KEYS, ARGV)
     local base, step, token = KEYS[1], ARGV[3], ARGV[4]
     local now, now_us = protocol.enter(ARGV, base)
     local part, verdict = read_part(base, now), 'OK'
-    if step == 'see' and not part.owner and spreads_limits(part, ARGV[5]) then
-        return redis.error_reply('STATE limits need a group in one part: delete the limits of '
-                                 .. 'this group first')
+    if step == 'see' and not part.owner and strands_limits(part, ARGV[5]) then
+        return redis.error_reply(string.format(
+            'STATE the parts of a group can change only while no single key has settings, and its limits '
+            .. 'have at most %d names: delete the settings of the keys, and set them again afterwards',
+            limit_copies.NAMES_MAX))
     elseif step == 'outdo' then
         settings.outdo_copy(base, ARGV[7] or '')
     elseif step == 'close' then

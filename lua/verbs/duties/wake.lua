@@ -127,5 +127,5 @@ return function(KEYS, ARGV)
             num(redis.call('ZCARD', base .. keys.ENDINGS)),
             activity(base),
             (served_parts > 1 or is_part) and num(served_parts) or nil,
-            is_part and settings.settings_text(base)}
+            is_part and settings.short_text(base)}
 end

@@ -1,6 +1,7 @@
 -- declare_limits: sets the limits that stand in a worker's code or configuration. The hash
 -- :declared_limits has the last declaration of each. The same declaration changes nothing, so what
 -- an operator has set outlasts a restart. Another one replaces all settings but the pause.
+-- In a group with parts, the reaper copies a changed NAME from part 0 to the others.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -18,19 +19,43 @@ local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
+local customers = require 'features.customers'
 local hooks = require 'features.hooks'
+local limit_copies = require 'features.limit_copies'
 local limit_settings = require 'features.limit_settings'
 local limits = require 'features.limits'
+local settings = require 'features.settings'
 
 local CALL_MAX = 20 -- limits in one call
+
+-- Returns true if it has changed something.
+local function declare(w, name, values)
+    local base, text, plain_name = w.base, limits.write_values(values), limits.plain_name(name)
+    local has_original = customers.has_original(base, name)
+    local is_new = has_original ~= nil and not limit_copies.is_known(base, plain_name)
+    if is_new and limit_copies.refusal_of_new(base) then
+        return false -- Its tasks wait as for any limit that is not set, and `why` says so.
+    elseif has_original == false then -- Its tasks need not wait for the first copy from part 0.
+        if is_new and name == plain_name then
+            limit_settings.store(w, name, values)
+        elseif is_new then
+            limits.make_known(w, plain_name)
+        end
+        return is_new
+    elseif text == redis.call('HGET', base .. keys.DECLARED_LIMITS, name) and not is_new then
+        return false
+    end
+    values.paused = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name)).paused
+    writer.put(w, 'HSET', base .. keys.DECLARED_LIMITS, name, text)
+    limit_settings.store(w, name, values)
+    return true
+end
 
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
     if #ARGV % 2 ~= 0 or #ARGV > 2 + 2 * CALL_MAX then
         return redis.error_reply('INVALID pass up to ' .. num(CALL_MAX) .. ' limits and settings')
-    elseif (redis.call('GET', base .. keys.PARTS) or '1') ~= '1' then
-        return {num(now_us)} -- No task of such a group has a limit.
     end
     local w, has_changed = hooks.writer(base, 'declare_limits'), false
     for i = 3, #ARGV, 2 do
@@ -42,19 +67,16 @@ return function(KEYS, ARGV)
         if not (name or ARGV[i] == '*') or not values then
             return refusal or redis.error_reply('INVALID a limit is NAME or NAME/KEY')
         end
-        local text = limits.write_values(values)
         if not name then
             limits.make_known(w, '*')
-        elseif text ~= redis.call('HGET', base .. keys.DECLARED_LIMITS, name) then
-            values.paused = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name)).paused
-            writer.put(w, 'HSET', base .. keys.DECLARED_LIMITS, name, text)
-            limit_settings.store(w, name, values)
-            has_changed = true
+        else
+            has_changed = declare(w, name, values) or has_changed
         end
     end
     writer.flush(w, now)
     if has_changed then
         line_fence.put_up(w)
+        settings.note_settings(base, now)
     end
     return {num(now_us)}
 end

@@ -64,7 +64,9 @@
 -- Reply: <now_us> [<index> <code> <field> <text>]...
 --   index  The position of a task in the call, from 0. The reply names only refused tasks and
 --          duplicates.
---   code   Why the task was refused. KEPT and REPLACED are no refusals: they say that the task's
+--   code   Why the task was refused. ELSEWHERE means that its id does not lie in the part of its
+--          limits: the last word of `text` is an id that does, and a client takes that in place
+--          of an id that it has made. KEPT and REPLACED are no refusals: they say that the task's
 --          unique key or declaration has matched an existing task.
 --   field  The option that is wrong, or `id` for a duplicate. For a declared schedule it may be a
 --          note instead: `restarted` if a failure had ended the schedule, `stopped` if it stays
@@ -86,6 +88,7 @@ local parents = require 'features.parents'
 local watch = require 'features.watch'
 local admission = require 'queueing.admission'
 local duplicates = require 'queueing.duplicates'
+local homes = require 'queueing.homes'
 local store = require 'queueing.store'
 local validate = require 'queueing.validate'
 local lone = require 'fast.lone'
@@ -113,6 +116,10 @@ return function(KEYS, ARGV)
     end
     outbox.take_receipts(q)
     validate.all_tasks(q)
+    homes.check_all(q)
+    if q.reply[3] == 'ELSEWHERE' then
+        return q.reply
+    end
     q.events_kept, q.kept_hours = kept_ids.read_settings(base, now)
 
     -- Compare the tasks with what Redis has. Each phase adds the faults that it finds to

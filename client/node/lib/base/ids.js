@@ -93,6 +93,35 @@ function idJoin(id, key) {
         '01234567pqrstuvw'[bits >> shift & 15]).join('');
 }
 
+/** Returns the key of NAME/KEY up to its first @, or null without a key. It decides the part of a
+ * task: see lua/features/customers.lua.
+ * @param {string | undefined} limit */
+function customerOf(limit) {
+    return /\/([^@]*)/.exec(limit ?? '')?.[1] ?? null;
+}
+
+/** Makes an id that lies in the part of the customer. With a "u", it would not count as an id
+ * that tells its time.
+ * @param {string} customer @returns {string} */
+function idMakeFor(customer) {
+    for (;;) {
+        const made = idJoin(idMake(), customer);
+        if (!made.includes('u'))
+            return made;
+    }
+}
+
+/** Returns the user's own id with an ending that puts it into the part of a key.
+ * @param {string | number | bigint} own @param {string} key */
+function idFor(own, key) {
+    const text = typeof own === 'bigint' || Number.isSafeInteger(own) ? String(own) : own;
+    if (typeof text !== 'string' || !/^[A-Za-z0-9_.:-]{1,123}$/.test(text))
+        throw new TypeError('id must be 1 to 123 of A-Za-z0-9_.:-');
+    if (!isKey(key))
+        throw new TypeError(`key must be 1 to ${KEY_BYTES_MAX} bytes of text`);
+    return idJoin(`${text}-0000`, key.split('@', 1)[0]);
+}
+
 function partOfId(id, parts) {
     return parts > 1 ? partSlot(id) % parts : 0;
 }
@@ -140,7 +169,7 @@ function limitStored(limit) {
 
 /** @param {string} key */
 function uniqueStored(key) {
-    return /^[!-~]{1,128}$/.test(key) ? key : MARK + encoded(key);
+    return /^[!-~]{0,128}$/.test(key) ? key : MARK + encoded(key);
 }
 
 /** @param {string} stored */
@@ -148,5 +177,6 @@ function uniqueShown(stored) {
     return stored.startsWith(MARK) ? unescape(stored.slice(1)) : stored;
 }
 
-module.exports = {GROUP, LIMIT_RULE, RELAY, groupOfPart, idJoin, idMake, idTime, isGroup, isKey,
-                  isLimit, limitStored, partName, partOfId, partSlot, uniqueShown, uniqueStored};
+module.exports = {GROUP, LIMIT_RULE, RELAY, customerOf, groupOfPart, idFor, idJoin, idMake, idMakeFor,
+                  idTime, isGroup, isKey, isLimit, limitStored, partName, partOfId, partSlot,
+                  uniqueShown, uniqueStored};

@@ -8,7 +8,8 @@ const {StintError} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
-const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED, QUEUE_MADE} = require('../base/option_names.js');
+const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED, QUEUE_MADE,
+       QUEUE_TRACED} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
 const {Connection} = require('../connection/driver.js');
 const {fleetPages, Groups} = require('../connection/routing.js');
@@ -23,7 +24,7 @@ const {declaration, declare, synchronize} = require('../control/declaring.js');
 const {eventsRead} = require('../control/events.js');
 const {backlogRead, commandSend, countsRead, settingsChange} = require('../control/fleet.js');
 const {graphRead} = require('../control/graph.js');
-const {breakersRead, limitsList, limitWords} = require('../control/limits.js');
+const {breakersRead, limitSet, limitsList, limitWords} = require('../control/limits.js');
 const {regroup} = require('../control/regroup.js');
 const {schedulesRead} = require('../control/schedules.js');
 const {search} = require('../control/search.js');
@@ -209,6 +210,11 @@ class Client {
 
     [QUEUE_MADE](given, keys) {
         return this.#send(this.#groups.timed(), given, keys, {});
+    }
+
+    /** @param {any[]} given @param {any} keys */
+    [QUEUE_TRACED](given, keys) {
+        return this.#sendTraced(this.#groups.timed(), given, keys, {});
     }
 
     #sendTraced(groups, given, keys, hooks) {
@@ -720,10 +726,7 @@ class Client {
     async #limitSet(action, limit, words, group = 'main', values = {}) {
         if (typeof limit !== 'string')
             throw new TypeError('pass the name of a limit');
-        const groups = this.#groups.timed();
-        await groups.wanted(group);
-        await groups.register(group);
-        await groups.caller.call('set_limit', group, [limit, ...words]);
+        await limitSet(this.#groups.timed(), group, limit, words);
         await record(this.#caller, action, `/limits/${limit}`, {...values, part: group});
     }
 
@@ -748,7 +751,7 @@ class Client {
     // Returns all limits that are set, or options.limit, as `stint limits --json`.
     async limits(options = {}) {
         const [group] = await this.#groups.wanted(options.group ?? 'main');
-        return limitsList(this.#caller, group, options.limit);
+        return limitsList(this.#groups, group, options.limit);
     }
 
     // ---- Circuit breakers ---------------------------------------------------

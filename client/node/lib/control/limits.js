@@ -2,7 +2,9 @@
 // Limits and circuit breakers.
 'use strict';
 const {StintError} = require('../base/errors.js');
+const {customerOf, isLimit, uniqueStored} = require('../base/ids.js');
 const {timeWrite} = require('../base/time.js');
+const {settingsSpread} = require('./fleet.js');
 
 // ---- Limits -----------------------------------------------------------------
 // Limits of a group, as set_limit.lua takes them and limits.lua returns them.
@@ -42,21 +44,61 @@ function limitRow([limit, text, ...counts]) {
             ...('held' in set && {held: set.held / 1000})};
 }
 
-/**
- * @param {import('../connection/scripts.js').Caller} caller
- * @param {string} group
- * @param {string} [limit]
- */
-async function limitsList(caller, group, limit) {
+/** @typedef {import('../connection/routing.js').Groups} Groups */
+
+/** Returns the part that has the original settings of the limit.
+ * @param {Groups} groups @param {string} group @param {string} limit */
+function limitRoute(groups, group, limit) {
+    const customer = isLimit(limit) ? customerOf(limit) : null;
+    return customer === null ? group : groups.route(group, uniqueStored(customer));
+}
+
+/** Sets a limit in all parts that need it. Without words, it deletes all that is set.
+ * @param {Groups} groups @param {string} group @param {string} limit @param {string[]} words */
+async function limitSet(groups, group, limit, words) {
+    const {caller} = groups, [name] = limit.split('/', 1);
+    await groups.wanted(group);
+    await groups.register(group);
+    await caller.call('set_limit', limitRoute(groups, group, limit), [limit, ...words]);
+    if (groups.partsOf(group) === 1)
+        return;
+    if (name !== limit) { // All parts must know the name, so that other keys may start.
+        if ((await caller.call('set_parts', group, ['settings']))[8].includes(` ${name}(`))
+            return;
+        await caller.call('set_limit', group, [name, 'hold', '']);
+    }
+    await settingsSpread(caller, groups, group);
+}
+
+/** @param {import('../connection/scripts.js').Caller} caller @param {string} part
+ * @param {string} [limit] */
+async function partList(caller, part, limit) {
     const rows = new Map(); // pages may overlap
     let cursor = '0';
     do {
-        const reply = await caller.call('limits', group,
+        const reply = await caller.call('limits', part,
             limit === undefined ? [cursor] : [cursor, limit]);
         for (let i = 2; i < reply.length; i += 6)
             rows.set(reply[i], limitRow(reply.slice(i, i + 6)));
         cursor = reply[1];
     } while (cursor !== '0');
+    return rows;
+}
+
+/** A name has the settings of part 0, and the counts of all parts.
+ * @param {Groups} groups @param {string} group @param {string} [limit] */
+async function limitsList(groups, group, limit) {
+    const rows = new Map();
+    for (const part of limit !== undefined && customerOf(limit) !== null
+        ? [limitRoute(groups, group, limit)] : groups.partsNamed(group))
+        for (const [name, row] of await partList(groups.caller, part, limit)) {
+            const first = rows.get(name);
+            if (first === undefined)
+                rows.set(name, row);
+            else
+                for (const count of Object.keys(row).filter((key) => key.startsWith('tasks_')))
+                    first[count] += row[count];
+        }
     return [...rows.keys()].sort().map((name) => rows.get(name));
 }
 
@@ -82,4 +124,4 @@ function breakersRead(replies) {
             functions: [...rows.values()]};
 }
 
-module.exports = {breakersRead, limitWords, limitsList, VALUES};
+module.exports = {breakersRead, limitSet, limitWords, limitsList, VALUES};

@@ -4,7 +4,7 @@
 // same in Python.
 'use strict';
 const {Refused} = require('../base/errors.js');
-const {idJoin, idMake} = require('../base/ids.js');
+const {customerOf, idJoin, idMake, idMakeFor} = require('../base/ids.js');
 const {jsonRead, jsonWrite} = require('../base/json.js');
 const {UNIQUE_ARGS} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
@@ -54,8 +54,11 @@ function taskOf(options, token, keys, callHooks = null) {
 /** Checks a task, and calls the hooks. Returns the task and its token.
  * @param {Record<string | symbol, any>} options */
 function rowMake(options) {
-    const token = idMake();
-    return {task: taskOf(options, token, keysLoad(), hooksQueue), token};
+    const token = idMake(), task = taskOf(options, token, keysLoad(), hooksQueue);
+    const customer = customerOf(task.options.limits?.[0]);
+    if (customer !== null && task.options.id === undefined)
+        task.options.id = task.id = idMakeFor(customer);
+    return {task, token};
 }
 
 /** Returns the JSON of a task. An option that the task has dropped is null, so that a relay of

@@ -7,7 +7,8 @@ const {createHash} = require('node:crypto');
 const {Refused} = require('../base/errors.js');
 const {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, DECLINED, FIELDS,
        STORED} = require('../base/generated.js');
-const {idJoin, idMake, limitStored, uniqueShown, uniqueStored} = require('../base/ids.js');
+const {customerOf, idJoin, idMake, idMakeFor, limitStored, uniqueShown,
+       uniqueStored} = require('../base/ids.js');
 const {jsonRead, jsonSorted, jsonWrite, realWrite} = require('../base/json.js');
 const {MODULE, UNIQUE_ARGS} = require('../base/option_names.js');
 const {cronNextMs, cronParse} = require('./cron.js');
@@ -155,6 +156,7 @@ function formMake(options, read) {
     return {
         names, values: names.map((name) => OWN.includes(name) ? undefined : copy(options[name])),
         f, rules: rulesWrite(f), members: membersWrite(f), isSimple,
+        customer: customerOf(f.limits?.[0]),
         durability: typeof level === 'number' ? {level, replicas: Number(level === 3)}
             : {level: 1, replicas: Number(level.slice('replicas='.length))}};
 }
@@ -225,7 +227,8 @@ function taskMake(options, index = 0, keys = null, callHooks = null) {
         throw new Refused('INVALID', {args: `too big: with vars more than ${
             ARGS_BYTES_MAX} bytes`}, index, id);
     return {
-        id: f.id ?? (key === null ? idMake() : idJoin(idMake(), key)),
+        id: f.id ?? (form.customer !== null ? idMakeFor(form.customer)
+            : key === null ? idMake() : idJoin(idMake(), key)),
         duplicate: null, // {word: KEPT or REPLACED, id}: who has its unique key
         group: f.group_name ?? 'main',
         function: f.function, start: f.start_time ?? '+0',
@@ -248,8 +251,18 @@ function taskInheritUnique(task, rules, parts) {
     const [, named, rest] = /^unique=(\S*)(.*)$/.exec(rules) ?? [];
     const key = named || uniqueKey({...task.options, unique: true}, keysLoad());
     task.rules = `${task.rules.replace(/^watch=\d+$/, '')} unique=${key}${rest}`.trimStart();
-    if (task.options.id === undefined && parts > 1)
+    if (task.options.id === undefined && parts > 1 && !task.options.limits?.length)
         task.id = idJoin(task.id, uniqueShown(key));
+}
+
+/** Takes the id that Redis has named with ELSEWHERE. Returns false if the task's id is the user's
+ * own, and not one that Stint has made.
+ * @param {any} task @param {string} id */
+function taskMove(task, id) {
+    if (task.options.id !== undefined && task.options.caller === undefined)
+        return false;
+    task.id = id;
+    return true;
 }
 
 // Gives the task a traceparent, unless it has one or no room.
@@ -301,5 +314,5 @@ function cronStart(task, nowMs) {
     task.start = String(first);
 }
 
-module.exports = {cronStart, dependOn, rulesWrite, taskInheritUnique, taskMake,
+module.exports = {cronStart, dependOn, rulesWrite, taskInheritUnique, taskMake, taskMove,
                   taskSeal, taskTrace, valueDigest};

@@ -10,7 +10,7 @@ const {CHUNK_BYTES_MAX, CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX,
 const {mayRetry} = require('../connection/scripts.js');
 const {batchesJoin} = require('./batch_join.js');
 const {parentPlace, parentsAreFar} = require('./parents.js');
-const {taskInheritUnique} = require('./record.js');
+const {taskInheritUnique, taskMove} = require('./record.js');
 
 const FLIGHT_MAX = 4; // full chunks in flight
 const WINDOW_MAX = 8192; // tasks in flight to several groups or parts
@@ -116,7 +116,17 @@ function chunkRefusal(chunk, reply) {
     for (let i = 1; i + 3 < reply.length; i += 4)
         if (chunk.tasks[Number(reply[i])] === first)
             errors[reply[i + 2]] = reply[i + 3];
-    return new Refused(reply[2], errors, first.index, first.id);
+    return new Refused(reply[2] === 'ELSEWHERE' ? 'INVALID' : reply[2], errors, first.index, first.id);
+}
+
+/** Gives tasks the ids that lie in the parts of their limits. Returns true if there are any. The
+ * chunk has queued nothing then, and goes out anew.
+ * @param {{tasks: any[]}} chunk @param {string[]} reply */
+function areMoved({tasks}, reply) {
+    let moved = false;
+    for (let k = 1; reply[2] === 'ELSEWHERE' && k + 3 < reply.length; k += 4)
+        moved = taskMove(tasks[Number(reply[k])], reply[k + 3].replace(/.* /, '')) || moved;
+    return moved;
 }
 
 // Sends a window until Redis has all of it. isLast: no window follows.
@@ -151,7 +161,8 @@ async function windowQueue(caller, groups, tasks, {place, isLast}, onDone) {
                 for (let k = 1; k + 3 < answer.length; k += 4)
                     taskInheritUnique(chunk.tasks[Number(answer[k])], answer[k + 3], chunk.parts);
             } else if (Array.isArray(answer)) {
-                fault ??= chunkRefusal(chunk, answer);
+                if (!areMoved(chunk, answer))
+                    fault ??= chunkRefusal(chunk, answer);
             } else if (answer.code === 'PARTS') {
                 why = await reroute(groups, chunk, answer) ?? why;
             } else if (mayRetry(answer)) {

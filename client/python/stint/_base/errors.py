@@ -26,6 +26,8 @@ class Refused(Error, ValueError):
     wrong option. After `queue_tasks`, `index` is the task's place in the list,
     and `done` says how many others are queued."""
 
+    _ids: tuple[str, ...] = ()  # of all tasks in the list, as they were sent
+
     def __init__(self, errors: dict[str, str], code: str = "INVALID",
                  index: int = 0) -> None:
         super().__init__("; ".join("%s: %s" % item for item in errors.items()),

@@ -11,15 +11,19 @@ import os
 import re
 import sys
 import time
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, unquote
 
 from .generated import KEY_BYTES_MAX
+
+if TYPE_CHECKING:
+    from uuid import UUID
 
 LIMIT_RULE = ("NAME or NAME/KEY, with a NAME of A-Za-z0-9_.- and any KEY of up "
               "to %d bytes" % KEY_BYTES_MAX)
 _MARK = "\x7f"  # begins an encoded unique key
 _NAME = re.compile(r"[A-Za-z0-9_.-]{1,128}")
+_SHORT_ID = re.compile(r"[A-Za-z0-9_.:-]{1,123}")
 _PLAIN = re.compile(r"[!-~]{1,128}")
 _TEXT = re.compile("[^\\x00\\ud800-\\udfff]+")
 
@@ -44,7 +48,7 @@ def limit_stored(limit: str) -> str:
 
 
 def unique_stored(key: str) -> str:
-    return key if _PLAIN.fullmatch(key) else _MARK + _encoded(key)
+    return key if _PLAIN.fullmatch(key) or not key else _MARK + _encoded(key)
 
 
 def unique_shown(stored: str) -> str:
@@ -125,6 +129,34 @@ def id_join(id: str, key: str) -> str:
     bits = _LOW[differ & 127] ^ _HIGH[differ >> 7]
     return "".join((id[:-4], _END[bits >> 12], _END[bits >> 8 & 15],
                     _END[bits >> 4 & 15], _END[bits & 15]))
+
+
+def customer_of(limit: str) -> str | None:
+    """Returns the key of NAME/KEY up to its first @, or None without a key. It
+    decides the part of a task: see lua/features/customers.lua."""
+    _, slash, key = limit.partition("/")
+    return key.partition("@")[0] if slash else None
+
+
+def id_make_for(customer: str) -> str:
+    """Makes an id that lies in the part of the customer. With a "u", it would
+    not count as an id that tells its time."""
+    while "u" in (id := id_join(id_make(), customer)):
+        pass
+    return id
+
+
+def id_for(id: str | int | UUID, key: str) -> str:
+    """Returns your own id with five more characters, which put it into the part
+    of `key`. In a group with parts, a task with limits needs such an id, or
+    none. `key` is the key of its limits, such as "acme" for "tenant/acme". The
+    same arguments always give the same id."""
+    id = id_text(id)
+    if not isinstance(id, str) or not _SHORT_ID.fullmatch(id):
+        raise ValueError("id must be 1 to 123 of A-Za-z0-9_.:-")
+    if not is_key(key):
+        raise ValueError("key must be 1 to %d bytes of text" % KEY_BYTES_MAX)
+    return id_join(id + "-0000", key.partition("@")[0])
 
 
 def part_of_id(id: str, n: int) -> int:

@@ -243,7 +243,7 @@ class Client:
         try:
             flight.run(ordered)
         except Refused as why:
-            why.done = len(flight.queued)
+            why.done, why._ids = len(flight.queued), tuple(t.id for t in given)
             raise
         finally:
             self._nudge(flight.queued)

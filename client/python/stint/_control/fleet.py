@@ -134,11 +134,16 @@ def task_counts(link: Link, group: str) -> dict[str, Any]:
 
 
 def setting_change(link: Link, verb: Verb, group: str, *args: str) -> None:
-    """Changes part 0, and copies its settings until they stay the same. So the
-    last change wins in all parts."""
+    """Changes part 0, and then the others."""
     link.groups_wanted(str(group))
     link.call(verb, group, *args)
     link.register(group)
+    settings_spread(link, group)
+
+
+def settings_spread(link: Link, group: str) -> None:
+    """Copies the settings of part 0 until they stay the same. So the last
+    change wins in all parts."""
     copied = None
     for _ in range(SPREAD_TRIES):
         reply = link.call("set_parts", group, "settings", "-")

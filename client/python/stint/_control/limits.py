@@ -8,10 +8,11 @@ from collections.abc import Mapping
 from typing import Any, Literal, Union
 
 from .._base.errors import Error
-from .._base.ids import part_name
+from .._base.ids import customer_of, is_limit, part_name, unique_stored
 from .._base.time import time_write
 from .._connection.routing import Link
 from .._connection.verbs import Verb
+from .fleet import settings_spread
 
 Limits = list[dict[str, Any]]
 
@@ -43,12 +44,27 @@ def limit_words(values: Mapping[str, Any]) -> list[str]:
     return words
 
 
+def _route(link: Link, group: str, limit: str) -> str:
+    """Returns the part that has the original settings of the limit."""
+    customer = customer_of(limit) if is_limit(limit) else None
+    return (group if customer is None
+            else link.route(group, unique_stored(customer)))
+
+
 def limit_set(link: Link, group: str, limit: str, words: list[str]) -> None:
     """Without words it deletes all that is set."""
     with link.deadline.call():
         link.groups_wanted(group)
         link.register(group)
-        link.call("set_limit", group, limit, *words)
+        link.call("set_limit", _route(link, group, limit), limit, *words)
+        if link.parts_of(group) == 1:
+            return
+        name, slash, _ = limit.partition("/")
+        if slash:  # All parts must know the name, so that other keys may start.
+            if " %s(" % name in link.call("set_parts", group, "settings")[8]:
+                return
+            link.call("set_limit", group, name, "hold", "")
+        settings_spread(link, group)
 
 
 def _row(limit: str, text: str, *counts: str) -> dict[str, Any]:
@@ -63,17 +79,29 @@ def _row(limit: str, text: str, *counts: str) -> dict[str, Any]:
             "tasks_waiting": waiting, "tasks_started": started}
 
 
-def limits_list(link: Link, group: str, limit: str | None) -> Limits:
-    link.groups_wanted(group)
+def _part_list(link: Link, part: str, limit: str | None) -> Limits:
     rows, cursor = {}, "0"  # pages may overlap
     while True:
-        reply = link.call("limits", group, cursor,
+        reply = link.call("limits", part, cursor,
                           *([] if limit is None else [limit]))
         for i in range(2, len(reply), 6):
             rows[reply[i]] = _row(*reply[i:i + 6])
         cursor = reply[1]
         if cursor == "0":
-            return [rows[name] for name in sorted(rows)]
+            return list(rows.values())
+
+
+def limits_list(link: Link, group: str, limit: str | None) -> Limits:
+    """A name has the settings of part 0, and the counts of all parts."""
+    link.groups_wanted(group)
+    rows: dict[str, dict[str, Any]] = {}
+    for part in ([_route(link, group, limit)] if limit and "/" in str(limit)
+                 else link.parts([group])):
+        for row in _part_list(link, part, limit):
+            if (first := rows.setdefault(row["limit"], row)) is not row:
+                first.update({count: first[count] + row[count] for count in row
+                              if count.startswith("tasks_")})
+    return [rows[name] for name in sorted(rows)]
 
 
 def call_parts(link: Link, verb: Verb, group: str,

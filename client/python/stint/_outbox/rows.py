@@ -46,6 +46,8 @@ def row_write(options: Mapping[str, Any]) -> tuple[Task, str, str]:
     (given, context), token = hooked(_given(options)), ids.id_make()
     t = Task(given, 0, keys := keys_load(), context, new_id=token)
     row = {**dict.fromkeys(options), **t.form.options}
+    if t.made and t.form.customer is not None:
+        row["id"] = t.id = ids.id_make_for(t.form.customer)
     for name in row.keys() & given.keys() & {"start_time", "stop_time"}:
         ms = row[name]
         row[name] = ms + "ms" if ms[0] in "+-" else time_write(int(ms))

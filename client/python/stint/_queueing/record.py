@@ -127,6 +127,8 @@ class Form:
         self.module: str = options.get(MODULE, "")
         self.members = _members(f, self.module)
         self.has_key = bool(f.get("unique") or f.get("unique_for"))
+        self.customer = (ids.customer_of(f["limits"][0]) if f.get("limits")
+                         else None)
         level, _, replicas = str(f.get("durability", 1)).partition("replicas=")
         #: The attributes with which each Task begins.
         self.fields = {
@@ -213,9 +215,12 @@ class Task:
         self.form, self._trace = form, trace
         self.index = index  # in the list as it was given
         if self.made:
-            self.id = new_id or ids.id_make()
+            self.id = new_id or (ids.id_make() if form.customer is None
+                                 else ids.id_make_for(form.customer))
         if form.has_key:
-            self._key_set(args, vars, keys)
+            key = self._key_set(args, vars, keys)
+            if self.made and (new_id or form.customer is None):
+                self.id = ids.id_join(self.id, key)
         own = ',"args":' + args if args != "[]" else ""
         if vars != "{}":
             own += ',"vars":' + vars
@@ -243,8 +248,8 @@ class Task:
         """Writes what Redis keeps: the function, and the rest as JSON."""
         self.text = f"{self.function} {{{members[1:]}}}".encode()
 
-    def _key_set(self, args: str, vars: str, keys: Keys | None) -> None:
-        """Makes the default unique key, unless the task has its own."""
+    def _key_set(self, args: str, vars: str, keys: Keys | None) -> str:
+        """Returns the task's own unique key, or makes the default one."""
         key = self.form.options.get("unique")
         if not isinstance(key, str):
             key = unique_key(self.function, args, vars, keys)
@@ -253,8 +258,7 @@ class Task:
                 former = unique_key(self.function, args, vars, keys,
                                     as_spelled=True)
                 self.rules += "" if former == key else " former=" + former
-        if self.made:
-            self.id = ids.id_join(self.id, key)
+        return key
 
     def inherit_unique(self, rules: str, parts: int) -> None:
         """Makes the task unique, as its function demands. `rules` is what Redis
@@ -268,8 +272,16 @@ class Task:
                              _json.dumps(own.get("vars", {})), keys_load())
         self.rules = f"{self.rules} unique={key}{blank}{rest}".lstrip()
         self.watch = ""
-        if self.made and parts > 1:
+        if self.made and parts > 1 and self.form.customer is None:
             self.id = ids.id_join(self.id, ids.unique_shown(key))
+
+    def move(self, id: str) -> bool:
+        """Takes the id that Redis has named with ELSEWHERE. Returns False if
+        the task's id is the user's own, and not one that Stint has made."""
+        if not self.made and "caller" not in self.form.options:
+            return False
+        self.id, self.watch = id, ""
+        return True
 
     def size(self) -> int:
         size = len(self.text) + 1024

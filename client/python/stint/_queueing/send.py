@@ -104,7 +104,8 @@ def queued_note(tasks: list[Task], reply: list[Any]) -> None:
     if refused_indexes(reply):
         errors = {reply[i + 2]: reply[i + 3]
                   for i in range(1, len(reply) - 3, 4) if reply[i] == reply[1]}
-        raise Refused(errors, reply[2], tasks[int(reply[1])].index)
+        code = "INVALID" if reply[2] == "ELSEWHERE" else reply[2]
+        raise Refused(errors, code, tasks[int(reply[1])].index)
     for i in range(1, len(reply) - 3, 4):
         t = tasks[int(reply[i])]
         t.duplicate = reply[i + 1], reply[i + 3]
@@ -118,6 +119,14 @@ def _are_made_unique(tasks: list[Task], reply: list[Any], parts: int) -> bool:
     for i in range(1, len(reply) - 3, 4):
         tasks[int(reply[i])].inherit_unique(reply[i + 3], parts)
     return True
+
+
+def _are_moved(tasks: list[Task], reply: list[Any]) -> bool:
+    """Gives tasks the ids that lie in the parts of their limits. If there are
+    any, the call has queued nothing."""
+    return len(reply) >= 5 and reply[2] == "ELSEWHERE" and any([
+        tasks[int(reply[i])].move(reply[i + 3].rpartition(" ")[2])
+        for i in range(1, len(reply) - 3, 4)])
 
 
 def simple_outcome(reply: list[Any]) -> Failed | None:
@@ -135,7 +144,7 @@ def try_alone(link: Link, part: str, parts: int, t: Task) -> Failed | None:
     if len(reply) < 5:
         return None
     # Redis may have refused only the watch.
-    if _are_made_unique([t], reply, parts) or t.watch:
+    if _are_made_unique([t], reply, parts) or _are_moved([t], reply) or t.watch:
         return simple_outcome(reply)
     queued_note([t], reply)
     return None
@@ -185,7 +194,11 @@ class Flight:
     def _send_all(self, tasks: list[Task]) -> None:
         chunks = self._deal(tasks)
         news = tries = 0
-        while chunks:
+        moved: set[Task] = set()  # They go last, to keep their order.
+        while chunks or moved:
+            if not chunks:
+                chunks = self._deal([t for t in tasks if t in moved])
+                moved.clear()
             chunk = chunks[0]
             try:
                 reply = self._send(chunk)
@@ -210,6 +223,9 @@ class Flight:
                 continue
             if _are_made_unique(chunk.tasks, reply, chunk.parts):
                 chunks = self._deal([t for one in chunks for t in one.tasks])
+                continue
+            if _are_moved(chunk.tasks, reply):
+                moved.update(chunks.popleft().tasks)
                 continue
             self._judge(chunk, reply)
             self.link.deadline.restart()

@@ -3,11 +3,13 @@
 'use strict';
 const {Refused, StintError} = require('../../base/errors.js');
 const {ERROR_BYTES_MAX} = require('../../base/generated.js');
-const {groupOf} = require('../../base/option_names.js');
+const {QUEUE_TRACED, groupOf} = require('../../base/option_names.js');
 const {cut} = require('../../base/stored_error.js');
 const {hasEnded, isThere, objectRead, outcomeRead, reasonOf, stateRead} = require('../../control/status.js');
-const {sealReady} = require('../../queueing/encryption.js');
+const {keysLoad, sealReady} = require('../../queueing/encryption.js');
 const {deliver, parentPlace} = require('../../queueing/parents.js');
+const {taskMake} = require('../../queueing/record.js');
+const {hooksQueue} = require('../../runs/hooks.js');
 const {markUnrun} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 
@@ -39,17 +41,21 @@ function byPlace(refs) {
  * @param {import('../../client/client.js').Client} client @param {Groups} groups
  * @param {Record<string, any>[]} tasks of one group @param {boolean} mayExist */
 async function tasksQueue(client, groups, tasks, mayExist) {
-    const group = groupOf(tasks[0]) ?? 'main', ids = tasks.map(({id}) => id);
+    const group = groupOf(tasks[0]) ?? 'main';
     for (let tries = 1; ; tries++) {
+        const ids = tasks.map(({id}) => id);
         let there = new Map();
         if (mayExist || tries > 1) {
             await groups.refresh(group);
             there = await groups.look(group, ids);
         }
+        const missing = tasks.filter(({id}) => !there.has(id));
+        const made = missing.map((task, i) => taskMake(task, i, keysLoad(), hooksQueue));
         try {
-            const queued = await client.queueTasks(tasks.filter(({id}) => !there.has(id)));
+            const queued = await client[QUEUE_TRACED](made, keysLoad());
             return ids.map((id) => `${group}/${there.has(id) ? id : queued.shift()}`);
         } catch (err) { // a run that has lost the task may still queue
+            made.forEach(({id}, i) => { missing[i].id = id; }); // It may have moved to its limits' part.
             if (tries === TRIES_MAX || !(err instanceof Refused) || err.code !== 'EXISTS' ||
                 err.errors.id === undefined)
                 throw err;

@@ -129,22 +129,27 @@ def _as_child_of(workflow: Mapping[str, Any],
 
 def _queue(client: Client, group: str, tasks: list[dict[str, Any]],
            may_exist: bool) -> list[str]:
-    """Queues those that are not there yet. Returns GROUP/ID of all."""
-    link, ids = client._link, {task["id"]: task["id"] for task in tasks}
+    """Queues those that are not there yet. Returns GROUP/ID of all. A task gets
+    another id if Redis says that it belongs to the part of its limits."""
+    link, missing = client._link, tasks
+    owners: dict[str, str] = {}
     for is_last_try in False, False, True:
         if may_exist:
             link.refresh(group)
-            there = link.look(group, [task["id"] for task in tasks])
-            tasks = [task for task in tasks if task["id"] not in there]
+            there = link.look(group, [task["id"] for task in missing])
+            missing = [task for task in missing if task["id"] not in there]
         try:
-            ids.update(zip([task["id"] for task in tasks],
-                           client.queue_tasks(tasks)))
+            owners.update(zip([task["id"] for task in missing],
+                              client.queue_tasks(missing)))
             break
         except Refused as why:  # a run that has lost the task may still queue
+            for task, id in zip(missing, why._ids):
+                task["id"] = id
             if is_last_try or why.code != "EXISTS" or "id" not in why.errors:
                 raise
             may_exist = True
-    return ["%s/%s" % (group, id) for id in ids.values()]
+    return ["%s/%s" % (group, owners.get(task["id"], task["id"]))
+            for task in tasks]
 
 
 def _found(client: Client, group: str,
