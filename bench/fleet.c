@@ -30,6 +30,8 @@ struct fleet {
     long tasks;   /* -n: to queue; to run before it ends, 0: no end */
     long skip;    /* -k: runs before the clock starts */
     long payload; /* -p: bytes of args */
+    long keys;  /* -l: tasks name the limit tenant, with one of so many keys */
+    long chunk; /* -x: tasks in a call, at most */
     const char *groups[GROUPS_MAX + 1]; /* -g, each; NULL-terminated */
     int n_groups;
     const char *start_time, *stop_time; /* -s, -e */
@@ -48,6 +50,7 @@ struct fleet {
 static const char usage[] =
     "usage: stint-bench-fleet queue URL [-n TASKS] [-p BYTES] [-g GROUP]...\n"
     "                         [-s START_TIME] [-e STOP_TIME] [-t TTL] [-d]\n"
+    "                         [-l KEYS] [-x CHUNK]\n"
     "       stint-bench-fleet work URL [-w WORKERS] [-c CONCURRENCY]\n"
     "                         [-a PREFETCH] [-b HEARTBEAT] [-g GROUP]...\n"
     "                         [-m NAME] [-n RUNS] [-k SKIP] [-h]\n"
@@ -96,7 +99,13 @@ static double chunk_queue(const struct fleet *f, stint *s, long from, long n,
     struct stint_errors errors = {0};
     struct stint_err err = {0};
     size_t done = 0;
+    static char limits[48];
     for (long i = 0; i < n; i++) {
+        if (f->keys > 0) { /* Each process takes the keys in another order. */
+            snprintf(limits, sizeof(limits), "[\"tenant/customer-%ld\"]",
+                     (from + i + 31L * getpid()) % f->keys);
+            o->limits = limits;
+        }
         o->group_name = f->groups[(from + i) % f->n_groups];
         tasks[i] = stint_task_new(o, &errors, &err);
         if (tasks[i] == NULL)
@@ -132,6 +141,8 @@ static void queue(struct fleet *f)
     o.result_ttl_s = f->ttl_s;
     if (chunk > CHUNK_TASKS)
         chunk = CHUNK_TASKS;
+    if (f->chunk > 0 && chunk > f->chunk)
+        chunk = f->chunk;
     for (long done = 0; done < f->tasks; done += chunk) {
         long n = f->tasks - done < chunk ? f->tasks - done : chunk;
         took_s += chunk_queue(f, s, done, n, &o);
@@ -281,11 +292,13 @@ static void group_add(struct fleet *f, const char *name)
 static int options(struct fleet *f, int argc, char **argv)
 {
     int c;
-    while ((c = getopt(argc, argv, "n:k:p:g:s:e:dt:w:c:a:b:m:h")) != -1) {
+    while ((c = getopt(argc, argv, "n:k:p:l:x:g:s:e:dt:w:c:a:b:m:h")) != -1) {
         switch (c) {
         case 'n': f->tasks = number(optarg, 0); break;
         case 'k': f->skip = number(optarg, 0); break;
         case 'p': f->payload = number(optarg, 4); break;
+        case 'l': f->keys = number(optarg, 1); break;
+        case 'x': f->chunk = number(optarg, 1); break;
         case 'g': group_add(f, optarg); break;
         case 's': f->start_time = optarg; break;
         case 'e': f->stop_time = optarg; break;

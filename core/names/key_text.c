@@ -63,6 +63,14 @@ const char *key_unique_encode(char to[static KEY_STORED_CAP], const char *key)
     return to;
 }
 
+const char *key_customer_encode(char to[static KEY_STORED_CAP], const char *key)
+{
+    char customer[KEY_BYTES_MAX + 1] = "";
+    size_t n = strcspn(key, "@");
+    memcpy(customer, key, n < KEY_BYTES_MAX ? n : KEY_BYTES_MAX);
+    return key_unique_encode(to, customer);
+}
+
 /* Joins a long value, which continues in fields " more=". */
 static size_t value_join(char to[static KEY_STORED_CAP], const char *at,
                          const char *end)

@@ -30,6 +30,12 @@ int key_limit_is_valid(const char *s, size_t len);
 const char *key_limit_encode(char to[static KEY_STORED_CAP], const char *limit);
 const char *key_unique_encode(char to[static KEY_STORED_CAP], const char *key);
 
+/* Writes the text whose hash decides the part of a limit's key: the key up to its
+ * first '@', in the form of a unique key. lua/features/customers.lua has the
+ * rule. Returns `to`. */
+const char *key_customer_encode(char to[static KEY_STORED_CAP],
+                                const char *key);
+
 /* Reads the unique key whose stored form begins at `at` in a record that ends at
  * `end`. Returns the length of the text. */
 size_t key_unique_decode(char to[static KEY_STORED_CAP], const char *at,

@@ -34,13 +34,6 @@ void part_id_join(char *id, const char *other)
     }
 }
 
-const char *part_customer(char to[static KEY_STORED_CAP], const char *key)
-{
-    char customer[KEY_BYTES_MAX + 1];
-    snprintf(customer, sizeof(customer), "%.*s", (int)strcspn(key, "@"), key);
-    return key_unique_encode(to, customer);
-}
-
 int part_of_id(const char *id, int n)
 {
     return n > 1 ? (int)(part_slot(id) % (unsigned)n) : 0;

@@ -9,8 +9,6 @@
 #include <stddef.h>
 #include <stint/stint.h>
 
-#include "names/key_text.h"
-
 /* Decides about the part of a task: CRC-16 (polynomial 0x1021, from 0) of the
  * id up to its first '@', modulo 16384; Redis's CLUSTER KEYSLOT says the
  * same. */
@@ -19,9 +17,6 @@ unsigned part_slot(const char *id);
  * of `other`, an id or a unique key. All clients do that alike, and any group has
  * both in one part then. id has at least 4. */
 void part_id_join(char *id, const char *other);
-/* Writes what is hashed for the tasks of a key: its customer, which is the key
- * up to its first '@'. lua/features/customers.lua has the rule. Returns `to`. */
-const char *part_customer(char to[static KEY_STORED_CAP], const char *key);
 /* Returns in which of n parts (at least 1) a task is. */
 int part_of_id(const char *id, int n);
 

@@ -207,7 +207,7 @@ static void task_make_id(struct stint_task *t, const struct task_fields *f,
     do { /* With a "u", the id would not count as one that tells its time. */
         task_id_make(t->id);
         if (slash != NULL)
-            part_id_join(t->id, part_customer(customer, slash + 1));
+            part_id_join(t->id, key_customer_encode(customer, slash + 1));
         else if (*unique_key != '\0')
             part_id_join(t->id, unique_key);
     } while (slash != NULL && strchr(t->id, 'u') != NULL);
@@ -414,7 +414,7 @@ int stint_id_for(char out[STINT_ID_LEN + 1], const char *id, const char *key,
     if (!key_is_valid(key, strlen(key)))
         return err_set(err, STINT_INVALID, "key: must be 1 to %d bytes of text",
                        KEY_BYTES_MAX);
-    part_id_join(joined, part_customer(customer, key));
+    part_id_join(joined, key_customer_encode(customer, key));
     memcpy(out, joined, strlen(joined) + 1);
     return 0;
 }

@@ -31,8 +31,9 @@ end
 
 -- Returns a table from each NAME to VALUES;HOLD. It has no "=", which marks the other settings.
 local function read(base)
-    local copies = {}
-    for name, hold in pairs(fields_of(base .. keys.KNOWN) or {}) do
+    local copies, known = {}, fields_of(base .. keys.KNOWN) or {}
+    known['*'] = nil -- The testing mode sets this entry in each part.
+    for name, hold in pairs(known) do
         copies[name] = format('%s;%s', gsub(redis.call('HGET', base .. keys.LIMITS, name) or '', '[ =]',
                                             {[' '] = ',', ['='] = ':'}), hold)
     end

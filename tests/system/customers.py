@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Queues tasks for eight customers in turns, until the file `stop` is there:
 
-    customers.py GROUP...
+    customers.py GROUP
 
-Each customer has one of the groups. Appends "CUSTOMER NUMBER" to the file
-`queued` for each acknowledged task, and goes on from its last number."""
+Appends "CUSTOMER NUMBER" to the file `queued` for each acknowledged task, and
+goes on from its last number."""
 import itertools
 import os
 import sys
@@ -12,7 +12,6 @@ import time
 
 import stint
 
-groups = sys.argv[1:]
 client = stint.Client(timeout=120)
 with open("queued", "r+", buffering=1) as queued:
     for number in itertools.count(len(queued.readlines())):
@@ -21,6 +20,6 @@ with open("queued", "r+", buffering=1) as queued:
         customer = number % 8
         client.queue_task(
             "note", args=[f"{customer} {number}"], limits=[f"api/{customer}"],
-            group_name=groups[customer % len(groups)])
+            group_name=sys.argv[1])
         print(customer, number, file=queued)
         time.sleep(1 / float(os.environ["RATE"]))

@@ -28,7 +28,7 @@ step() {
     exits "block $1 of the page" 0 bash -ec "$(block "$1")"
 }
 
-client_start() { # GROUP...
+client_start() { # GROUP
     rm -f stop
     python3 "$here/customers.py" "$@" 2>>client.log &
     client=$!

@@ -2,18 +2,18 @@
 // The tasks of test_limits_in_parts.sh. With the argument `client`, it is the client.
 // parted_tasks.py does the same in Python.
 import assert from 'node:assert/strict';
-import {currentRun, defaultClient, idFor, limit, task} from 'stint';
+import {defaultClient, idFor, limit, task} from 'stint';
 
 limit('tenant', {running: 1});
 limit('provider/openai', {running: 2});
 const CUSTOMERS = ['acme', 'Müller & Söhne', 'bob@example.com', '@handle', 'c'.repeat(500)];
 const range = (n) => [...Array(n).keys()];
 
-const echo = task('jsEcho', (value) => value);
-task('jsAsk', {limits: ['provider/openai']}, (value) => value);
+const echo = task('jsEcho', (_run, value) => value);
+task('jsAsk', {limits: ['provider/openai']}, (_run, value) => value);
 
-const digest = task('jsDigest', async (customers) => {
-    const run = currentRun(), results = [];
+const digest = task('jsDigest', async (run, customers) => {
+    const results = [];
     for (const [i, one] of customers.entries())
         results.push(await run.map(`each${i}`, echo.options({limits: [`tenant/${one}`]}), [1, 2, 3]));
     return [...results, await run.map('named', 'jsAsk', [4, 5]),
@@ -25,8 +25,8 @@ function refusal(client, options) {
         .then(() => 'queued', (err) => `${err.code} ${Object.values(err.errors)}`);
 }
 
-function resultsOf(client, ids) {
-    return Promise.all(ids.map((id) => client.job(id).result()));
+function resultsOf(ids) {
+    return Promise.all(ids.map((id) => echo.job(id).result()));
 }
 
 async function checkQueueing(client) {
@@ -40,7 +40,7 @@ async function checkQueueing(client) {
     assert.match(await refusal(client, {limits: ['tenant']}), /group of one part/);
     const ids = await client.queueTasks(range(40).map((i) => ({function: 'jsAsk', args: [i]})));
     ids.push(await client.queueTask('jsAsk', {args: [40]}));
-    assert.deepEqual(await resultsOf(client, ids), range(41));
+    assert.deepEqual(await resultsOf(ids), range(41));
 }
 
 async function checkUniqueKeys(client) {
@@ -62,7 +62,7 @@ async function checkSettings(client) {
     }
     const ids = await client.queueTasks(
         range(20).map((i) => ({function: 'jsEcho', args: [i], limits: [`js/${i}`]})));
-    assert.deepEqual(await resultsOf(client, ids), range(20));
+    assert.deepEqual(await resultsOf(ids), range(20));
     await client.pauseLimit('js');
     assert.ok((await client.limits({limit: 'js'}))[0].paused);
 }

@@ -37,6 +37,10 @@ def refusal(**options):
     return "queued"
 
 
+def results_of(ids):
+    return [stint.Job(id).get(timeout=60) for id in ids]
+
+
 def check_queueing():
     for customer in CUSTOMERS:
         limits = ["tenant/" + customer]
@@ -49,9 +53,10 @@ def check_queueing():
     assert refusal(limits=["tenant/acme", "provider/acme@1"]) == "queued"
     assert "of one customer" in refusal(limits=["tenant/a", "provider/b"])
     assert "group of one part" in refusal(limits=["tenant"])
-    ids = client.queue_tasks({"function": "ask", "args": [i]} for i in range(40))
+    ids = client.queue_tasks(
+        {"function": "ask", "args": [i]} for i in range(40))
     ids.append(client.queue_task("ask", args=[40]))
-    assert [client.job(id).get(timeout=60) for id in ids] == list(range(41))
+    assert results_of(ids) == list(range(41))
 
 
 def check_unique_keys():
@@ -75,7 +80,7 @@ def check_settings():
         assert client.limits(limit="py/" + customer) == [rows["py/" + customer]]
     ids = client.queue_tasks({"function": "echo", "args": [i],
                               "limits": ["py/%d" % i]} for i in range(20))
-    assert [client.job(id).get(timeout=60) for id in ids] == list(range(20))
+    assert results_of(ids) == list(range(20))
     client.pause_limit("py")
     assert client.limits(limit="py")[0]["paused"]
 

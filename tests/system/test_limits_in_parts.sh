@@ -21,7 +21,7 @@ are_copied() { # NAME SETTINGS
     [ "$(copies "$1")" = "$2" ]
 }
 refused() { # WHAT TEXT OPTION...
-    exits "$1" 1 stint queue-task note "${@:3}"
+    exits "$1" 2 stint queue-task note "${@:3}"
     contains "$1" "$2" "$errout"
 }
 
@@ -53,21 +53,22 @@ refused "an own id" "which gives order-1-2ru3" --limit api/acme --id order-1
 refused "a unique key of nobody" "write acme@ before it" --limit api/acme --unique k
 exits "the id that it names" 0 stint queue-task note --limit api/acme --limit api/acme@2 \
     --id order-1-2ru3 --args '["acme 0"]'
-exits "a schedule with another id" 1 stint queue-task note --limit api/acme --id order-1 \
-    --declare --cronline '0 0 1 1 *'
+exits "a schedule with another id" 2 stint queue-task note --limit api/acme --id order-1 \
+    --replace --cronline '0 0 1 1 *'
 contains "is refused in the same way" "order-1-2ru3" "$errout"
-daily=(queue-task note --limit api/acme --cronline '0 0 1 1 *' --declare --id)
+daily=(queue-task note --limit api/acme --cronline '0 0 1 1 *' --replace --id)
 id=$(stint "${daily[@]}" daily 2>&1 | grep -o 'daily-[0-9p-w]*$')
 exits "a schedule in its part" 0 stint "${daily[@]}" "$id"
 
-later=(queue-task note --limit api/acme --start-time +1d --unique-args --args)
+broker b
+later=(queue-task note --limit api/acme --start-time +1d --unique --args)
 id=$(stint "${later[@]}" '[1]')
 for n in {2..6}; do
-    exits "an edit of a unique task" 0 stint edit-task "$id" --args "[$n]"
+    exits "an edit of a unique task" 0 curl -fsS -X PATCH "$url/api/v1/tasks/$id" \
+        -H 'Content-Type: application/json' -d "{\"args\": [$n]}"
     equal "moves its key" "$id" "$(stint "${later[@]}" "[$n]" 2>/dev/null)"
 done
 
-broker b
 for customer in {1..10}; do
     stint queue-task note --limit "api/$customer" --args "[\"$customer 1\"]" >>ids ||
         fail "the command line"
@@ -115,7 +116,7 @@ declares() { # FUNCTION
 }
 until_true 60 "the worker declares its functions" declares ask
 equal "and its limits" "running=1" "$(copies tenant)"
-exits "a schedule that inherits a limit" 1 stint queue-task ask --id nightly --declare \
+exits "a schedule that inherits a limit" 2 stint queue-task ask --id nightly --replace \
     --cronline '0 0 1 1 *'
 contains "is refused at once" "which gives nightly-" "$errout"
 exits "a made id follows an inherited limit" 0 stint queue-task ask --args '[1]'

@@ -21,9 +21,9 @@ worker two
 client_start main
 grows runs
 
-step 6
-grows runs
 step 7
+grows runs
+step 8
 is_refusing() {
     redis-cli -p "$port" INFO errorstats | grep -q READONLY
 }
@@ -32,7 +32,7 @@ ln -s new/redis.sock next.sock
 mv -T next.sock name.sock
 grows queued
 grows runs
-step 8
+step 9
 ended "$old" 20
 grows runs
 

@@ -83,5 +83,9 @@ foreach(name test_outgrow test_move_redis)
   system_test(system/${name}_many ${name} ENV RATE=200 TASKS=600)
 endforeach()
 
+# Customers with limits on three shards, through more moves and failovers.
+system_test(system/test_limits_on_shards_many test_limits_on_shards
+  ENV ROUNDS=6 MOVES=4 RATE=150)
+
 # A rolling upgrade on a server without functions.
 system_test(system/test_upgrade_scripts test_upgrade ENV FUNCTIONS=no)

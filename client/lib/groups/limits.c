@@ -36,7 +36,7 @@ static void limit_route(const stint *s, const char *group, const char *limit,
     char customer[KEY_STORED_CAP];
     const char *slash = strchr(limit, '/');
     if (slash != NULL)
-        parts_route(s, group, part_customer(customer, slash + 1), part);
+        parts_route(s, group, key_customer_encode(customer, slash + 1), part);
     else
         part_name(part, group, 0);
 }

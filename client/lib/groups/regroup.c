@@ -282,8 +282,14 @@ static int regroup_once(struct regroup *g, stint *s, const char *group,
     *g =
         (struct regroup){.s = s, .group = group, .want = parts, .reach = parts};
     task_id_make(g->token);
-    if (part_call(g, 0, "see", word, err) ||
-        fleet_tell(g, "", g->number > parts ? g->number : parts, err))
+    if (part_call(g, 0, "see", word, err))
+        return -1;
+    /* A part with settings of a key refuses this before anything changes. */
+    int number = g->number;
+    for (int k = 1; k < number && number != parts; k++)
+        if (part_call(g, k, "see", word, err))
+            return -1;
+    if (fleet_tell(g, "", number > parts ? number : parts, err))
         return -1;
     g->has_begun = 1;
     return regroup_run(g, err);

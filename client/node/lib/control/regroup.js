@@ -97,7 +97,10 @@ class Regroup {
 
     // Returns false if only messages about deleted tasks were in the way.
     async run() {
-        await this.#fleetTell(Math.max((await this.#call(0, 'see')).number, this.#want));
+        const {number} = await this.#call(0, 'see');
+        for (let k = 1; k < number && number !== this.#want; k++)
+            await this.#call(k, 'see'); // A part with settings of a key refuses before anything changes.
+        await this.#fleetTell(Math.max(number, this.#want));
         let n = await this.#close(), tasks = 0;
         const held = n < this.#reach ? this.#last.number : 0;
         this.#want = held || this.#want;
