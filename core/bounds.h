@@ -110,6 +110,7 @@
 /* ---- Manual: groups ------------------------------------------------------- */
 
 #define PARTS_MAX           256           /* parts of a group */
+#define PARTED_LIMITS_MAX 50 /* names of limits in a group with parts */
 #define SEARCH_TEXT_MAX     200           /* bytes of a string to search for:
                                              Redis looks, too */
 #define EVENTS_MAX          10000         /* events that one call shows */

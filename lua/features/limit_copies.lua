@@ -14,7 +14,7 @@ local format, gsub = string.format, string.gsub
 
 local limit_copies = {}
 
--- How many NAMEs a group with parts may know. SETTINGS_CAP in C has room for their text.
+-- How many NAMEs a group with parts may know. It is PARTED_LIMITS_MAX in core/bounds.h.
 limit_copies.NAMES_MAX = 50
 
 -- Returns the fields of a hash, or nil if it has more than NAMES_MAX.

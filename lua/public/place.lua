@@ -9,10 +9,6 @@ local format, match, sub = string.format, string.match, string.sub
 local floor = math.floor
 
 local SLOTS = 16384
--- For each bit of a hash slot, the bits of an id's last four characters that change it alone. See
--- part_id_join in core/redis/part.c.
-local PATTERNS = {0x0158, 0x0aad, 0x27b3, 0x11c4, 0x31fb, 0x22aa, 0x0881, 0x27b7, 0x1104, 0x22c0,
-                  0x0048, 0x088d, 0x23f3, 0x022e}
 
 local place = {}
 
@@ -97,20 +93,6 @@ local function base32(n, length)
     return text
 end
 
--- Changes the last four characters of the id so that it has this hash slot.
-local function with_slot(id, slot)
-    local start, bits = sub(id, 1, -5), 0
-    local differ = bit.bxor(partition.finder(SLOTS)(start .. '0000'), slot)
-    for i, pattern in ipairs(PATTERNS) do
-        bits = floor(differ / 2 ^ (i - 1)) % 2 == 1 and bit.bxor(bits, pattern) or bits
-    end
-    for shift = 12, 0, -4 do
-        local at = floor(bits / 2 ^ shift) % 16 + 1
-        start = start .. sub('01234567pqrstuvw', at, at)
-    end
-    return start
-end
-
 -- Returns a new id, in the form that clients make: a UUID of version 7. A script has no source of
 -- random numbers, so the rest of the id is a digest of the key, the time in us, and `text`.
 function place.new_id(here, text)
@@ -125,9 +107,9 @@ end
 -- of this call.
 function place.fit_id(here, id, unique_key)
     if unique_key then
-        return with_slot(id, partition.finder(SLOTS)(unique_key))
+        return partition.with_slot(id, partition.slot_of(unique_key))
     elseif here.parts > 1 and here.part < here.parts then
-        return with_slot(id, partition.finder(floor(SLOTS / here.parts))(id) * here.parts + here.part)
+        return partition.with_slot(id, partition.finder(floor(SLOTS / here.parts))(id) * here.parts + here.part)
     end
     return id
 end

@@ -7,6 +7,8 @@ local num = require('base.numbers').num
 local memo = require 'base.memo'
 local payloads = require 'base.payloads'
 local batches = require 'features.batches'
+local customers = require 'features.customers'
+local partition = require 'features.partition'
 local canonical = require 'public.canonical'
 local durability = require 'public.durability'
 local encode = require 'public.encode'
@@ -44,6 +46,7 @@ local form_of = memo.of(function(text)
         task.unique = nil
     end
     form.rules, form.arguments, form.members = encode.rules(task), encode.arguments(task), encode.members(task, given)
+    form.limit = match(' ' .. form.rules, ' limit=(%S+)')
     form.level, form.replicas = durability.read(task.durability)
     form.parents = task.depends_on and task.depends_on[1] and task.depends_on
     form.is_tied = form.parents or task.batch or task.after_batch
@@ -97,7 +100,9 @@ local function identify(q, i, form)
         return refuse(q, i, 'INVALID id: a made id has 26 characters; any other goes into the options')
     end
     made = made == '' and not task.id and place.new_id(q.home, format('%d %s', i, form.arguments)) or made
-    return task.id or place.fit_id(q.home, made, key), rules
+    local slot = q.slots[i] or q.home.parts > 1 and form.limit and customers.of(form.limit).slot
+    q.is_made[i] = not task.id
+    return task.id or slot and partition.with_slot(made, slot) or place.fit_id(q.home, made, key), rules
 end
 
 -- Returns the payload of task i, and the number of the key that encrypts it.
@@ -251,7 +256,8 @@ local function send(q, pick, permits)
     return reply
 end
 
--- Queues the tasks that were picked. Returns true if some have to become unique first.
+-- Queues the tasks that were picked. Returns true if some have to become unique first, or inherit limits
+-- of another part.
 local function queue_picked(q, pick)
     local permits = ''
     if pick.batches[1] then
@@ -269,13 +275,16 @@ local function queue_picked(q, pick)
         local i, code = pick[reply[at] + 1], reply[at + 1]
         if code == 'UNIQUE' then
             q.inherited[i] = reply[at + 3]
+        elseif code == 'ELSEWHERE' and q.is_made[i] and not q.slots[i] then
+            q.slots[i] = partition.slot_of(match(reply[at + 3], '%S*$'))
         elseif code == 'KEPT' or code == 'REPLACED' then
             pick.ids[i], duplicates[#duplicates + 1] = reply[at + 3], i
         else
-            return refuse(q, i, format('%s %s: %s', code, reply[at + 2], reply[at + 3]))
+            return refuse(q, i, format('%s %s: %s', code == 'ELSEWHERE' and 'INVALID' or code, reply[at + 2],
+                                       reply[at + 3]))
         end
     end
-    if reply[3] == 'UNIQUE' then
+    if reply[3] == 'UNIQUE' or reply[3] == 'ELSEWHERE' then
         return true
     end
     place.register(q.home, q.home.group)
@@ -295,7 +304,7 @@ end
 --   needs    what the client has to add for that task: digest or settings
 --   next     the key under which the facts can be completed
 function queueing.run(q)
-    q.inherited, q.n_learnt, q.n_delivered = {}, 0, 0
+    q.inherited, q.slots, q.is_made, q.n_learnt, q.n_delivered = {}, {}, {}, 0, 0
     local is_again
     repeat -- Each round gives further tasks their keys.
         local pick = pick_tasks(q)

@@ -21,7 +21,7 @@ const digest = task('jsDigest', async (run, customers) => {
 });
 
 function refusal(client, options) {
-    return client.queueTask('jsEcho', {args: [0], ...options})
+    return client.queueTask('jsEcho', [0], options)
         .then(() => 'queued', (err) => `${err.code} ${Object.values(err.errors)}`);
 }
 
@@ -33,13 +33,13 @@ async function checkQueueing(client) {
     for (const customer of CUSTOMERS) {
         const limits = [`tenant/${customer}`], id = idFor('js-1', customer);
         assert.equal(await (await echo.options({limits}).delay(1)).result(), 1);
-        assert.equal(await client.queueTask('jsEcho', {args: [1], id, limits}), id);
+        assert.equal(await client.queueTask('jsEcho', [1], {id, limits}), id);
         assert.match(await refusal(client, {id: 'js-2', limits}),
                      new RegExp(`^INVALID .* ${idFor('js-2', customer)}$`));
     }
     assert.match(await refusal(client, {limits: ['tenant']}), /group of one part/);
     const ids = await client.queueTasks(range(40).map((i) => ({function: 'jsAsk', args: [i]})));
-    ids.push(await client.queueTask('jsAsk', {args: [40]}));
+    ids.push(await client.queueTask('jsAsk', [40]));
     assert.deepEqual(await resultsOf(ids), range(41));
 }
 

@@ -121,6 +121,19 @@ exits "a schedule that inherits a limit" 2 stint queue-task ask --id nightly --r
 contains "is refused at once" "which gives nightly-" "$errout"
 exits "a made id follows an inherited limit" 0 stint queue-task ask --args '[1]'
 exits "and its task runs" 0 stint wait "$out"
+# add JSON: calls stint_add, and follows the error KEY
+add() {
+    local reply
+    reply=$(test_redis FCALL stint_add 1 '{stint:main~1}' "$1")
+    [[ $reply != KEY* ]] || reply=$(test_redis FCALL stint_add 1 "$(cut -d ' ' -f 2 <<<"$reply")" "$1")
+    echo "$reply"
+}
+for options in '"function": "ask"' '"function": "echo", "limits": ["tenant/Müller"]' \
+    '"function": "echo", "limits": ["tenant/acme"], "unique": true'; do
+    exits "stint_add with $options" 0 stint wait "$(add "{$options, \"args\": [1]}")"
+done
+contains "stint_add refuses an own id" "INVALID id: must lie in the part of its limits" \
+    "$(add '{"function": "echo", "limits": ["tenant/acme"], "id": "order-2"}')"
 exits "Python" 0 python3 parted_tasks.py
 equal "has the same ids" order-1-2ru3 "$out"
 equal "and pauses all parts" paused=1 "$(copies py)"

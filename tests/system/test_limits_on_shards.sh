@@ -62,9 +62,11 @@ cluster_start
 export STINT_URL
 exits "a group with parts" 0 stint group main --parts 12
 mapfile -t slots < <(stint group main --json | grep -oP '"slot": *\K\d+')
+workers=()
 for name in one two; do
     stint worker --python parted_load --name $name --concurrency 4 --heartbeat 10 \
         2>$name.log &
+    workers+=("$!")
     pids+=("$!")
 done
 python3 parted_load.py queue 2>client.log &
@@ -101,4 +103,27 @@ until_true 120 "all $(wc -l <queued) tasks complete" all_have_ended
 exits "the judge" 0 python3 parted_load.py judge
 equal "each task ran once, in order and within its rate" "" "$out"
 fsck_clean
+
+# ---- A worker's connections ------------------------------------------------------
+
+connections() {
+    local port
+    for port in $(primaries); do
+        redis-cli -p "$port" CLIENT LIST
+    done | grep -c ' name=stint '
+}
+has_connections() {
+    [ "$(connections)" = "$1" ]
+}
+kill "${workers[@]}"
+until_true 60 "the workers end" has_connections 0
+exits "a group of 48 parts" 0 stint group wide --parts 48
+echo "{\"tasks\": {\"noop\": {\"module\": \"$NOOP_MODULE\"}}}" >worker.json
+heartbeat=1 worker wide --group wide
+until_true 60 "its worker has 65 connections, and one for each shard" has_connections 68
+exits "a limit" 0 stint limit api --group wide --running 1
+seq 200 | sed 's|.*|{"function": "noop", "group_name": "wide", "limits": ["api/&"]}|' |
+    stint queue-task --file - >ids || fail "queueing"
+timeout 100 stint wait - <ids || fail "the worker does not serve all parts"
+equal "it serves all parts with these" 68 "$(connections)"
 passed

@@ -16,6 +16,8 @@
 #include "err.h"
 #include "redis/part.h"
 
+#define WAITED_PARTS_MAX 32 /* of one group; docs/operations.md states it */
+
 static struct worker_group *group_find(const struct worker *w, const char *name)
 {
     for (int i = 0; i < w->groups.n; i++)
@@ -135,6 +137,19 @@ void group_has_parted(struct worker_group *g)
 
 /* ---- Parts --------------------------------------------------------------- */
 
+/* A blocking call cannot name two parts of a cluster. So that its connections are
+ * bounded, a worker waits only on part 0 and on a stretch of the others. Its name
+ * decides where that begins, so a fleet waits on all parts. */
+static int is_waited(const struct worker_group *g, int part, int n_parts)
+{
+    const struct worker *w = g->worker;
+    int n = 0, others = n_parts - 1;
+    for (const struct worker_group *at = w->groups.at; at < g; at++)
+        n += at->head == g->head && !at->is_unwaited;
+    return n < WAITED_PARTS_MAX &&
+           (part + (int)part_slot(w->name)) % others < WAITED_PARTS_MAX - 1;
+}
+
 /* Adds the parts that we do not have. Returns how many there were. */
 static int parts_add(struct worker *w, const char *group, int n_parts)
 {
@@ -151,7 +166,8 @@ static int parts_add(struct worker *w, const char *group, int n_parts)
             w->stop.n_asked = w->stop.is_overloaded = 1;
             break;
         }
-        (void)group_add(w, group, k);
+        struct worker_group *g = group_add(w, group, k);
+        g->is_unwaited = !is_waited(g, k, n_parts);
     }
     return w->groups.n - before;
 }

@@ -69,19 +69,21 @@ static void stale_drop(struct worker_group *g, const struct redisReply *reply,
     }
 }
 
-/* A full worker does not wait for markers. It learns of due tasks here. */
+/* A full worker does not wait for markers, and no worker waits on all of many
+ * parts. It learns of due tasks here. */
 static void due_hear(struct worker_group *g, const char *words)
 {
     const struct worker_wait *wait = wakeups_find(g, 1);
     g->is_hungry |=
-        wait != NULL && !wait->is_waiting && strstr(words, "due") != NULL;
+        (wait == NULL || !wait->is_waiting) && strstr(words, "due") != NULL;
 }
 
 static void unset_hear(struct worker_group *g, const char *words)
 {
     int has_unset = strstr(words, "unset") != NULL;
     if (has_unset && !g->has_unset_limits)
-        log_warn(g->worker->log, log_event("limit"), log_text("group", g->name),
+        log_warn(g->worker->log, log_event("limit"),
+                 log_text("group", g->shown),
                  log_text("text", "tasks wait for a limit that has no settings "
                                   "in this group: stint doctor names it"));
     g->has_unset_limits = has_unset;

@@ -102,9 +102,15 @@ int wakeups_follow(struct worker *w, struct stint_err *err)
     }
     if (all->n == AT_FLEET && wait_new(w, 0, 1, 0, 0, err) < 0)
         return -1;
-    while (all->n < 2 * w->groups.n + 1)
-        if (wait_new(w, all->n % 2, 0, (all->n - 1) / 2, 1, err) < 0)
+    for (int i = 1; i < w->groups.n; i++) {
+        struct worker_group *g = &w->groups.at[i];
+        if (g->is_unwaited || g->first_wait != 0)
+            continue;
+        g->first_wait = all->n;
+        if (wait_new(w, 1, 0, i, 1, err) < 0 ||
+            wait_new(w, 0, 0, i, 1, err) < 0)
             return -1;
+    }
     return 0;
 }
 
@@ -130,8 +136,9 @@ static void wakeups_split(struct worker *w)
 struct worker_wait *wakeups_find(const struct worker_group *g, int for_work)
 {
     const struct wakeups *all = &g->worker->wakeups;
-    int i = all->is_apart ? (int)(g - g->worker->groups.at) : 0;
-    int at = (i > 0 ? 2 * i + 1 : 0) + (for_work ? AT_WORK : AT_SIGNALS);
+    if (all->is_apart && g->first_wait == 0 && g != g->worker->groups.at)
+        return NULL;
+    int at = g->first_wait + (for_work ? AT_WORK : AT_SIGNALS);
     return at < all->n ? &all->at[at] : NULL;
 }
 

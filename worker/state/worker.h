@@ -207,6 +207,9 @@ struct worker_group {
     char shown[STINT_NAME_LEN + 1];
     struct worker *worker;
     struct worker_group *head; /* part 0 of the group */
+    /* These matter if each group needs connections of its own: calls/wakeups.c. */
+    int is_unwaited; /* It gets none, so only heartbeats tell of its tasks. */
+    int first_wait; /* the index of its two connections; 0 for the first group */
     enum group_stay stay;
     int64_t leave_mono_ms; /* when it began to be GROUP_LEAVING */
 

@@ -5,9 +5,10 @@
 #ifndef STINT_LIB_SETTINGS_H
 #define STINT_LIB_SETTINGS_H
 
+#include "bounds.h"
 #include "handle/client.h"
 
-enum { SETTINGS_CAP = 16384 }; /* with 50 limits */
+enum { SETTINGS_CAP = 200 + 300 * PARTED_LIMITS_MAX };
 
 /* Those of part 0, as lua/features/settings.lua writes them. The handle knows
  * then how many parts there are. */

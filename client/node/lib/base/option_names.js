@@ -12,7 +12,7 @@ const MODULE = Symbol('module');
 const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
 const AWAIT_YOUNG = Symbol('await a young task');
 const QUEUE_MADE = Symbol('queue tasks that are made'); // a method of Client for the outbox
-const QUEUE_TRACED = Symbol('the same, with tracing'); // for the children of workflows
+const SENT_IDS = Symbol('the ids of all tasks, as they were sent'); // of a Refused from queueTasks
 // A method of Client for workflows, and what they need of a function that task() returned.
 const GROUPS = Symbol('the groups of a client');
 const CALLEE = Symbol.for('stint.callee.1'); // Another copy of the package may have defined it.
@@ -96,5 +96,5 @@ function idText(v) {
 }
 
 module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, MODULE, QUEUE_AWAITED, QUEUE_MADE, QUEUES,
-                  QUEUE_TRACED, UNIQUE_ARGS,
+                  SENT_IDS, UNIQUE_ARGS,
                   groupOf, idText, inSnakeCase, namesCheck, snakeName, unknownName};

@@ -9,7 +9,7 @@ const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED, QUEUE_MADE,
-       QUEUE_TRACED} = require('../base/option_names.js');
+       SENT_IDS} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
 const {Connection} = require('../connection/driver.js');
 const {fleetPages, Groups} = require('../connection/routing.js');
@@ -212,11 +212,6 @@ class Client {
         return this.#send(this.#groups.timed(), given, keys, {});
     }
 
-    /** @param {any[]} given @param {any} keys */
-    [QUEUE_TRACED](given, keys) {
-        return this.#sendTraced(this.#groups.timed(), given, keys, {});
-    }
-
     #sendTraced(groups, given, keys, hooks) {
         return traceQueue(given, (traceparent) => {
             if (traceparent !== undefined)
@@ -265,6 +260,10 @@ class Client {
                 queued = n;
                 hooks.on_progress?.(n, all);
             }, place);
+        } catch (err) {
+            if (err.errors !== undefined)
+                Object.defineProperty(err, SENT_IDS, {value: given.map(({id}) => id)});
+            throw err;
         } finally {
             if (queued > 0)
                 await this.#nudge(groups, tasks);

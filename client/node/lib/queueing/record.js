@@ -34,6 +34,7 @@ const SIMPLE = new Set([
  * @property {string} rules
  * @property {string} members of the stored JSON
  * @property {{level: number, replicas: number}} durability
+ * @property {string | null} customer see customerOf
  * @property {boolean} isSimple */
 
 /** The latest form of each function, so that its options are checked once.

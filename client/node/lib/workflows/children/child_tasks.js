@@ -3,13 +3,11 @@
 'use strict';
 const {Refused, StintError} = require('../../base/errors.js');
 const {ERROR_BYTES_MAX} = require('../../base/generated.js');
-const {QUEUE_TRACED, groupOf} = require('../../base/option_names.js');
+const {SENT_IDS, groupOf} = require('../../base/option_names.js');
 const {cut} = require('../../base/stored_error.js');
 const {hasEnded, isThere, objectRead, outcomeRead, reasonOf, stateRead} = require('../../control/status.js');
-const {keysLoad, sealReady} = require('../../queueing/encryption.js');
+const {sealReady} = require('../../queueing/encryption.js');
 const {deliver, parentPlace} = require('../../queueing/parents.js');
-const {taskMake} = require('../../queueing/record.js');
-const {hooksQueue} = require('../../runs/hooks.js');
 const {markUnrun} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 
@@ -50,12 +48,12 @@ async function tasksQueue(client, groups, tasks, mayExist) {
             there = await groups.look(group, ids);
         }
         const missing = tasks.filter(({id}) => !there.has(id));
-        const made = missing.map((task, i) => taskMake(task, i, keysLoad(), hooksQueue));
         try {
-            const queued = await client[QUEUE_TRACED](made, keysLoad());
+            const queued = await client.queueTasks(missing);
             return ids.map((id) => `${group}/${there.has(id) ? id : queued.shift()}`);
         } catch (err) { // a run that has lost the task may still queue
-            made.forEach(({id}, i) => { missing[i].id = id; }); // It may have moved to its limits' part.
+            for (const [i, id] of (err[SENT_IDS] ?? []).entries())
+                missing[i].id = id; // It may have moved to the part of its limits.
             if (tries === TRIES_MAX || !(err instanceof Refused) || err.code !== 'EXISTS' ||
                 err.errors.id === undefined)
                 throw err;
