@@ -5,6 +5,7 @@ The launcher stays, because the program around it may have more to do, as
 Airflow has its log server. It keeps the pidfile and the beat of -B."""
 from __future__ import annotations
 
+import argparse
 import contextlib
 import json
 import logging
@@ -19,6 +20,7 @@ import click
 from stint_program import environment
 
 from celery import beat, concurrency, platforms
+from celery.app.utils import find_app
 from celery.bin.worker import worker as command
 from celery.exceptions import ImproperlyConfigured
 from celery.utils.nodenames import gethostname, node_format, nodesplit
@@ -104,19 +106,34 @@ def _words_of(worker: Any, context: Any, queues: list[str]) -> Iterator[str]:
     yield from ("--group=" + queue for queue in queues)
 
 
+def _named_by_flag(app: Any, context: Any) -> str | None:
+    """Returns the value of -A."""
+    given = context and context.find_root().params.get("app")
+    if given is not app:
+        return given if isinstance(given, str) else None
+    # Celery 5.3 keeps only the application, which other modules may have, too.
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    parser.add_argument("-A", "--app", nargs="?")
+    name: str | None = parser.parse_known_args()[0].app
+    with contextlib.suppress(ImportError, AttributeError):  # a script's own -A
+        if name and find_app(name) is app:
+            return name
+    return None
+
+
 def _command_of(worker: Any, context: Any) -> tuple[list[str], dict[str, str]]:
     """Returns the words and the environment. Raises ImproperlyConfigured, or
     Error if there is no program."""
     app = worker.app
-    given = context and context.find_root().params.get("app")
-    is_named = isinstance(given, str)
+    given = _named_by_flag(app, context)
+    is_named = given is not None
     queues = list(map(_names.option_for, app.amqp.queues.consume_from.values()))
     settings = _settings_of(worker, context, is_named)
     options = {**(context.params if context else {}), **worker.options}
     handed = {**described(app, queues, settings),
               "launch": _launch.launch_of(worker, settings, options, is_named)}
     return ([_program(), "worker", "--celery",
-             given if is_named else _launch.name_of(app),
+             given or _launch.name_of(app),
              *_words_of(worker, context, queues)],
             {**environment(), "STINT_PYTHON": sys.executable,
              "STINT_LAUNCHER_PID": str(os.getpid()),
