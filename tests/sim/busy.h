@@ -21,6 +21,7 @@
 #define BUSY_RATE      2
 #define BUSY_PER_MS    1000
 #define BUSY_WEIGHT    3
+#define BUSY_HOLD_MS   1500
 
 /* BILLING always fails, and MAIL until it is fixed. No worker knows NOBODY. */
 enum busy_function { ALPHA, BETA, BILLING, MAIL, NOBODY, BUSY_FUNCTIONS };
@@ -50,6 +51,7 @@ struct busy_task {
     int64_t due_ms;   /* when it became due, or 0 */
     int64_t place_ms; /* its place in a queue, or 0 while it is in a line */
     int n_runs;
+    int extra_cost, holds; /* what its last run tells its limit */
 
     int64_t ready_ms;              /* since when it may start, or 0 */
     int n_passed[SIM_WORKERS_MAX]; /* starts of others in its turn */
@@ -84,7 +86,10 @@ struct busy {
     int64_t fixed_ms;   /* when MAIL was fixed, or 0 */
     int64_t changed_ms; /* when a task last changed */
     int64_t rated_ms[BUSY_RATE]; /* the last starts of RATED, oldest first */
-    int n_rated[2]; /* turns of RATED and GOLD, since both have a backlog */
+    int n_rated[2];  /* turns of RATED and GOLD, since both have a backlog */
+    int64_t debt_ms; /* until when a debt may delay that rate */
+    int64_t
+        held_ms[BUSY_LIMITS]; /* the end of a hold; INT64_MAX: not set yet */
     struct busy_worker workers[SIM_WORKERS_MAX];
     struct busy_run *runs; /* an owned list */
     struct busy_task tasks[BUSY_TASKS_MAX];

@@ -2,6 +2,7 @@
 /* The workers of a busy fleet, and their executor. Each function has processes
  * of its own, which may be fewer than the slots, or none. The first worker can
  * run every task. */
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,6 +34,20 @@ static void run_end(struct sim *s, struct busy_run *r,
     held_on_done(run, result, &r->life->worker);
 }
 
+/* Single tasks correct their cost at the rate, or hold their customer's limit. */
+static void limit_tell(struct busy_task *t, struct run_result *result)
+{
+    t->holds = result->outcome == RUN_FAILED && busy_is_customer(t->limit);
+    if (t->holds) {
+        result->retry = RETRY_AFTER;
+        result->retry_ms = BUSY_HOLD_MS;
+        result->held_limit = "customer";
+    } else if (busy_is_rated(t->limit) && strcmp(t->cause, "backlog") != 0) {
+        t->extra_cost = t->id[4] % 3 - 1;
+        result->spent = json_pack("{s:i}", "api", 1 + t->extra_cost);
+    }
+}
+
 static void run_on_time(struct sim *s, void *arg)
 {
     struct busy_run *r = arg;
@@ -46,7 +61,10 @@ static void run_on_time(struct sim *s, void *arg)
         result = (struct run_result){
             .outcome = RUN_CONTINUED,
             .again = {.after_ms = 3600000, .for_signal = 1}};
+    if (r->run != NULL && !r->life->dead)
+        limit_tell(r->task, &result);
     run_end(s, r, &result);
+    json_decref(result.spent);
 }
 
 static void run_on_kill(struct sim *s, void *arg)
@@ -80,6 +98,7 @@ static void executor_start(struct executor *base, struct run *run)
         s->busy->workers[life->slot].n_live[t->function]++;
     }
     t->n_runs++;
+    t->extra_cost = t->holds = 0;
     s->n_runs++;
     sim_push(s, s->now_ms + run_length(s, t), run_on_time, r);
 }

@@ -5,6 +5,7 @@
  * is a suspect with the slot of a customer, its place is the time when it got that. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "busy.h"
 #include "err.h"
@@ -103,20 +104,53 @@ static void weight_note(struct sim *s, const struct busy_task *t)
                  n[0], n[1]);
 }
 
-static void rate_note(struct sim *s, const struct busy_task *t)
+static void rate_book(struct sim *s)
 {
     int64_t *starts = s->busy->rated_ms;
-    if (busy_rated_starts(s) == BUSY_RATE)
-        sim_fail(s, "%s starts, but its rate is used up", t->id);
     memmove(starts, starts + 1, (BUSY_RATE - 1) * sizeof(*starts));
     starts[BUSY_RATE - 1] = sim_redis_ms(s);
+}
+
+static void start_note(struct sim *s, const struct busy_task *t)
+{
+    if (s->busy->held_ms[t->limit] > sim_redis_ms(s))
+        sim_fail(s, "%s starts, but its limit is held or not set", t->id);
+    if (!busy_is_rated(t->limit))
+        return;
+    if (busy_rated_starts(s) == BUSY_RATE)
+        sim_fail(s, "%s starts, but its rate is used up", t->id);
+    rate_book(s);
+}
+
+/* The run that has begun at start_ms is reported. */
+static void report_note(struct sim *s, const struct busy_task *t,
+                        int64_t start_ms)
+{
+    struct busy *b = s->busy;
+    if (t->holds)
+        b->held_ms[t->limit] = sim_redis_ms(s) + BUSY_HOLD_MS;
+    if (t->holds && (t->rec.status[0] != 'Q' || t->rec.times_failed > 0))
+        sim_fail(s, "the hold of %s has cost an attempt", t->id);
+    if (t->extra_cost > 0 &&
+        (busy_rated_starts(s) == BUSY_RATE || b->debt_ms > sim_redis_ms(s)))
+        b->debt_ms =
+            MAX(b->debt_ms, sim_redis_ms(s) + BUSY_PER_MS) + BUSY_PER_MS;
+    if (t->extra_cost > 0)
+        rate_book(s);
+    for (int i = 0; t->extra_cost < 0 && i < BUSY_RATE; i++) {
+        if (b->rated_ms[i] == start_ms) {
+            memmove(b->rated_ms + 1, b->rated_ms, (size_t)i * sizeof(start_ms));
+            b->rated_ms[0] = 0;
+            break;
+        }
+    }
 }
 
 /* ---- Following Redis ----------------------------------------------------- */
 
 /* Returns 1 if the record has changed. */
-static int record_follow(struct sim *s, struct busy_task *t, const char *text,
-                         size_t len)
+static int record_follow(struct sim *s, const char *verb, struct busy_task *t,
+                         const char *text, size_t len)
 {
     uint64_t digest = 0;
     for (size_t i = 0; i < len; i++)
@@ -124,6 +158,7 @@ static int record_follow(struct sim *s, struct busy_task *t, const char *text,
     if (digest == t->digest)
         return 0;
     char was = t->rec.status[0];
+    int64_t start_ms = t->rec.start_ms;
     int was_in_line = busy_is_in_line(t) && !t->rec.parked;
     t->digest = digest;
     check(task_state_decode(&t->rec, text, len) == 0);
@@ -134,8 +169,10 @@ static int record_follow(struct sim *s, struct busy_task *t, const char *text,
     due_note(s, t);
     if (t->rec.status[0] != was) /* Each status has its own bound. */
         memset(t->n_passed, 0, sizeof(t->n_passed));
-    if (busy_is_rated(t->limit) && t->rec.status[0] == 'R' && was != 'R')
-        rate_note(s, t);
+    if (t->rec.status[0] == 'R' && was != 'R')
+        start_note(s, t);
+    if (t->rec.status[0] != 'R' && was == 'R' && strcmp(verb, "report") == 0)
+        report_note(s, t, start_ms);
     if (busy_is_rated(t->limit) && was_in_line &&
         (t->has_slots || t->rec.parked))
         weight_note(s, t);
@@ -163,12 +200,15 @@ int busy_follow(struct sim *s, const struct sim_call_view *c,
     int has_changed = strcmp(c->verb, "queue_task") == 0;
     if (has_changed)
         queued_follow(s, c);
+    if (strcmp(c->verb, "set_limit") == 0 &&
+        strcmp(c->argv[0], "customer") == 0)
+        memset(s->busy->held_ms, 0, sizeof(s->busy->held_ms));
     sim_group_call(s, c);
     for (uint32_t at = 0; sim_look_record(look, &at, &id, &text, &len);) {
         struct busy_task *t = busy_find(s, id);
         if (strchr(id, '@') == NULL &&
             (text[0] != 'C' || t->rec.status[0] != 'C'))
-            has_changed |= record_follow(s, t, text, len);
+            has_changed |= record_follow(s, c->verb, t, text, len);
     }
     return has_changed;
 }
@@ -179,6 +219,8 @@ static int is_held(const struct sim *s, const struct busy_task *t)
 {
     const struct busy *b = s->busy;
     return s->paused_ms[t->part] != 0 || t->function == NOBODY ||
+           b->held_ms[t->limit] > sim_redis_ms(s) ||
+           (busy_is_rated(t->limit) && b->debt_ms > sim_redis_ms(s)) ||
            t->function == BILLING ||
            (t->function == MAIL &&
             (b->fixed_ms == 0 || s->now_ms < b->fixed_ms + RAMP_MS));

@@ -10,6 +10,7 @@
 
 #define LENGTH_MS 60000
 #define FIXED_MS  10000 /* when MAIL is fixed */
+#define UNSET_MS  12000 /* when some seeds set the limit of the customers */
 
 /* ---- Queueing ------------------------------------------------------------ */
 
@@ -366,18 +367,29 @@ static void busy_on_look(struct sim *s, void *arg)
     sim_push(s, s->now_ms + BUSY_LOOK_MS, busy_on_look, arg);
 }
 
+static void act_customers(struct sim_client *c)
+{
+    const char *group = sim_groups[c->sim->busy->limited];
+    struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
+    struct stint_err err = {0};
+    o.running = BUSY_RUNNING;
+    must(c, stint_set_limit(&c->s, group, "customer", &o, &err), &err);
+}
+
 static void groups_set_up(struct sim_client *c)
 {
     const struct busy *b = c->sim->busy;
     const char *group = sim_groups[b->limited];
-    struct stint_limit_options api = STINT_LIMIT_OPTIONS_INIT, customer = api;
+    struct stint_limit_options api = STINT_LIMIT_OPTIONS_INIT;
     struct stint_err err = {0};
     api.rate = BUSY_RATE;
     api.per_s = BUSY_PER_MS / 1000.0;
-    customer.running = BUSY_RUNNING;
     must(c, stint_set_parts(&c->s, sim_groups[0], b->parts, &err), &err);
     must(c, stint_set_limit(&c->s, group, "api", &api, &err), &err);
-    must(c, stint_set_limit(&c->s, group, "customer", &customer, &err), &err);
+    if (c->sim->seed % 4 == 0) /* Their tasks come first, and have to wait. */
+        client_start(c->sim, UNSET_MS, act_customers, 0);
+    else
+        act_customers(c);
     must(c, act_limit_send(c, group, "plan/gold", "weight", BUSY_WEIGHT, &err),
          &err);
     if (b->has_breakers) /* Single tasks fail, too, but never so often. */
@@ -413,6 +425,8 @@ void busy_begin(struct sim *s)
     s->heartbeat_ms = sim_between(s, 2, 6) * 250;
     s->latency_ms_max = (int)sim_between(s, 1, 10);
     s->groups = 3;
+    for (int k = BIG; k < BUSY_LIMITS; k++)
+        b->held_ms[k] = INT64_MAX;
     b->functions[ALPHA] = "alpha";
     b->functions[BETA] = sim_chance(s, 500) ? "beta" : "aleph";
     b->functions[BILLING] = sim_chance(s, 500) ? "billing" : "zbilling";
