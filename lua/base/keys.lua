@@ -103,7 +103,7 @@ keys.HOLD_OF = ':hold:'             -- MARK, string: the end of a lease (feature
 -- Limits and circuit breakers
 keys.LIMITS = ':limits'             -- hash: limit -> its values
 keys.LINES = ':lines'               -- zset: the name of each LINE that has a set LINE_OF
-keys.LEFT_AT = ':left_at'           -- hash: line of a function -> "LIMIT TAG"
+keys.LEAVERS = ':leavers'           -- hash: line of a function -> "LIMIT TAG"
 keys.READY = ':ready'               -- zset: the lines and limits that get the next turns
 keys.TIMERS = ':timers'             -- zset: limit or line -> when to look at it
 keys.GATES = ':gates'               -- string: keeps the scripts of 0.3 out (task/line_fence.lua)

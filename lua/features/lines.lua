@@ -20,7 +20,7 @@
 -- The lines of a function do not stand in :ready, but in its *pool*, :turns:~FUNCTION. A pool acts
 -- as a limit that restricts nothing, so a worker that lacks the function skips all those lines at
 -- once. If such a line gets its turn at a limit from such a worker, it returns to the pool as a
--- senior. So it keeps that turn, and each limit keeps room for only one of these lines. :left_at
+-- senior. So it keeps that turn, and each limit keeps room for only one of these lines. :leavers
 -- remembers its tag at that limit, because a newcomer would lose a part of its weight.
 --
 -- :peers:LIMIT is the set of the lines with several keys that share the weight of that key.
@@ -142,7 +142,7 @@ function lines.put_away(w, line, due)
         writer.put(w, 'SREM', w.base .. keys.PEERS_OF .. name, line.name)
     end
     if line.pool then
-        writer.put(w, 'HDEL', w.base .. keys.LEFT_AT, line.name)
+        writer.put(w, 'HDEL', w.base .. keys.LEAVERS, line.name)
     end
     if due then
         lines.set_timer(w, '=' .. line.name, due)
@@ -156,7 +156,7 @@ end
 -- round before the clock, and no later than that of a newcomer.
 local function former_tag(w, head, name)
     local line, waiting = head.line, lines.turns_at(w, name)
-    local text = redis.call('HGET', w.base .. keys.LEFT_AT, line.name)
+    local text = redis.call('HGET', w.base .. keys.LEAVERS, line.name)
     local at, tag = string.match(text or '', '^(%S+) (%S+)$')
     if at ~= name or rounds.count(waiting) == 0 then
         return at == name and tag + 0 or nil
@@ -180,7 +180,7 @@ function lines.wait_at(w, head, name, reason, now)
         lines.set_claims(w, line, rank, now)
         if name == line.pool and not was_senior and head.rank ~= rounds.FRONT then
             local tag = rounds.after(head.rank, lines.stride_of(w, head, head.at))
-            writer.put(w, 'HSET', w.base .. keys.LEFT_AT, line.name, head.at .. ' ' .. num(tag))
+            writer.put(w, 'HSET', w.base .. keys.LEAVERS, line.name, head.at .. ' ' .. num(tag))
         end
     elseif limit.running == 1 and line.keeps_place then
         rounds.set(waiting, line.name, rounds.FRONT)
@@ -190,7 +190,7 @@ function lines.wait_at(w, head, name, reason, now)
                     math.min(n_moves, #line))
         if tag then
             rounds.set(waiting, line.name, tag)
-            writer.put(w, 'HDEL', w.base .. keys.LEFT_AT, line.name)
+            writer.put(w, 'HDEL', w.base .. keys.LEAVERS, line.name)
         end
     end
     if was_senior and may_last then

@@ -23,7 +23,7 @@ known_keys.GROUP = {
     {keys.FUNCTIONS, 'hash'}, {keys.BREAKERS, 'hash'}, {keys.FAILURES, 'zset'},
     {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
-    {keys.READY, 'zset'}, {keys.TIMERS, 'zset'}, {keys.HOLDS, 'zset'}, {keys.LEFT_AT, 'hash'},
+    {keys.READY, 'zset'}, {keys.TIMERS, 'zset'}, {keys.HOLDS, 'zset'}, {keys.LEAVERS, 'hash'},
     {keys.DECLARED_LIMITS, 'hash'},
     {keys.KNOWN, 'hash'}, {keys.UNKNOWN, 'zset'}, {keys.FIRED, 'string'},
     {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
