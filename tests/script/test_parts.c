@@ -112,6 +112,8 @@ TEST(test_close_and_open)
 TEST(test_the_reaper_hears_of_former_parts)
 {
     assert_null(strstr(ASK("wake", "w1"), "0/-/- "));
+    ASK("set_parts", "see", "t0", "2", "2"); /* Its client gets no further. */
+    assert_non_null(strstr(ASK("wake", "w1"), " 0/-/- 2"));
     rules_queue("a", "");
     EXPECT("HELD 1 0 1 1 0 0", "set_parts", "close", "t1", "5", "5");
     assert_non_null(strstr(ASK("wake", "w1"), " 1/-/- 5"));

@@ -10,10 +10,11 @@
 -- FLAGS: allow-oom
 -- Arguments: <step:see|settings|outdo|close|open|take> [<token> [<wanted> [<touched>
 --            [<condition>]]]]
---   ARGV[3] step       `see` and `settings` only read. `see` is refused if the number is to
---                      change while single keys of limits have settings. `take` gives the part
---                      the settings of the group, unless it is open and has newer ones. `outdo`
---                      makes the settings of part 0 newer than those of another part.
+--   ARGV[3] step       `see` and `settings` read, and `see` notes `touched` for the reaper. `see`
+--                      is refused if the number is to change while single keys of limits have
+--                      settings. `take` gives the part the settings of the group, unless it is
+--                      open and has newer ones. `outdo` makes the settings of part 0 newer than
+--                      those of another part.
 --   ARGV[4] token      A word that identifies the caller's change. It is the same in all calls of
 --                      that change.
 --   ARGV[5] wanted     The new number of parts.
@@ -82,6 +83,15 @@ local function note_change(base, token)
     redis.call('SET', base .. keys.CHANGED, token, 'PX', num(HOUR))
 end
 
+-- A client announces the new parts to the workers between `see` and `close`, and may get no further.
+-- The reaper needs the number to find lost workers in those parts. `close` notes it again, because
+-- Redis may have lost its data meanwhile.
+local function note_served(part, touched)
+    if part.index == 0 and (tonumber(touched) or 1) > settings.served_parts(part.base) then
+        redis.call('HSET', part.base .. keys.ENDED, 'served', touched)
+    end
+end
+
 -- Closes the part. Returns OK, HELD if the part still has tasks or messages, or TAKEN if another
 -- caller has changed the part meanwhile.
 local function close(part, token, wanted, touched, changed_by)
@@ -91,12 +101,7 @@ local function close(part, token, wanted, touched, changed_by)
     if part.owner ~= token and changed_by and changed_by ~= part.changed_by then
         return 'TAKEN'
     end
-    -- The client has announced the new parts to the workers before this call, so workers may
-    -- already have leases there. Record how many parts that are, even if this part now refuses to
-    -- close. The reaper needs the number to find lost workers in those parts.
-    if part.index == 0 and tonumber(touched) > settings.served_parts(base) then
-        redis.call('HSET', base .. keys.ENDED, 'served', touched)
-    end
+    note_served(part, touched)
     if (part.tasks > 0 or part.has_messages) and part.number ~= wanted
         or strands_limits(part, wanted) then
         return 'HELD'
@@ -155,6 +160,8 @@ return function(KEYS, ARGV)
             'STATE the parts of a group can change only while no single key has settings, and its limits '
             .. 'have at most %d names: delete the settings of the keys, and set them again afterwards',
             limit_copies.NAMES_MAX))
+    elseif step == 'see' then
+        note_served(part, ARGV[6])
     elseif step == 'outdo' then
         settings.outdo_copy(base, ARGV[7] or '')
     elseif step == 'close' then
