@@ -201,6 +201,12 @@ define('zset', {
     ZREMRANGEBYSCORE = function(key, args) return remove(key, range(key, args, true)) end,
     ZRANK = function(key, args) return key.values[args[1]] and index_of(key, args[1]) - 1 end,
     ZSCORE = function(key, args) return key.values[args[1]] and digits(key.values[args[1]]) end,
+    ZMSCORE = function(key, args)
+        for i, member in ipairs(args) do
+            args[i] = key.values[member] and digits(key.values[member]) or false
+        end
+        return args
+    end,
     ZRANGE = function(key, args)
         return range(key, args, option(args, 'BYSCORE', 3), option(args, 'REV', 3))
     end,
