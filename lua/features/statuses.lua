@@ -17,7 +17,7 @@ local TASKS = 400 -- how many records a call reads
 
 local function count_unfinished(call)
     local base, counts = call.base, call.counts
-    local c = census.count_tasks(base, call.now)
+    local c = call.census or census.count_tasks(base, call.now)
     counts.QUEUED, counts.ASSIGNED = c.queued + c.parked, c.assigned
     counts.RUNNING = c.running + redis.call('ZCARD', base .. keys.CASTING)
     for _, name in ipairs({keys.HELD, keys.WAITING, keys.BROADCAST}) do
@@ -41,7 +41,8 @@ local function guess(call, n)
 end
 
 -- Adds to call.counts, call.read and call.guessed. Reads at most `depth` records in all calls
--- together. Returns the next cursor, or nil if `cursor` is none.
+-- together. Returns the next cursor, or nil if `cursor` is none. A caller that has the counts of
+-- census.count_tasks passes them as call.census.
 function statuses.count(call, cursor, depth)
     local key, counts = call.base .. keys.FINISHED, call.counts
     local read, score, id = string.match(cursor, '^(%d+) ([%d.e+-]+) (%S+)$')

@@ -153,7 +153,6 @@ serve away --python x --concurrency 2 --heartbeat 0.3
 queue last alone '["wait", "go4"]' --timeout 900 --max-crashes 1
 queue repeated alone '["wait", "go4"]' --timeout 900 --max-crashes -1
 until_true 20 "two runs begin" noted "run (last|repeated)" 2
-first=$(last_note "run repeated")
 away=$worker_pid
 kill -STOP "$away"
 echo '{"tasks": {"idle": {"exec": ["true"]}}}' >worker.json
@@ -162,7 +161,8 @@ ends FAILED last
 until_true 20 "the other is queued again" has_status QUEUED repeated
 leave
 kill -CONT "$away"
-until_true 20 "its run is ended" gone "$first"
+until_true 20 "its run is cancelled" logged away "event=stale id=repeated"
+until_true 20 "and has ended, so that the next begins" noted "run repeated" 2
 gone "$(last_note "run last")" && fail "the last run was killed"
 touch go4
 until_true 20 "the last run finishes" logged away 'id=last function=alone text="its run has ended'

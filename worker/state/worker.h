@@ -128,7 +128,7 @@ struct held {
     int is_released; /* It is released instead of reported when its run ends. */
     int is_killed;   /* Its executor was told to end it at once. */
     int follows_lost_run; /* It waits as held_follows_lost_run says. */
-    int has_begun;   /* It has been RUNNING. */
+    int has_begun;        /* It has been RUNNING. */
     /* While its report waits for a function that overstays, this is the task in
      * HELD_OVERSTAYED that has the function. Otherwise it is NULL. */
     struct held *awaited;

@@ -24,9 +24,11 @@ local COUNTS = {'queued', 'due', 'unknown', 'disabled', 'waiting', 'broadcasts',
 local STATUSES = {'QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
                   'EXPIRED'}
 
--- Returns the JSON that counts the tasks that Redis has now, as `stint stats --kept` does.
-local function kept_json(here, cursor)
-    local call = {base = here.base, now = here.now, counts = {}, read = 0, guessed = 0}
+-- Returns the JSON that counts the tasks that Redis has now, as `stint stats --kept` does, and
+-- behind it the member `cursor`. Returns nil if `cursor` is none.
+local function kept_json(here, census, cursor)
+    local call = {base = here.base, now = here.now, census = census, counts = {}, read = 0,
+                  guessed = 0}
     local before, rest = string.match(cursor or '', '^([%d,]+) (.+)$')
     local next_cursor = (not cursor or rest) and statuses.count(call, rest or '', math.huge)
     if not next_cursor then
@@ -46,13 +48,13 @@ end
 
 return function(KEYS, ARGV)
     local here = place.enter(KEYS)
-    local kept = #ARGV <= 1 and kept_json(here, ARGV[1])
-    if not kept then
-        return redis.error_reply('INVALID stint_counts takes only the cursor of its last answer')
-    end
     local reply, counts = place.call(here, stats, 'breakers'), {}
     for i, name in ipairs(options.STATS_REPLY) do
         counts[name] = tonumber(reply[i + 1]) or 0
+    end
+    local kept = #ARGV <= 1 and kept_json(here, counts, ARGV[1])
+    if not kept then
+        return redis.error_reply('INVALID stint_counts takes only the cursor of its last answer')
     end
     counts.unknown = counts.parked
     local text = '{"group":"' .. here.group .. '"'
