@@ -14,7 +14,7 @@
 struct gate {
     const struct auth *auth;         /* borrowed */
     int no_login;                    /* Everybody may do everything. */
-    const char *cookie;              /* its name, constant */
+    const char *cookie;              /* its name, borrowed */
     char hosts[GATE_HOSTS_MAX][256]; /* names without ports, lower case */
     size_t n_hosts;
     int any_address; /* it listens on all: an address in

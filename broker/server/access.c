@@ -92,6 +92,17 @@ int access_listens(struct access *a, const char *host, int is_loopback,
     return 0;
 }
 
+/* A browser sends a host's cookies to all its ports. Brokers with their own
+ * token often run side by side, and must not replace each other's cookie. */
+void access_has_port(struct access *a, int port)
+{
+    if (a->config->login != LOGIN_OWN_TOKEN || *a->own_cookie != '\0')
+        return;
+    snprintf(a->own_cookie, sizeof(a->own_cookie), "%s_%d", a->gate.cookie,
+             port);
+    a->gate.cookie = a->own_cookie;
+}
+
 int access_reload(struct access *a, struct stint_err *err)
 {
     const struct broker_config *s = a->config;

@@ -17,6 +17,7 @@ struct access {
     const struct broker_config *config; /* borrowed */
     struct auth auth;
     char own_token_path[HOME_PATH_CAP]; /* with LOGIN_OWN_TOKEN */
+    char own_cookie[48];                /* the same */
     struct gate gate;
     struct rate *rates;    /* owned, ACCESS_RATES of them */
     struct verify *verify; /* NULL: there are no users */
@@ -34,6 +35,8 @@ int access_open(struct access *a, const struct broker_config *s,
  * Errors: INVALID, the address is not loopback and nobody has to log in. */
 int access_listens(struct access *a, const char *host, int is_loopback,
                    int is_any, struct stint_err *err);
+/* Tells that the broker listens on this port. */
+void access_has_port(struct access *a, int port);
 /* Reads users, tokens and certificate again. On an error the old ones stay. */
 int access_reload(struct access *a, struct stint_err *err);
 void access_close(struct access *a);

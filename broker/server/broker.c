@@ -113,9 +113,11 @@ static void listen_tell(struct server *s, struct evconnlistener *l)
     inet_ntop(at.ss_family,
               is_6 ? (const void *)&v6->sin6_addr : (const void *)&v4->sin_addr,
               host, sizeof(host));
+    int port = ntohs(is_6 ? v6->sin6_port : v4->sin_port);
+    access_has_port(&s->access, port);
     snprintf(url, sizeof(url), "%s://%s%s%s:%d%s",
              s->access.tls != NULL ? "https" : "http", is_6 ? "[" : "", host,
-             is_6 ? "]" : "", ntohs(is_6 ? v6->sin6_port : v4->sin_port),
+             is_6 ? "]" : "", port,
              s->config.base_path);
     server_say(s, STINT_LOG_INFO, "listen", log_text("url", url));
     /* A browser does not send the fragment, so no log of a proxy gets it. */

@@ -87,8 +87,9 @@ class Trial(unittest.TestCase):
                            "--log-level", "warn"])
 
     def broker_start(self):
-        self._broker = self.start([STINT, "broker", "--no-login", "--listen", "127.0.0.1:0"]
-                                  ).stdout.readline().strip().rstrip("/")
+        self._broker = self.start(
+            [STINT, "broker", "--no-login", "--listen", "127.0.0.1:0"]
+        ).stdout.readline().strip().rstrip("/")
 
     def broker_is_ready(self):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

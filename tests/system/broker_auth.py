@@ -90,17 +90,24 @@ def own_token(url: str, pid: str, path: str) -> None:
     token = Path(path).read_text()
     bearer = {"Authorization": f"Bearer {token}"}
     for method, route, _ in [*ROUTES, ("GET", "/metrics", "read")]:
-        equal(f"{method} {route} by nobody", 401, ask(url, method, route, JSON).status)
+        equal(f"{method} {route} by nobody", 401,
+              ask(url, method, route, JSON).status)
     for route in ("/healthz", "/readyz"):
         equal(f"{route} is open", 200, ask(url, "GET", route).status)
-    equal("the token is an admin's", "admin", ask(url, "GET", "/api/v1", bearer).json()["role"])
-    for wrong in ({}, {"token": ""}, {"token": token[:-1]}, {"user": "owner", "password": ""}):
+    equal("the token is an admin's", "admin",
+          ask(url, "GET", "/api/v1", bearer).json()["role"])
+    for wrong in ({}, {"token": ""}, {"token": token[:-1]},
+                  {"user": "owner", "password": ""}):
         equal(f"no login with {list(wrong)}", 401,
-              ask(url, "POST", "/login", JSON, json.dumps(wrong).encode()).status)
-    made = ask(url, "POST", "/login", JSON, json.dumps({"token": token}).encode())
+              ask(url, "POST", "/login", JSON,
+                  json.dumps(wrong).encode()).status)
+    made = ask(url, "POST", "/login", JSON,
+               json.dumps({"token": token}).encode())
     cookie = {"Cookie": cookie_of(made)}
     equal("the token begins a session", 200, status(cookie))
-    check("whose cookie does not contain it", token not in cookie["Cookie"])
+    check("whose cookie is not that of another port", cookie["Cookie"]
+          .startswith(f"stint_session_{url.rpartition(':')[2]}="))
+    check("and does not contain the token", token not in cookie["Cookie"])
     os.unlink(path)
     os.kill(int(pid), signal.SIGHUP)
     end = time.monotonic() + 60
@@ -108,14 +115,16 @@ def own_token(url: str, pid: str, path: str) -> None:
         time.sleep(0.05)
     equal("a new token ends the old one and its session", (401, 401),
           (status(bearer), status(cookie)))
-    equal("and holds", 200, status({"Authorization": f"Bearer {Path(path).read_text()}"}))
+    equal("and holds", 200,
+          status({"Authorization": f"Bearer {Path(path).read_text()}"}))
 
 
 def terminal(program: str, path: str) -> None:
     token = Path(path).read_text()
     ours, its = pty.openpty()
-    with subprocess.Popen([program, "broker", "--listen", "127.0.0.1:0"], stdout=its,
-                          stderr=subprocess.DEVNULL) as broker, open(ours) as screen:
+    with open(ours) as screen, subprocess.Popen(
+            [program, "broker", "--listen", "127.0.0.1:0"], stdout=its,
+            stderr=subprocess.DEVNULL) as broker:
         os.close(its)
         line = screen.readline()
         broker.kill()

@@ -25,7 +25,9 @@ operator() {
     REDISCLI_AUTH=$(password operator) redis-cli -s "$socket" --user operator "$@"
 }
 prints() { [[ $("${@:2}" 2>&1) == *$1* ]]; } # PATTERN COMMAND...
-get() { curl -s -m 120 "$broker_url$1"; }
+get() {
+    curl -s -m 120 -H "Authorization: Bearer $(<"$sys/var/lib/stint/broker-token")" "$broker_url$1"
+}
 queue() { id=$(as client stint queue-task "$@") || fail "queue-task $*"; }
 becomes() { until_true 30 "$id is $1" has_status "$1" "$id"; }
 STINT_URL=$(url_of admin)
