@@ -163,7 +163,7 @@
 /* The elements of a reply, counted over all its levels. */
 #define REPLY_ELEMENTS_MAX  1000000
 /* The calls that one stint_async has under way at once. */
-#define ASYNC_CALLS_MAX     1000
+#define ASYNC_CALLS_MAX     2000
 /* The stack of each such call. Pages that are not touched take no memory. */
 #define FIBER_STACK_BYTES   (512 * 1024)
 #define FIBERS_KEPT_MAX     64            /* stacks kept for later calls */

@@ -25,7 +25,6 @@ static const struct {
     {405, "Method Not Allowed", "method-not-allowed"},
     {408, "Request Timeout", "timeout"},
     {409, "Conflict", "state"},
-    {411, "Length Required", "invalid"},
     {413, "Content Too Large", "too-large"},
     {414, "URI Too Long", "invalid"},
     {415, "Unsupported Media Type", "unsupported-media-type"},

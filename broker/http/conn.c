@@ -5,6 +5,7 @@
 
 #include <event2/buffer.h>
 #include <event2/event.h>
+#include <event2/http_struct.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -80,6 +81,15 @@ static size_t head_end(const struct conn *c, size_t old_len)
     return 0;
 }
 
+static int conn_too_long(const struct conn *c, const char **detail)
+{
+    *detail =
+        c->body_max == HTTP_LINES_MAX
+            ? "the body is longer than " HTTP_TEXT(HTTP_LINES_MAX) " bytes"
+            : "the body is longer than " HTTP_TEXT(HTTP_BODY_MAX) " bytes";
+    return 413;
+}
+
 /* Checks the head once it is complete or has reached its limit. Returns 0, or
  * the status with which to refuse it. */
 static int conn_on_head(struct conn *c, size_t old_len, const char **detail)
@@ -93,15 +103,33 @@ static int conn_on_head(struct conn *c, size_t old_len, const char **detail)
     int status = head_check(&c->parsed, c->head, end, detail);
     if (status != 0)
         return status;
-    size_t most = c->all->body_max(&c->parsed, c->all->arg);
-    *detail =
-        most == HTTP_LINES_MAX
-            ? "the body is longer than " HTTP_TEXT(HTTP_LINES_MAX) " bytes"
-            : "the body is longer than " HTTP_TEXT(HTTP_BODY_MAX) " bytes";
-    if ((uint64_t)c->parsed.body_len > most)
-        return 413;
+    c->body_max = c->all->body_max(&c->parsed, c->all->arg);
+    if ((uint64_t)c->parsed.body_len > c->body_max)
+        return conn_too_long(c, detail);
+    c->head_len = end;
+    c->chunks = (struct chunks){0};
     conn_move(c, CONN_BODY);
     return 0;
+}
+
+/* Checks the last n bytes of the input, which belong to a chunked body. */
+static int conn_on_chunks(struct conn *c, struct evbuffer *input, size_t n,
+                          const char **detail)
+{
+    struct evbuffer_ptr at;
+    struct evbuffer_iovec piece;
+    int status = 0;
+    for (size_t end = evbuffer_get_length(input); n > 0 && status == 0;
+         n -= piece.iov_len) {
+        if (evbuffer_ptr_set(input, &at, end - n, EVBUFFER_PTR_SET) < 0 ||
+            evbuffer_peek(input, (ev_ssize_t)n, &at, &piece, 1) < 1)
+            return 503;
+        status = chunks_check(&c->chunks, piece.iov_base, piece.iov_len,
+                              (int64_t)c->body_max);
+    }
+    c->parsed.body_len = c->chunks.body_len;
+    *detail = "a chunk is malformed, or has an extension or a trailer";
+    return status == 413 ? conn_too_long(c, detail) : status;
 }
 
 /* Handles the last n bytes of the input, which are new. */
@@ -119,7 +147,7 @@ static int conn_feed(struct conn *c, struct evbuffer *input, size_t n,
     if (c->all->held > HTTP_HELD_MAX)
         return 503;
     if (c->state != CONN_HEAD)
-        return 0;
+        return c->parsed.is_chunked ? conn_on_chunks(c, input, n, detail) : 0;
     size_t room = HTTP_HEAD_MAX - c->head_len, old_len = c->head_len;
     size_t take = n < room ? n : room;
     if (evbuffer_ptr_set(input, &at, evbuffer_get_length(input) - n,
@@ -127,7 +155,10 @@ static int conn_feed(struct conn *c, struct evbuffer *input, size_t n,
         return 503;
     ev_ssize_t got = evbuffer_copyout_from(input, &at, c->head + old_len, take);
     c->head_len += got > 0 ? (size_t)got : 0;
-    return conn_on_head(c, old_len, detail);
+    int status = conn_on_head(c, old_len, detail);
+    return status == 0 && c->state == CONN_BODY && c->parsed.is_chunked
+               ? conn_on_chunks(c, input, n - (c->head_len - old_len), detail)
+               : status;
 }
 
 static void conn_on_input(struct evbuffer *input,
@@ -187,14 +218,24 @@ int conn_begin(struct conn *c, struct evhttp_request *req, const char **detail)
 {
     evhttp_connection_set_closecb(evhttp_request_get_connection(req),
                                   conn_on_close, c);
+    /* After an absolute target, evhttp would close the connection silently. */
+    req->flags &= ~EVHTTP_PROXY_REQUEST;
     int status = c->bad_status;
     *detail = c->bad_detail;
-    if (status == 0 && c->state != CONN_BODY) {
+    if (status == 0 &&
+        (c->state != CONN_BODY ||
+         (c->parsed.is_chunked && c->chunks.state != CHUNKS_NOTHING))) {
         *detail = "the request is broken";
-        status = 400; /* evhttp has ended the head where we found no end. */
+        status = 400; /* evhttp has ended it where we found no end. */
     }
     conn_move(c, CONN_CALL);
     return status;
+}
+
+const char *conn_target(const struct evhttp_request *req)
+{
+    const char *uri = evhttp_request_get_uri(req);
+    return uri != NULL ? uri + head_origin_len(uri, strlen(uri)) : "";
 }
 
 void conn_watch(struct conn *c)

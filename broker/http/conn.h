@@ -3,8 +3,8 @@
  * their time.
  *
  * Each connection holds a second reference to evhttp's bufferevent and sees
- * every byte before evhttp does. A head that head.h refuses, or a body that is
- * too long, is answered here and never reaches evhttp. */
+ * every byte before evhttp does. What head.h or chunks.h refuses, or a body
+ * that is too long, is answered here and never reaches evhttp. */
 #ifndef STINT_BROKER_CONN_H
 #define STINT_BROKER_CONN_H
 
@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "chunks.h"
 #include "head.h"
 #include "http_limits.h"
 
@@ -47,6 +48,8 @@ struct conn {
                                      before: to be refused with, or 0 */
     const char *bad_detail;
     struct head parsed; /* from BODY on */
+    size_t body_max;    /* the same */
+    struct chunks chunks;
     size_t head_len;
     char head[HTTP_HEAD_MAX + 1];
 };
@@ -79,6 +82,8 @@ struct conn *conn_of(struct conns *all, struct evhttp_request *req);
 /* Call it when evhttp has the whole request. Returns 0, or the status to refuse
  * it with and the reason in *detail. */
 int conn_begin(struct conn *c, struct evhttp_request *req, const char **detail);
+/* Returns the path and the query of a request. */
+const char *conn_target(const struct evhttp_request *req);
 /* Watches for the client to leave while it is answered. */
 void conn_watch(struct conn *c);
 /* Server-sent events are written to it. */

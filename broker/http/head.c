@@ -7,9 +7,11 @@
 #include "http_limits.h"
 
 /* What of a head's headers is there to be counted. */
-enum { HEAD_LENGTH, HEAD_HOST, HEAD_EXPECT, HEAD_N };
+enum { HEAD_LENGTH, HEAD_HOST, HEAD_EXPECT, HEAD_CODING, HEAD_N };
 struct head_seen {
     int is_1_1;
+    const char *host; /* of an absolute target, or NULL */
+    size_t host_len;
     int n[HEAD_N];
 };
 
@@ -34,6 +36,15 @@ static int method_is_known(const char *m)
         if (strcmp(m, known[i]) == 0)
             return 1;
     return 0;
+}
+
+size_t head_origin_len(const char *target, size_t len)
+{
+    size_t at = len > 7 && strncasecmp(target, "http://", 7) == 0    ? 7
+                : len > 8 && strncasecmp(target, "https://", 8) == 0 ? 8
+                                                                     : 0;
+    const char *path = at > 0 ? memchr(target + at, '/', len - at) : NULL;
+    return path != NULL ? (size_t)(path - target) : 0;
 }
 
 /* "GET /path HTTP/1.1" */
@@ -69,6 +80,13 @@ static int head_line(struct head *h, struct head_seen *seen, const char *line,
         return head_refuse(
             detail, 414,
             "the path is longer than " HTTP_TEXT(HTTP_TARGET_MAX) " bytes");
+    size_t origin_len = head_origin_len(h->target, h->target_len);
+    if (origin_len > 0) {
+        seen->host = (const char *)memchr(h->target, '/', origin_len) + 2;
+        h->target += origin_len;
+        h->target_len -= origin_len;
+        seen->host_len = (size_t)(h->target - seen->host);
+    }
     if (h->target[0] != '/')
         return head_refuse(detail, 400, "the path must begin with /");
     return 0;
@@ -97,10 +115,22 @@ static int head_field(struct head *h, struct head_seen *seen, const char *name,
                       size_t name_len, const char *value, size_t len,
                       const char **detail)
 {
-    if (name_is(name, name_len, "Transfer-Encoding"))
-        return head_refuse(detail, 411, "a body needs a Content-Length");
-    if (name_is(name, name_len, "Host"))
+    if (name_is(name, name_len, "Transfer-Encoding")) {
+        seen->n[HEAD_CODING]++;
+        h->is_chunked = 1;
+        /* Behind a tab, evhttp would not find the word. */
+        if (!name_is(value, len, "chunked") ||
+            memchr(name, '\t', (size_t)(value - name)) != NULL)
+            return head_refuse(detail, 501,
+                               "the Transfer-Encoding must be chunked");
+    }
+    if (name_is(name, name_len, "Host")) {
         seen->n[HEAD_HOST]++;
+        if (seen->host != NULL &&
+            (len != seen->host_len || strncasecmp(value, seen->host, len) != 0))
+            return head_refuse(detail, 400,
+                               "the target names another host than Host");
+    }
     if (name_is(name, name_len, "Expect")) {
         seen->n[HEAD_EXPECT]++;
         if (!name_is(value, len, "100-continue"))
@@ -151,7 +181,10 @@ static int head_end(const struct head *h, const struct head_seen *seen,
                    strcmp(h->method, "PATCH") == 0;
     if (seen->is_1_1 && seen->n[HEAD_HOST] == 0)
         return head_refuse(detail, 400, "there is no Host");
-    if (h->body_len > 0 && !has_body)
+    if (h->is_chunked && (seen->n[HEAD_LENGTH] > 0 || !seen->is_1_1))
+        return head_refuse(detail, 400,
+                           "chunks need HTTP/1.1, and no Content-Length");
+    if ((h->body_len > 0 || h->is_chunked) && !has_body)
         return head_refuse(detail, 400, "this method has no body");
     return 0;
 }

@@ -11,14 +11,18 @@
 
 struct head {
     char method[8];
-    const char *target; /* borrowed, not ended */
+    const char *target; /* borrowed, not ended; without scheme and host */
     size_t target_len;
+    int is_chunked;
     int64_t body_len; /* Content-Length; 0: there is no body */
 };
 
+/* Returns the length of the scheme and the host with which an absolute target
+ * begins, or 0 for any other. */
+size_t head_origin_len(const char *target, size_t len);
 /* Reads `text`, which ends with the empty line. Returns 0, or the status to
- * refuse it with and the reason (a constant) in *detail: 400, 411
- * (Transfer-Encoding), 414, 417, 501 (method), 505. */
+ * refuse it with and the reason (a constant) in *detail: 400, 414, 417,
+ * 501 (method, Transfer-Encoding), 505. */
 int head_check(struct head *h, const char *text, size_t len,
                const char **detail);
 

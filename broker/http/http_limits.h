@@ -12,7 +12,7 @@
 #define HTTP_BODY_MAX     1048576  /* bytes of a JSON body: else 413 */
 #define HTTP_LINES_MAX    16777216 /* bytes of a body of lines: else 413;
                                       evhttp hands over whole bodies only */
-#define HTTP_HEAD_MAX     8192     /* bytes of a request's headers: else 431 */
+#define HTTP_HEAD_MAX     32768    /* bytes of a request's headers: else 431 */
 #define HTTP_TARGET_MAX   4000     /* bytes of path and query: else 414 */
 #define HTTP_JSON_DEPTH   65       /* levels of arrays and objects in a body:
                                       `args` in it may have 64 */
@@ -20,10 +20,10 @@
 #define AUTH_FILE_MAX     1048576  /* bytes of a file of users or tokens */
 #define AUTH_ROWS_MAX     1000     /* users; tokens */
 #define HTTP_CONNS_MAX    2048     /* connections: else 503 */
-#define HTTP_CALLS_MAX    500      /* requests at once: else 503; a fiber
-                                      each */
-#define HTTP_LONG_MAX     200      /* requests that wait for a task */
+#define HTTP_LONG_MAX     1000     /* requests that wait for a task */
 #define HTTP_STREAMS_MAX  1000     /* requests that follow events */
+#define HTTP_CALLS_MAX    500      /* other requests at once: else 503; a fiber
+                                      each */
 
 /* ---- Within --------------------------------------------------------------- */
 
@@ -36,7 +36,8 @@
 #define HTTP_LISTENS_MAX  16
 
 #define HTTP_FIRST_MS     10000   /* from the connection to a request */
-#define HTTP_IDLE_MS      60000   /* between two requests */
+#define HTTP_IDLE_MS      620000  /* between two requests; longer than a load
+                                     balancer waits, so that it closes first */
 #define HTTP_REQUEST_MS   10000   /* to send a head, however it trickles */
 #define HTTP_BYTES_PER_MS 256     /* and so many bytes of a body at least */
 #define HTTP_WRITE_MS     60000   /* to read an answer */

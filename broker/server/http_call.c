@@ -61,11 +61,10 @@ void call_free(struct http_call *c)
 
 void call_path(const struct http_call *c, char path[static CALL_PATH_LEN + 1])
 {
-    const char *uri = evhttp_request_get_uri(c->req);
-    size_t len = uri != NULL ? strcspn(uri, "?#") : 0;
+    const char *uri = conn_target(c->req);
+    size_t len = strcspn(uri, "?#");
     snprintf(path, CALL_PATH_LEN + 1, "%.*s",
-             (int)(len < CALL_PATH_LEN ? len : CALL_PATH_LEN),
-             uri != NULL ? uri : "");
+             (int)(len < CALL_PATH_LEN ? len : CALL_PATH_LEN), uri);
 }
 
 static void call_on_complete(struct evhttp_request *req, void *arg)

@@ -335,7 +335,7 @@ static void request_outside(struct http_call *c)
 
 static void request_target(struct http_call *c)
 {
-    const char *rest = below_base(c->server, evhttp_request_get_uri(c->req));
+    const char *rest = below_base(c->server, conn_target(c->req));
     if (rest == NULL) {
         request_outside(c);
         return;
@@ -439,7 +439,7 @@ static void request_limits(struct http_call *c)
     const struct server *s = c->server;
     if (s->is_stopping)
         call_problem(c, 503, "busy", "the broker stops", NULL);
-    else if (s->n_calls - (size_t)s->streams.n > HTTP_CALLS_MAX &&
+    else if (s->n_calls - (size_t)s->streams.n - s->n_long > HTTP_CALLS_MAX &&
              !(c->route->flags & ROUTE_INLINE))
         call_problem(
             c, 503, "busy",

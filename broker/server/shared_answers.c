@@ -193,7 +193,7 @@ static enum shared_way slot_answer(const struct shared_slot *slot,
 enum shared_way shared_ask(struct shared *s, struct http_call *c,
                            int64_t now_ms)
 {
-    const char *path = evhttp_request_get_uri(c->req);
+    const char *path = conn_target(c->req);
     if (!(c->route->flags & ROUTE_SHARED) || strlen(path) > SHARED_PATH_MAX)
         return SHARED_RUN;
     struct shared_slot *slot =

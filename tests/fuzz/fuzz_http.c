@@ -4,6 +4,7 @@
 #include "fuzz.h"
 
 #include "auth/gate.h"
+#include "http/chunks.h"
 #include "http/gzip.h"
 #include "http/head.h"
 #include "http/target.h"
@@ -60,6 +61,19 @@ static void fuzz_head(const char *text, size_t size)
     free(target);
 }
 
+/* It does not matter in which pieces a body comes. */
+static void fuzz_chunks(const char *bytes, size_t size)
+{
+    struct chunks whole = {0}, bytewise = {0};
+    int status = 0;
+    for (size_t i = 0; i < size && status == 0; i++)
+        status = chunks_check(&bytewise, bytes + i, 1, 1000);
+    must(status == chunks_check(&whole, bytes, size, 1000));
+    must(whole.state == bytewise.state && whole.body_len == bytewise.body_len);
+    must(status != 0 || whole.state != CHUNKS_NOTHING ||
+         (size_t)(whole.body_len + whole.framing) <= size);
+}
+
 static void fuzz_gate(const char *text)
 {
     static struct auth_row token = {"t", "0123456789abcdefghij", ROLE_READ};
@@ -104,6 +118,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = text_of(data, size);
     fuzz_head(text, size);
+    fuzz_chunks(text, size);
     fuzz_target(text);
     fuzz_gate(text);
     fuzz_headers(text);

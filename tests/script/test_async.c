@@ -12,7 +12,7 @@
 #include "server.h"
 #include "time/clock.h"
 
-enum { MANY = 1000 };
+enum { MANY = 2000 };
 
 static struct server server;
 static struct event_base *base;
@@ -169,7 +169,7 @@ static int down(void **state)
 
 /* ---- Many at once ------------------------------------------------------- */
 
-TEST(thousand_calls_at_once_are_all_queued)
+TEST(two_thousand_calls_at_once_are_all_queued)
 {
     static struct heard heard[MANY + 1];
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;

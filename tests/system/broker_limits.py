@@ -1,17 +1,23 @@
 # SPDX-License-Identifier: MIT
 """Malformed, huge, slow and many requests: broker_limits.py URL PID."""
+import http.client
+import json
 import os
 import random
+import selectors
 import threading
 import time
+from typing import Any
+from urllib.parse import urlsplit
 
 from broker_http import (JSON, ask, check, connect, equal, ok, raw, read_all,
                          status_of, sys)
 
 HOST = b"Host: localhost\r\n"
 LAST = HOST + b"Connection: close\r\n"
+CHUNKED = b"Transfer-Encoding: chunked\r\n"
 END = b"\r\n"
-LIMITS = {413: b"1048576 bytes", 414: b"4000 bytes", 431: b"8192 bytes"}
+LIMITS = {413: b"1048576 bytes", 414: b"4000 bytes", 431: b"32768 bytes"}
 
 
 def rss_mib(pid):
@@ -26,8 +32,8 @@ def refused(url):
         ("HTTP/0.9", 400, b"GET /healthz\r\n\r\n"),
         ("HTTP/2 in the clear", 505,
          b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
-        ("a path of a proxy", 400,
-         b"GET http://localhost/healthz HTTP/1.1\r\n" + HOST + END),
+        ("a target of another host", 400,
+         b"GET http://other/healthz HTTP/1.1\r\n" + HOST + END),
         ("CONNECT", 501, b"CONNECT a:1 HTTP/1.1\r\n" + HOST + END),
         ("a NUL in the head", 400, get + HOST + b"X: a\0b\r\n" + END),
         ("a NUL in the path", 400, b"GET /a%00 HTTP/1.1\r\n" + LAST + END),
@@ -36,15 +42,21 @@ def refused(url):
          b"GET /a/%2e%2e/healthz HTTP/1.1\r\n" + LAST + END),
         ("a long path", 414,
          b"GET /" + b"a" * 5000 + b" HTTP/1.1\r\n" + HOST + END),
-        ("a long head", 431, get + HOST + b"X: " + b"a" * 9000 + b"\r\n" + END),
-        ("many headers", 431, get + HOST + b"X: a\r\n" * 2000 + END),
+        ("a long head", 431, get + HOST + b"X: " + b"a" * 33000 + END + END),
+        ("many headers", 431, get + HOST + b"X: a\r\n" * 6000 + END),
         ("a head without an end", 431, get + b"X: " + b"a" * 100000),
         ("two lengths", 400, post + HOST +
          b"Content-Length: 2\r\nContent-Length: 3\r\n\r\n{}G"),
-        ("length and chunks", 411, post + HOST +
+        ("length and chunks", 400, post + HOST +
          b"Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"),
-        ("chunks", 411, post + HOST +
-         b"Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n"),
+        *((f"chunks {body[:30]!r}", status, post + HOST + CHUNKED + END + body)
+          for status, body in (
+              (400, b"2\n{}\n0\n\n"), (400, b"0x2\r\n{}\r\n0\r\n\r\n"),
+              (400, b"2;a=b\r\n{}\r\n0\r\n\r\n"), (400, b"-1\r\n"),
+              (400, b"1\r\n{}\r\n0\r\n\r\n"), (400, b"f" * 17 + END),
+              (400, b"2\r\n{}\r\n0\r\nX-User: ann\r\n\r\n"),
+              (413, b"100001\r\n"),
+              (413, (b"1000\r\n" + b" " * 4096 + END) * 257))),
         ("a body of GET", 400, get + HOST + b"Content-Length: 5\r\n\r\nhello"),
         ("a huge body", 413, post + HOST +
          b"Content-Length: 1048577\r\n\r\n" + b"x" * 5000000),
@@ -94,6 +106,60 @@ def bodies(url):
     length = int(head.split(b"Content-Length: ")[1].split(b"\r\n")[0])
     check("HEAD tells the length and sends nothing",
           length > 100 and head.endswith(b"\r\n\r\n"), head)
+
+
+def usual(url: str) -> None:
+    """What usual clients and proxies send."""
+    at = urlsplit(url)
+    link = http.client.HTTPConnection(at.hostname or "", at.port, timeout=120)
+
+    def send(method: str, target: str, body: Any = None,
+             **headers: str) -> tuple[int, bytes]:
+        link.request(method, target, body, {**JSON, **headers})
+        answer = link.getresponse()
+        return answer.status, answer.read()
+
+    task = b'{"function":"f","id":"%d","args":["%s"]}'
+    for size in 1, 7, 8192:
+        text = task % (size, b"x" * 40 * size)
+        equal(f"chunks of {size}", 201, send("POST", "/api/v1/tasks", (
+            text[i:i + size] for i in range(0, len(text), size)))[0])
+        equal("arrive whole", ["x" * 40 * size], json.loads(
+            send("GET", f"/api/v1/tasks/{size}")[1])["args"])
+    lines = [task % (i, b"x" * 30000) + b"\n" for i in range(100, 150)]
+    got = send("POST", "/api/v1/tasks/bulk", iter(lines),
+               **{"Content-Type": "application/x-ndjson"})
+    equal("lines in chunks may be longer", (200, 50),
+          (got[0], got[1].count(b'"errors":{}')))
+    same = link.sock
+    for _ in range(2):
+        equal("an absolute target", 200,
+              send("GET", f"{url}/api/v1/tasks?limit=1")[0])
+    equal("large cookies", 200,
+          send("GET", "/api/v1", Cookie="a=" + "b" * 16000)[0])
+    check("all on one connection", link.sock is same)
+    link.close()
+
+
+def waiting(url: str) -> None:
+    """As many clients as may wait for a task do so, and others go on."""
+    links = [connect(url) for _ in range(1001)]
+    for link in links:
+        link.sendall(b"GET /api/v1/tasks/1/wait?timeout=60 HTTP/1.1\r\n" +
+                     LAST + END)
+    # The broker may read the connections in any order, so one too many tells
+    # when all have arrived.
+    with selectors.DefaultSelector() as selector:
+        for link in links:
+            selector.register(link, selectors.EVENT_READ, link)
+        first = selector.select(50)[0][0].data
+    equal("one of 1,001 may not wait", 503, status_of(read_all(first)))
+    equal("others go on", 200,
+          ask(url, "POST", "/api/v1/tasks/1/stop", JSON, b"").status)
+    equal("all get the task's end", 1000,
+          sum(b'"status":"STOPPED"' in read_all(link) for link in links))
+    for link in links:
+        link.close()
 
 
 def kept(url):
@@ -271,6 +337,8 @@ def main():
     threads = slow(url, results)
     refused(url)
     bodies(url)
+    usual(url)
+    waiting(url)
     kept(url)
     gone(url)
     crowd(url, pid)

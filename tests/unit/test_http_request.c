@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Heads and targets of requests: what comes through, what is refused. */
 #include "../test.h"
+#include <event2/event.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "http/conn.h"
 #include "http/head.h"
 #include "http/target.h"
 
@@ -30,9 +35,14 @@ TEST(heads)
          0},
         {HEAD(POST HOST "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n"
                         "\r\n"),
-         411, 0},
+         400, 0},
+        {HEAD(POST HOST "Transfer-Encoding: Chunked\r\n\r\n"), 0, 0},
+        {HEAD(LINE HOST "Transfer-Encoding: chunked\r\n\r\n"), 400, 0},
+        {HEAD("POST / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n"), 400, 0},
+        {HEAD(POST HOST "Transfer-Encoding:\tchunked\r\n\r\n"), 501, 0},
+        {HEAD(POST HOST "Transfer-Encoding: gzip, chunked\r\n\r\n"), 501, 0},
         {HEAD(POST HOST "Transfer-Encoding : chunked\r\n\r\n"), 400, 0},
-        {HEAD(POST HOST "Transfer-Encoding: xchunked\r\n\r\n"), 411, 0},
+        {HEAD(POST HOST "Transfer-Encoding: xchunked\r\n\r\n"), 501, 0},
         {HEAD(POST HOST "Content-Length: 1, 1\r\n\r\n"), 400, 0},
         {HEAD(POST HOST "Content-Length: +1\r\n\r\n"), 400, 0},
         {HEAD(POST HOST "Content-Length: -1\r\n\r\n"), 400, 0},
@@ -68,7 +78,9 @@ TEST(heads)
         {HEAD("PROPFIND / HTTP/1.1\r\n" HOST "\r\n"), 501, 0},
         {HEAD("CONNECT a:1 HTTP/1.1\r\n" HOST "\r\n"), 501, 0},
         {HEAD("TRACE / HTTP/1.1\r\n" HOST "\r\n"), 501, 0},
-        {HEAD("GET http://a/ HTTP/1.1\r\n" HOST "\r\n"), 400, 0},
+        {HEAD("GET http://a:1/ HTTP/1.1\r\nHost: A:1\r\n\r\n"), 0, 0},
+        {HEAD("GET http://a/ HTTP/1.1\r\nHost: b\r\n\r\n"), 400, 0},
+        {HEAD("GET ftp://a/ HTTP/1.1\r\nHost: a\r\n\r\n"), 400, 0},
         {HEAD("OPTIONS * HTTP/1.1\r\n" HOST "\r\n"), 400, 0},
         {HEAD("GET /\xc3\xa9 HTTP/1.1\r\n" HOST "\r\n"), 400, 0},
         {HEAD("GET /\0 HTTP/1.1\r\n" HOST "\r\n"), 400, 0},
@@ -181,6 +193,47 @@ TEST(what_a_route_names_is_found)
     assert_int_equal(target_parse(&t, "/"), 0);
     assert_false(target_fits(&t, path));
     assert_true(target_fits(&t, "/"));
+}
+
+/* A load balancer must be the one that closes an idle connection, or it may send
+ * a request into one that is being closed. Those of AWS and Google wait for 60 s
+ * and 600 s. */
+static void on_nothing(int64_t now_ms, void *arg)
+{
+    (void)now_ms, (void)arg;
+}
+
+static void on_dropped(struct bufferevent *bev, short what, void *is_dropped)
+{
+    (void)bev, (void)what;
+    *(int *)is_dropped = 1;
+}
+
+static int is_dropped_after(int64_t idle_s)
+{
+    int fds[2], is_dropped = 0;
+    struct event_base *base = event_base_new();
+    struct conns all = {.on_tick = on_nothing};
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
+    assert_int_equal(conns_init(&all, base), 0);
+    struct bufferevent *bev =
+        bufferevent_socket_new(base, fds[0], BEV_OPT_CLOSE_ON_FREE);
+    bufferevent_setcb(bev, NULL, NULL, on_dropped, &is_dropped);
+    struct conn *c = conn_new(&all, bev);
+    conn_end(c);
+    c->since_mono_ms -= idle_s * 1000;
+    event_base_loop(base, EVLOOP_NONBLOCK);
+    conns_close(&all);
+    bufferevent_free(bev);
+    event_base_free(base);
+    close(fds[1]);
+    return is_dropped;
+}
+
+TEST(an_idle_connection_outlasts_that_of_a_load_balancer)
+{
+    assert_false(is_dropped_after(601));
+    assert_true(is_dropped_after(700));
 }
 
 TEST_MAIN(NO_FIXTURES)

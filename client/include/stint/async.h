@@ -85,7 +85,7 @@ typedef void (*stint_done_fn)(int rc, const struct stint_err *err, void *arg);
  * If `call` is not NULL, you can pass *call to stint_async_cancel until `done`
  * returns. After -1, neither function is called.
  *
- * Errors: BUSY (1,000 calls are under way), CLOSED (the handle is closing),
+ * Errors: BUSY (2,000 calls are under way), CLOSED (the handle is closing),
  * NOMEM. */
 STINT_API STINT_CHECKED int stint_async_call(stint_async *a, stint_work_fn work,
                                              stint_done_fn done, void *arg,
