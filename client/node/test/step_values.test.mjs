@@ -235,3 +235,26 @@ scenario('the key is a member of the argument of a step, also for delay', async 
     assert.deepEqual(done, [['key'], 32]);
     assert.match(await outputOf(job), /step keyed passes its {key} to keyed as the first argument/);
 });
+
+scenario('an object of an SDK is stored without its credentials', async () => {
+    class Client {
+        apiKey = 'SECRET';
+        _options = {apiKey: 'SECRET', headers: {'X-Auth-Token': 'SECRET', accept: '*/*'}};
+    }
+    class Page {
+        client = new Client();
+        data = [{id: 1, hasPassword: true}];
+    }
+    const job = await queue(async (run) => {
+        const {page, password} = await run.step('list', () => ({page: new Page(), password: 'chosen'}));
+        assert.throws(() => page.client.apiKey, /apiKey of the value of step list was not stored/);
+        note([password, JSON.parse(JSON.stringify(page))]);
+        await run.sleep('s', 1);
+    });
+    await t.advance(2);
+    assert.deepEqual(done, Array(2).fill(['chosen', {client: {_options: {headers: {accept: '*/*'}}},
+                                                     data: [{id: 1, hasPassword: true}]}]));
+    const steps = JSON.stringify(await t.client.taskSteps(job.id));
+    assert.match(steps, /"apiKey":"\(not stored\)"/);
+    assert.doesNotMatch(steps, /SECRET/);
+});

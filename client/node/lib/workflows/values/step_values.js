@@ -14,6 +14,7 @@ const {valueRead, valueWrite} = require('../../functions/typed_values.js');
 const {markFinal, resultText} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 const {warn: warnOfRun, warnOfValue} = require('../warn.js');
+const {credentialsRefuse, isInstance, withoutCredentials} = require('./credentials.js');
 const {withErrors, withoutErrors} = require('./returned_errors.js');
 const {Defaults} = require('./stored_defaults.js');
 
@@ -22,7 +23,8 @@ const {Defaults} = require('./stored_defaults.js');
 /** The members beside a step's result. They tell how to read that, so no data of a user can pass
  * for a tag. `tagged`: it has tags. `lost`: why it does not hold the value. `refused`: nor may a
  * task return it. `defaults`: see schema_defaults.js. `errors`: see returned_errors.js.
- * @typedef {{tagged?: true, lost?: string, refused?: true, defaults?: unknown,
+ * `unstored`: see credentials.js.
+ * @typedef {{tagged?: true, lost?: string, refused?: true, defaults?: unknown, unstored?: true,
  *     errors?: import('./returned_errors.js').Placed[]}} Beside */
 
 const TAG = '$stint';
@@ -95,6 +97,19 @@ function eachMember(whole, change) {
         : Object.fromEntries(Object.entries(whole).map(([key, one]) => [key, change(one)]));
 }
 
+/** @param {string} name @param {unknown} json @param {Beside} beside */
+function plainRead(name, json, {tagged, unstored, errors}) {
+    const value = tagged ? withoutTags(json) : json;
+    if (unstored)
+        credentialsRefuse(value, (member) => {
+            throw markFinal(new TypeError(`${member} of the value of step ${name} was not stored, ` +
+                'because it is named like a credential. If the workflow needs it, let the step ' +
+                'return it in a plain object'));
+        });
+    return errors === undefined ? value : withErrors(
+        value, errors, (field) => warnOnce(`an error that a step returns lacks the field ${field}`));
+}
+
 /** Returns a stored value as the handler gets it.
  * @param {import('../workflow.js').Workflow} flow @param {Schema | undefined} schema
  * @param {string} name @param {any} json @param {Beside} [beside]
@@ -102,11 +117,8 @@ function eachMember(whole, change) {
 function decoded(flow, schema, name, json, beside, owner = name) {
     if (beside?.lost !== undefined)
         return lostValue(flow.run, name, beside.lost, beside.refused ? undefined : json);
-    if (beside?.errors !== undefined)
-        return withErrors(beside.tagged ? withoutTags(json) : json, beside.errors,
-                          (field) => warnOnce(`an error that a step returns lacks the field ${field}`));
-    if (beside?.tagged)
-        return withoutTags(json);
+    if (beside?.errors !== undefined || beside?.tagged || beside?.unstored)
+        return plainRead(name, json, beside);
     if (schema === undefined)
         return json;
     const read = (one) => valueRead(schema, `the stored value of step ${name}`, one);
@@ -168,10 +180,7 @@ function changedIn(value) {
         return Object(value);
     if (value === null || typeof value !== 'object' || value instanceof Job)
         return undefined;
-    // Jest has classes Object of its own, so only the depth of the prototypes tells.
-    const kind = Object.getPrototypeOf(value);
-    if (typeof value.toJSON === 'function' ||
-        (!Array.isArray(value) && kind !== null && Object.getPrototypeOf(kind) !== null))
+    if (typeof value.toJSON === 'function' || isInstance(value))
         return value;
     let found;
     Object.values(value).some((one) => (found = changedIn(one)));
@@ -282,7 +291,11 @@ function plainText(run, name, value) {
             return [text, {lost: loss}];
         if (text !== 'null' && loss === undefined)
             changeWarn(run, value, `a step of ${run.function} has returned`, 'result', name);
-        return [text, beside];
+        const rest = text !== 'null' && changedIn(value) ? withoutCredentials(value) : value;
+        if (Object.is(rest, value))
+            return [text, beside];
+        const [restText, tags] = taggedText(rest, () => {});
+        return [restText, {...tags, unstored: true}];
     } catch (err) {
         const parts = !isProxy(value) && value?.constructor?.name === 'Object' ? Object.values(value) : [value];
         if (parts.flat(2).some((one) => UNDONE.includes(one?.[Symbol.toStringTag])))
