@@ -15,8 +15,7 @@
 
 const char *keyring_path(void)
 {
-    const char *path = getenv("STINT_KEY_FILE");
-    return path != NULL && *path != '\0' ? path : NULL;
+    return getenv("STINT_KEY_FILE");
 }
 
 int64_t key_id_read(const char *text, char end)
@@ -79,6 +78,12 @@ int keyring_load(struct keyring *k, const char *path,
     *k = (struct keyring){0};
     if (path == NULL)
         return 0;
+    if (*path == '\0') {
+        snprintf(why, KEYRING_WHY,
+                 "STINT_KEY_FILE is empty: name a key file, or unset it");
+        errno = 0;
+        return -1;
+    }
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         snprintf(unread, sizeof(unread), "cannot be read: %s", strerror(errno));

@@ -26,7 +26,8 @@ struct keyring {
     unsigned char unique[KEY_BYTES]; /* for unique keys; never rotated */
 };
 
-/* Returns STINT_KEY_FILE; NULL: it is not set, or empty. */
+/* Returns STINT_KEY_FILE; NULL: it is not set. An empty value may be a variable
+ * that was not filled in, so keyring_load refuses it. */
 const char *keyring_path(void);
 /* Reads a file; path NULL: there are no keys. -1: why, and errno is ENOMEM or
  * 0. */

@@ -20,7 +20,8 @@ static int is_sealed(const struct sim *s, const struct sim_task *t)
 const char *sim_seal_client(const struct sim *s, const struct sim_task *t)
 {
     const char *file = s->is_rotated ? SIM_ROTATED_KEYS : SIM_KEYS;
-    check(setenv("STINT_KEY_FILE", is_sealed(s, t) ? file : "", 1) == 0);
+    check((is_sealed(s, t) ? setenv("STINT_KEY_FILE", file, 1)
+                           : unsetenv("STINT_KEY_FILE")) == 0);
     return is_sealed(s, t) ? "[\"" SECRET "\"]" : NULL;
 }
 

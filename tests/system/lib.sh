@@ -129,6 +129,16 @@ worker() {
     pids+=("$worker_pid")
 }
 
+# keyless COMMAND...: runs a command or a function without STINT_KEY_FILE.
+keyless() {
+    local status
+    export -n STINT_KEY_FILE
+    "$@"
+    status=$?
+    export STINT_KEY_FILE
+    return "$status"
+}
+
 # Forget a pid that was ended and waited for.
 forget() {
     local kept=() pid

@@ -33,7 +33,7 @@ fails pay "no route"
 fails ship "card 17 declined"
 equal "a row for each function and error" "3 1 1" "$(counts)"
 equal "of a group" 1 "$(counts --group other)"
-equal "without the key, for each function" "4 1" "$(STINT_KEY_FILE='' counts)"
+equal "without the key, for each function" "4 1" "$(keyless counts)"
 contains "a chart and the latest error" "_#  exit status 1: card 5 declined" "$("$STINT" errors)"
 these=(--function pay --error-digest "$("$STINT" errors --json | json_field error_digest)")
 equal "the tasks of a row" 3 "$("$STINT" list "${these[@]}" | wc -l)"

@@ -100,7 +100,7 @@ for mode in on all; do
     queue $mode-fail alone '["fail", "secret"]'
     ends COMPLETED $mode-say
     ends FAILED $mode-fail
-    STINT_KEY_FILE='' queue $mode-open alone '["say", "open", "go"]'
+    keyless queue $mode-open alone '["say", "open", "go"]'
     ends COMPLETED $mode-open
     leave
     once $mode "stderr open"

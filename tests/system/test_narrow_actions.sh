@@ -94,7 +94,7 @@ exits "an option is no value" 2 "$STINT" delete-task --matching --tag --dry-run 
 exits "a filter twice" 2 "$STINT" errors --tag a --tag b
 STINT_KEY_FILE=$tmp/keys s key add
 STINT_KEY_FILE=$tmp/keys s queue-task sealed --args '["ann"]'
-STINT_KEY_FILE='' exits "a search without the key" 1 "$STINT" list --text ann
+keyless exits "a search without the key" 1 "$STINT" list --text ann
 contains "says so" "need the key" "$errout"
 exits "an action without the key" 1 "$STINT" delete-task --matching --text ann --yes
 equal "counts the task" "0 tasks deleted, 1 could not be" "$out"

@@ -23,15 +23,17 @@ queue() { # ID FUNCTION [options]
 shows() { # TEXT ID
     [[ $("$STINT" task-status --output --runs "$2") == *"$1"* ]]
 }
-keyless() {
-    STINT_KEY_FILE='' "$@"
-}
 redis() {
     redis-cli -s "$STINT_HOME/redis/redis.sock" "$@"
 }
 
 # ---- The file ----------------------------------------------------------------
 
+for command in "queue-task say" "worker --config worker.json"; do
+    # shellcheck disable=SC2086
+    STINT_KEY_FILE='' exits "an empty variable: $command" 1 "$STINT" $command
+    contains "is an error" "STINT_KEY_FILE is empty" "$errout"
+done
 export STINT_KEY_FILE=keys
 exits "without its file nothing is queued" 1 "$STINT" queue-task say
 contains "and it says why" "the key file keys cannot be read" "$errout"
@@ -134,7 +136,7 @@ for (const id of ['a', 'bad', 'js', 'forged'])
 await client.close();
 END
 for file in keys ''; do
-    there=(env "STINT_KEY_FILE=$file" "STINT_URL=$("$STINT" embedded url)"
+    there=(env -u STINT_KEY_FILE ${file:+"STINT_KEY_FILE=$file"} "STINT_URL=$("$STINT" embedded url)"
         "PYTHONPATH=$here/../../client/python" NODE_PATH=/usr/share/nodejs)
     exits "Python, with '$file'" 0 "${there[@]}" /usr/bin/python3 -B look.py
     exits "Node.js, with '$file'" 0 "${there[@]}" node look.mjs

@@ -145,7 +145,7 @@ ended "$worker_pid" 20
 export STINT_KEY_FILE=$root/tests/vectors/seal.keys
 worker third
 queue script sealed --args '["echo save 4711.5 >&3; exit 1"]' --disabled
-STINT_KEY_FILE='' exits "a signal without keys" 1 "$STINT" signal sealed
+keyless exits "a signal without keys" 1 "$STINT" signal sealed
 contains "is refused" "needs STINT_KEY_FILE" "$errout"
 exits "a signal, with keys" 0 "$STINT" signal sealed --data 4711.5
 exits "enable" 0 "$STINT" enable-task sealed

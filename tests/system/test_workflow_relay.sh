@@ -114,7 +114,7 @@ equal "so does one whose worker ends" "QUEUED COMPLETED" "$(statuses recalled)"
 export STINT_KEY_FILE=$tmp/keys
 old=$("$STINT" key add)
 "$STINT" key add --file others >/dev/null
-STINT_KEY_FILE='' s queue-task large --id l --args '[22]'
+keyless s queue-task large --id l --args '[22]'
 exits "a worker with the key" 0 "$STINT" worker --config worker.json --drain
 equal "does not repeat that step" "last COMPLETED" "$(did recalled) $(field status recalled)"
 R HVALS '{stint:main}:journal:l' >stored

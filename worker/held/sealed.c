@@ -65,6 +65,7 @@ void held_unseal(const struct worker *w, struct held *h)
         /* held_run releases it */
     } else if (task != NULL &&
                seal_open(&w->keys, h->type->name, task, why) == 0) {
+        check(json_object_set_new(task, "encrypted", json_true()) == 0);
         char *json = json_write(task, JSON_COMPACT);
         check(json != NULL);
         held_set_json(h, json);

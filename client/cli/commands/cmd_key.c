@@ -274,7 +274,7 @@ int cmd_key_run(const struct command *c, int argc, char **argv)
     if (status < 0 && !v)
         status = usage_fail(
             c, "key needs add, use ID, rotate, list, check or decrypt");
-    else if (status < 0 && !path)
+    else if (status < 0 && !(path && *path))
         status = usage_fail(c, "key needs --file or STINT_KEY_FILE");
     else if (status < 0) {
         char *real = realpath(path, NULL); /* a link stays a link */

@@ -52,6 +52,8 @@ test('large arguments are compressed, and still bounded', () => {
 
 test('files', () => {
     const dir = mkdtempSync(`${tmpdir()}/stint-keys-`);
+    process.env.STINT_KEY_FILE = '';
+    assert.throws(keysLoad, /STINT_KEY_FILE is empty/);
     process.env.STINT_KEY_FILE = `${dir}/keys`;
     assert.throws(keysLoad, /cannot read the key file/);
     for (const v of vectors('file')) {

@@ -40,6 +40,10 @@ class Seal(unittest.TestCase):
             self.assertEqual(_seal.unseal(v["sealed"], v["context"]),
                              v["opens"], v["name"])
 
+    def test_an_empty_variable_is_an_error(self):
+        with mock.patch.dict(os.environ, STINT_KEY_FILE=""):
+            self.assertRaisesRegex(Error, "STINT_KEY_FILE is empty", task)
+
     def test_files(self):
         for v in vectors("file"):
             if v["error"] is None:

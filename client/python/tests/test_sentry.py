@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: MIT
 """stint.sentry, with the real SDK and a transport that keeps the events."""
+import os
 import sys
 import unittest
+from pathlib import Path
+from unittest import mock
 
 import sentry_sdk
 from sentry_sdk.transport import Transport
@@ -44,17 +47,43 @@ async def later(how):
     marked(how)
 
 
+@task
+def refuse(card):
+    raise ValueError("refused")
+
+
 @task(collect=True)
 def many(runs):
     return [ValueError(run.id) if run.args else None for run in runs]
 
 
+def sentry_start(case):
+    sentry_sdk.init("http://key@127.0.0.1/1", transport=Keeping,
+                    integrations=[StintIntegration()],
+                    auto_enabling_integrations=False)
+    case.addCleanup(sentry_sdk.get_global_scope().set_client, None)
+
+
+class Encryption(unittest.TestCase):
+    def event_of_a_failure(self):
+        events.clear()
+        with stint.testing() as t:
+            refuse.delay("zanzibar".upper())
+            t.advance(1)
+        event, = events
+        return str(event)
+
+    def test_an_event_lacks_the_arguments_of_an_encrypted_task(self):
+        sentry_start(self)
+        self.assertIn("zanzibar".upper(), self.event_of_a_failure())
+        keys = Path(__file__).parents[3] / "tests/vectors/seal.keys"
+        with mock.patch.dict(os.environ, STINT_KEY_FILE=str(keys)):
+            self.assertNotIn("zanzibar".upper(), self.event_of_a_failure())
+
+
 class Events(unittest.TestCase):
     def setUp(self):
-        sentry_sdk.init("http://key@127.0.0.1/1", transport=Keeping,
-                        integrations=[StintIntegration()],
-                        auto_enabling_integrations=False)
-        self.addCleanup(sentry_sdk.get_global_scope().set_client, None)
+        sentry_start(self)
         testing = stint.testing()
         self.t = testing.__enter__()
         self.addCleanup(testing.__exit__, None, None, None)

@@ -178,7 +178,7 @@ class Applications(unittest.TestCase):
             current_run().parents["a"]["result"]).get()
         for keys in "", (ROOT / "tests/vectors/seal.keys").read_text():
             with tempfile.NamedTemporaryFile("w") as f, mock.patch.dict(
-                    os.environ, STINT_KEY_FILE=keys and f.name):
+                    os.environ, {"STINT_KEY_FILE": f.name} if keys else {}):
                 Path(f.name).write_text(keys)
                 with stint.testing(eager=True):
                     echo.options(id="a").delay(value)

@@ -26,8 +26,10 @@ function mac(secret, head, rest = '') {
  * @returns {Keys | null} */
 function keysLoad() {
     const file = process.env.STINT_KEY_FILE;
-    if (!file)
+    if (file === undefined)
         return null;
+    if (file === '')
+        throw new StintError('SYSTEM', 'STINT_KEY_FILE is empty: name a key file, or unset it');
     const wrong = (why) => new StintError('SYSTEM', `the key file ${file} ${why}`);
     const text = fileRead(file, 'key file', 'SYSTEM'), secrets = new Map();
     for (const line of text.match(/[^\r\n]+/g) ?? []) {

@@ -99,8 +99,11 @@ class Keys:
 def keys_load() -> Keys | None:
     """Reads STINT_KEY_FILE as it is now; None: it is not set. Raises Error."""
     path = os.environ.get("STINT_KEY_FILE")
-    if not path:
+    if path is None:
         return None
+    if not path:
+        raise Error("STINT_KEY_FILE is empty: name a key file, or unset it",
+                    "SYSTEM")
     _aes()
     try:
         with open(path, encoding="utf-8-sig", errors="replace") as f:

@@ -17,6 +17,7 @@ from .._functions.registry import Handler
 from .._functions.signature import Arguments, WrongCall
 from .._runs import hooks, outcome, run as _run, tracing
 from .._runs.outcome import Frame
+from .._runs.local_variables import keep_from_sentry
 from .._runs.run import Run
 from .._workflows.values.generated_values import arguments_generate
 from .._workflows.journal.journal import (AWAITING, BLOCKING, Manner, Trouble,
@@ -131,9 +132,16 @@ async def _around_async(gate: Gate, handler: Handler) -> Frame:
     return _swallowed(gate.run)
 
 
+def _begin(run: Run) -> None:
+    _run.own.set(run)
+    for one in run.runs or (run,):
+        if "encrypted" in one.task:
+            keep_from_sentry()
+
+
 async def perform_async(gate: Gate, handler: Handler) -> Frame:
     """Does a run of an `async def` in the current asyncio task."""
-    _run.own.set(gate.run)
+    _begin(gate.run)
     try:
         gate.open(in_this_task(gate.run))
         return await (_around_async if hooks.arounds else _call_async)(
@@ -234,7 +242,7 @@ def perform(gate: Gate, handler: Handler, way: Way, loop: Loop) -> Frame:
     """Does a run of a `def` in this thread. If the function returns a
     coroutine, as a plain decorator around `async def` does, the loop runs it.
     """
-    _run.own.set(gate.run)
+    _begin(gate.run)
     try:
         gate.open(way)
         return (_around if hooks.arounds else _call)(gate, handler, loop)
