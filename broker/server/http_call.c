@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "fleet/parameters.h"
 #include "http/answer.h"
 #include "http/gzip.h"
 #include "text/json_text.h"
@@ -270,9 +271,35 @@ bool call_hides(const struct http_call *c, const char *field)
     return hide_names(&c->server->hide, field);
 }
 
+struct parameters {
+    stint *redis;
+    json_t *known; /* "GROUP FUNCTION" -> their names */
+    char names[PARAMETERS_CAP];
+};
+
+/* After an error the names stay unknown, so that more is hidden. */
+static const char *parameters_get(const char *group, const char *function,
+                                  void *arg)
+{
+    struct parameters *p = arg;
+    char key[400];
+    snprintf(key, sizeof(key), "%s %s", group, function);
+    const char *known = json_string_value(json_object_get(p->known, key));
+    if (known != NULL || p->redis == NULL)
+        return known != NULL ? known : "";
+    if (stint_private_parameters(p->redis, group, function, p->names, NULL))
+        p->redis = NULL;
+    if (p->known == NULL)
+        p->known = json_object();
+    json_object_set_new(p->known, key, json_string(p->names));
+    return p->names;
+}
+
 void call_hide(const struct http_call *c, json_t *answer)
 {
-    hide_json(&c->server->hide, answer, NULL, NULL);
+    struct parameters p = {.redis = c->redis};
+    hide_json(&c->server->hide, answer, parameters_get, &p);
+    json_decref(p.known);
 }
 
 /* ---- The answer ---------------------------------------------------------- */

@@ -23,6 +23,7 @@ struct http_call {
     uint64_t changes;             /* how many there had been when it joined */
     struct stream *stream;        /* ROUTE_STREAM, from stream_open on */
     stint_call *running;          /* NULL: no function of it runs */
+    stint *redis;                 /* while its handler runs in a fiber */
     int64_t began_mono_ms;
     enum role role;
     char user[AUTH_NAME_LEN + 1];

@@ -28,7 +28,10 @@
 static int request_work(stint *s, void *arg, struct stint_err *err)
 {
     struct http_call *c = arg;
-    return audit_wants(c) ? audit_run(s, c, err) : c->route->run(s, c, err);
+    c->redis = s;
+    int rc = audit_wants(c) ? audit_run(s, c, err) : c->route->run(s, c, err);
+    c->redis = NULL;
+    return rc;
 }
 
 /* Logs the request, unless its client has left. */

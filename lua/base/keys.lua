@@ -50,6 +50,7 @@ keys.FINISHED = ':finished'         -- zset: ended; the score says when to delet
 keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older version has kept
 
 -- The group
+keys.PARAMETERS = ':parameters'     -- hash: function -> the names of its positional parameters
 keys.FUNCTIONS = ':functions'       -- hash: function -> its options (features/functions.lua)
 keys.LEVELS = ':levels'             -- zset: each LEVEL that has a set QUEUED_OF, by priority
 keys.SETTINGS = ':settings'         -- hash: the pause, retention, events and breakers

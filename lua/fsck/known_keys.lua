@@ -19,7 +19,7 @@ known_keys.GROUP = {
     {keys.ENDINGS, 'zset'}, {keys.MESSAGES, 'zset'}, {keys.WAKE, 'zset'},
     {keys.ENDED, 'hash'}, {keys.LARGE, 'string'}, {keys.WRITTEN, 'string'},
     {keys.PARTS, 'string'}, {keys.QUARANTINE, 'hash'}, {keys.EVENTS, 'stream'},
-    {keys.SETTINGS, 'hash'}, {keys.MEASURES, 'hash'},
+    {keys.SETTINGS, 'hash'}, {keys.MEASURES, 'hash'}, {keys.PARAMETERS, 'hash'},
     {keys.FUNCTIONS, 'hash'}, {keys.BREAKERS, 'hash'}, {keys.FAILURES, 'zset'},
     {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},

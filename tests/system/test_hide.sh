@@ -85,8 +85,20 @@ equal "all routes answer" "" "$(grep -F '"type":"urn:stint:' answers | grep -v o
 equal "none has the marker" "" "$(grep -i "$marker" answers)"
 contains "why keeps its own words" 'The error of its last run: (hidden).' \
     "$(get "$reader" /api/v1/tasks/retried/why)"
+contains "an argument is hidden by its parameter's name" '"args":["ann","(hidden)"]' \
+    "$(get "$reader" '/api/v1/tasks?id=position')"
 contains "values with other names show" '"result":{"user":"ann","session":{"password":"(hidden)"}}' \
     "$(get "$reader" '/api/v1/tasks/named?output=1')"
+
+# As if a function of Python had had this name before.
+test_redis HSET '{stint:main}:parameters' shell user,password >/dev/null
+echo '{"tasks": {"shell": {"exec": ["true"]}}}' >program.json
+s queue-task shell --id program --args '["ann"]'
+"$STINT" worker --config program.json >program.log 2>&1 </dev/null &
+pids+=("$!")
+ends COMPLETED program
+contains "a program that takes over the name has no such names" '"args":["(hidden)"]' \
+    "$(get "$reader" /api/v1/tasks/program)"
 
 # ---- Filters -------------------------------------------------------------------
 

@@ -112,7 +112,7 @@ equal "the old one decrypts" s3cr-t-a "$(field result a --output)"
 cat >look.py <<'END'
 import json, stint, subprocess, os
 client = stint.Client()
-if os.environ["STINT_KEY_FILE"]:
+if "STINT_KEY_FILE" in os.environ:
     client.queue_task("say", ["s3cr-t" * 900], id="py", depends_on=["a"])
     assert client.wait("py") == {"py": "COMPLETED"}
 for id in "a", "bad", "py", "forged":

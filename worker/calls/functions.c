@@ -9,6 +9,7 @@
 
 #include "err.h"
 #include "task/function_options.h"
+#include "text/buf.h"
 
 #define CALL_MAX 256 /* functions in one call */
 
@@ -27,21 +28,26 @@ static void on_declared(const struct redisReply *reply,
 static void functions_send(struct worker_group *g,
                            const struct task_type *types, int n)
 {
-    char *rules[CALL_MAX];
+    struct buf rules[CALL_MAX];
     struct args a;
     args_init(&a);
     for (int i = 0; i < n; i++) {
-        rules[i] = function_options_rules(types[i].options);
-        check(rules[i] != NULL);
+        const char *names = types[i].parameters;
+        char *options = function_options_rules(types[i].options);
+        buf_init(&rules[i], SIZE_MAX / 2);
+        check(options != NULL);
+        check(buf_printf(&rules[i], "%s%s%s", options, *names ? " names=" : "",
+                         names) == 0);
+        free(options);
         args_add_str(&a, types[i].name);
-        args_add_str(&a, rules[i]);
+        args_add_str(&a, rules[i].len > 0 ? rules[i].data : "");
     }
     g->functions.n_calls++;
     script_call(g->worker->redis.caller, SCRIPT_DECLARE_FUNCTIONS, g->name, &a,
                 on_declared, g);
     args_close(&a);
     while (n > 0)
-        free(rules[--n]);
+        buf_close(&rules[--n]);
 }
 
 /* Each limit has its own call, because a change may move many lines. */

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <jansson.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -177,6 +178,21 @@ int config_count(const struct config *c, enum executor_kind kind)
     return n;
 }
 
+/* Keeps the first names that fit, and ends at one that is no plain word. */
+static void parameters_take(struct task_type *t, const json_t *names)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        if (name == NULL || *name == '\0' || strpbrk(name, ", \t\n\v\f\r") ||
+            len + 1 + strlen(name) >= sizeof(t->parameters))
+            return;
+        len +=
+            (size_t)snprintf(t->parameters + len, sizeof(t->parameters) - len,
+                             "%s%s", i > 0 ? "," : "", name);
+    }
+}
+
 int config_add_reported(struct config *c, const char *name,
                         const json_t *settings, struct stint_err *err)
 {
@@ -188,6 +204,7 @@ int config_add_reported(struct config *c, const char *name,
     *t = c->any;
     json_incref(t->options);
     memcpy(t->name, name, strlen(name) + 1);
+    parameters_take(t, json_object_get(settings, "parameters"));
     return config_read_reported(t, settings, err) < 0
                ? err_wrap(err, "%s", name)
                : 0;

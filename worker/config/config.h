@@ -32,6 +32,8 @@ struct task_type {
     enum echo_mode log_output;
     /* The module that defines it, or "" if that is not known. */
     char module[MODULE_BYTES_MAX + 1];
+    /* The names of its first positional parameters, with commas, or "". */
+    char parameters[PARAMETERS_CAP];
     /* No later run would repeat the work of a run that has begun. So that run
      * goes on even if Redis has taken the task from us. */
     int is_irreplaceable;

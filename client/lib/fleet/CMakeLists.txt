@@ -11,5 +11,6 @@ target_sources(stintcore PRIVATE
   measures.c
   memory.c
   outbox.c
+  parameters.c
   releases.c
   server.c)

@@ -13,9 +13,9 @@
  *     'stop_run' | 'resume_task' | 'declare' | 'sync_schedules' | 'retire_schedule' |
  *     'task_status' | 'list' | 'find_tasks' | 'search' | 'why' | 'family' | 'waiters' |
  *     'stats' | 'backlog' | 'kinds' | 'measures' | 'history' | 'events' |
- *     'event_functions' | 'schedules' | 'pause_group' | 'resume_group' | 'keep_events'
- *     | 'set_retention' | 'parts' | 'set_parts' | 'set_limit' | 'limits' |
- *     'set_breaker' | 'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' |
+ *     'event_functions' | 'parameters' | 'schedules' | 'pause_group' | 'resume_group' |
+ *     'keep_events' | 'set_retention' | 'parts' | 'set_parts' | 'set_limit' | 'limits'
+ *     | 'set_breaker' | 'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' |
  *     'batches' | 'relay_outbox' | 'change_outbox' | 'outboxes' | 'absorber' |
  *     'note_outbox' | 'wake' | 'expire' | 'fire' | 'settle' | 'recover' | 'rewind' |
  *     'prune' | 'trim' | 'sample' | 'messages' | 'deliver' | 'fleet_heartbeat' |

@@ -14,7 +14,7 @@ from typing import Any, Literal
 
 from .._base.errors import Error
 from .._base.ids import FUNCTION
-from .signature import Signature, types_choose
+from .signature import Signature, positional_names, types_choose
 
 Names = Literal["bare", "module"]
 Errors = tuple[type[BaseException], ...]
@@ -75,6 +75,11 @@ class Handler:
     def signature(self) -> Signature:
         """Read at the first call: annotations may name later classes."""
         return Signature(None if self.collects else self.fn)
+
+    def reported(self) -> dict[str, Any]:
+        """Returns the settings, with the names of the positional parameters."""
+        names = [] if self.collects else positional_names(self.fn)
+        return {**({"parameters": names} if names else {}), **self.settings}
 
 
 class Registry:

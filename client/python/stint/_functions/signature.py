@@ -91,6 +91,17 @@ def _read(fn: Callable[..., Any] | None) -> tuple[inspect.Signature, bool]:
     return inspect.signature(lambda *args, **vars: None), False
 
 
+def positional_names(fn: Callable[..., Any]) -> list[str]:
+    """Returns the names of the parameters that take one positional argument
+    each, or none if they are not sure."""
+    try:
+        signature, is_sure = _read(fn)
+    except TypeError:  # A mock or a proxy may have no signature.
+        return []
+    return [p.name for p in signature.parameters.values()
+            if is_sure and p.kind < Parameter.VAR_POSITIONAL]
+
+
 def _names_of(fn: Any) -> dict[str, Any]:
     """Returns the globals of the module that has written the annotations."""
     fn = inspect.unwrap(fn)

@@ -22,6 +22,7 @@ from celery.worker.request import Request
 from .. import NotFound, current_run, task
 from .._control.limits import limit_set, limit_words
 from .._functions.registry import handlers
+from .._functions.signature import positional_names
 from . import (
     _beat,
     _bootsteps,
@@ -179,6 +180,8 @@ class Node:
                or _sending.NO_TIMEOUT_S,
                lambda: Delivery(self, one, current_run()).perform(),
                runs_once=not (one.acks_late or self.reruns_lost))
+        handlers[_names.function_of(name)].settings["parameters"] = (
+            positional_names(one.run))
 
     def _register_handing_back(self, name: str, queues: dict[str, str]) -> None:
         self.handed_back.add(name)
