@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Every route of the interface for programs, with good and bad input. Called
-by test_rest.sh with the URLs of two brokers, of which the second hides values."""
+by test_rest.sh with the URLs of two brokers. The second hides values."""
 import http.client
 import json
 import sys

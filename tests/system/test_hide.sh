@@ -67,7 +67,7 @@ while read -r path; do
     case $path in
     */tasks/'{id}' | */wait)
         for id in "${ids[@]}"; do
-            path=${path%%\?*}?output=1\&runs=1
+            path="${path%%\?*}?output=1&runs=1"
             [[ $path != */wait* ]] || path+='&timeout=0'
             paths+=("${path/'{id}'/$id}")
         done

@@ -63,7 +63,8 @@ class Sending(Case):
                 argsrepr="(<card>,)"))().parent
             with subprocess.Popen(
                     [STINT, "broker", "--no-login", "--url", URL, "--listen",
-                     "127.0.0.1:0"], stdout=subprocess.PIPE, text=True) as broker:
+                     "127.0.0.1:0"], stdout=subprocess.PIPE,
+                    text=True) as broker:
                 try:
                     url = broker.stdout.readline().strip() + "/api/v1/tasks/"
                     opener = request.build_opener(request.ProxyHandler({}))
@@ -72,7 +73,8 @@ class Sending(Case):
                 finally:
                     broker.terminate()
         self.assertEqual((task["args"], task["vars"]), (
-            ["(<card>,)"], {"__celery_kwargs__": "{}", "__celery__": "(hidden)"}))
+            ["(<card>,)"],
+            {"__celery_kwargs__": "{}", "__celery__": "(hidden)"}))
         self.assertEqual(before["vars"]["__celery__"], "(hidden)")
         self.assertFalse({result.id, first.id} & ids_with("zanzibar"))
 

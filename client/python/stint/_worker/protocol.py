@@ -644,7 +644,8 @@ class Session:
                          if not handlers[name].is_async],
             **({"url": url} if url else {}),
             **({"limits": registry.limits} if registry.limits else {}),
-            "settings": {name: dict(h.reported(), source=_checksum(h.origin.file))
+            "settings": {name: dict(h.reported(),
+                                    source=_checksum(h.origin.file))
                          for name, h in handlers.items()}}))
 
     def start(self) -> None:
