@@ -17,3 +17,8 @@ def refuse(password: str) -> None:
 def flow(password: str) -> None:
     stint.current_run().step("keep", lambda: {"password": password})
     stint.current_run().step("refuse", refuse, password)
+
+
+@stint.task
+def is_encrypted() -> bool:
+    return "encrypted" in stint.current_run().task

@@ -116,4 +116,13 @@ until_true 30 "the new error is posted" grep -q 'New error in refuse: (hidden)' 
 until_true 30 "the problem is posted" grep -q '"schedule_failing"' hook/received
 until_true 30 "the stream has the end" grep -q '"id":"flow".*FAILED' stream
 equal "none of these has the marker, nor has the log" "" "$(grep "$marker" hook/received stream b.log)"
+
+# ---- A process knows which tasks to keep from Sentry ---------------------------
+
+export STINT_KEY_FILE=$tmp/keys
+s key add
+s queue-task is_encrypted --id sealed --group keyed
+keyless s queue-task is_encrypted --id plain --group keyed
+s worker --config worker.json --group keyed --drain 2>keyed.log
+equal "only an encrypted task says so" "True False" "$(of sealed 't["result"]') $(of plain 't["result"]')"
 passed

@@ -86,6 +86,8 @@ class Held:
         self._timeout_s: float = task["timeout"]  # of what is due last
         self._may_clear = bool(task.get("sync_output"))
         self._payload = _object(text, function)
+        if text.startswith('{"sealed":'):
+            task["encrypted"] = True
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
                         **({"workflows": True, "step_clock": True} if steps
