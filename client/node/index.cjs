@@ -9,6 +9,7 @@ const {syncSchedules} = require('./lib/client/declared_schedules.js');
 const {defaultClientOf, setDefaultClient} = require('./lib/client/default_client.js');
 const {idFor} = require('./lib/base/ids.js');
 const {limit} = require('./lib/tasks/limit.js');
+const {remote} = require('./lib/tasks/remote.js');
 const {onStart, task} = require('./lib/tasks/task.js');
 const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
        TaskFailed} = require('./lib/base/errors.js');
@@ -27,5 +28,5 @@ function defaultClient() {
 // Node.js finds the names for `import` in this text, so it has to stay a plain list.
 module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
                   TaskFailed, around, configure, currentRun, defaultClient, idFor, limit, logFields,
-                  onQueue, onStart, onStop, outbox, outboxTable, serve, setDefaultClient,
+                  onQueue, onStart, onStop, outbox, outboxTable, remote, serve, setDefaultClient,
                   startWorker, syncSchedules, task, testing, useSentry};

@@ -134,11 +134,19 @@ type PlainJson = string | number | boolean | null | readonly PlainJson[]
     | {[key: string]: PlainJson | undefined};
 
 /** A value as it comes back from JSON. */
-type Stored<T> = unknown extends T ? T : T extends PlainJson ? T
+export type Stored<T> = unknown extends T ? T : T extends PlainJson ? T
     : T extends {toJSON(): infer Json} ? Json
     : T extends void ? null
     : T extends object ? {[K in keyof T]: undefined extends T[K]
         ? Stored<Exclude<T[K], undefined>> | undefined : Stored<T[K]>} : T;
+
+type Unfit = 'JSON changes this argument: declare the type that arrives, or use a schema';
+/** The arguments that a caller can pass to a handler with these parameters. They travel as JSON,
+ * so a parameter such as a Date takes none. */
+export type Sent<Args extends unknown[]> = Extract<{[I in keyof Args]:
+    [Stored<Exclude<Args[I], undefined>>] extends [Args[I]] ? Args[I] : Unfit}, unknown[]>;
+/** What a job gives for a handler that returns T. */
+export type Received<T> = [Awaited<T>] extends [void] ? Awaited<T> : Stored<Awaited<T>>;
 
 /** A step of a workflow, as `stint task-status --json` prints it. */
 export interface Step {
@@ -207,19 +215,20 @@ export interface Queueable<Args extends unknown[], Result> {
 }
 
 /** A Queueable that you can also call directly. */
-export interface Callable<Args extends unknown[], Returned, Result = Awaited<Returned>>
-    extends Queueable<Args, Result> {
+export interface Callable<Args extends unknown[], Returned, Result = Received<Returned>,
+                          Direct extends unknown[] = Args> extends Queueable<Args, Result> {
     /** Returns a copy whose tasks have these options instead of the defaults. */
-    options(options: Spelled<TaskOptions>): Callable<Args, Returned, Result>;
+    options(options: Spelled<TaskOptions>): Callable<Args, Returned, Result, Direct>;
     /** Calls the handler here and now, with a run that reports to nobody. */
-    direct(...args: Args): Returned;
+    direct(...args: Direct): Returned;
 }
 
+type ArgsOf<H extends Handler> = Parameters<H> extends [] ? []
+    : H extends (run: Run, ...args: infer Args) => unknown ? Args : never;
+
 /** What task() returns for a handler without schemas. */
-export type TaskFunction<H extends Handler> = H & Callable<
-    Parameters<H> extends [] ? []
-        : H extends (run: Run, ...args: infer Args) => unknown ? Args : never,
-    ReturnType<H>>;
+export type TaskFunction<H extends Handler> =
+    H & Callable<Sent<ArgsOf<H>>, ReturnType<H>, Received<ReturnType<H>>, ArgsOf<H>>;
 
 /** A Standard Schema, as zod, valibot and others make them. */
 export interface Schema<In = any, Out = any> {
@@ -290,9 +299,19 @@ export function task<S extends ArgsSchema, Returned>(name: string,
 export function task<R extends Schema, Args extends unknown[],
                      Returned extends Input<R> | Promise<Input<R>>>(name: string,
     defaults: FunctionOptions & {schema?: undefined; result: R},
-    handler: (run: Run, ...args: Args) => Returned): Callable<Args, Returned, Output<R>>;
+    handler: (run: Run, ...args: Args) => Returned): Callable<Sent<Args>, Returned, Output<R>, Args>;
 export function task<H extends Handler>(name: string, defaults: FunctionOptions,
     handler: H): TaskFunction<H>;
+
+/** Names a function that another service runs, in any language. You can queue its tasks, and pass
+ * it to run.call(). No worker of this program serves it. `defaults` are the options of each
+ * delay(). Give it types as in remote<[text: string], Summary>('summarize'), or by schemas. */
+export function remote<S extends ArgsSchema, R extends Schema = Schema>(name: string,
+    defaults: TaskOptions & {schema: S; result?: R}): Queueable<Inputs<S>, Output<R>>;
+export function remote<R extends Schema>(name: string,
+    defaults: TaskOptions & {result: R}): Queueable<any[], Output<R>>;
+export function remote<Args extends unknown[] = any[], Result = any>(name: string,
+    defaults?: TaskOptions): Queueable<Sent<Args>, Received<Result>>;
 
 /** Sets how functions are named. With 'module', the function `send` in src/mail.ts of the
  * package billing is named billing.mail.send. A name with a dot stays as it is. Call it

@@ -5,6 +5,7 @@ import './lib/base/esm_bundle.mjs';
 
 export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError, TaskFailed, around,
         configure, currentRun, idFor, limit, logFields, onQueue, onStart, onStop, outbox, outboxTable,
-        serve, setDefaultClient, startWorker, syncSchedules, task, testing, useSentry} from './index.cjs';
+        remote, serve, setDefaultClient, startWorker, syncSchedules, task, testing,
+        useSentry} from './index.cjs';
 export {Client} from './lib/client/client.js';
 export {defaultClient} from './lib/client/default_client.js';

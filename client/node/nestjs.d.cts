@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What stint/nestjs offers, for TypeScript.
-import type {Collect, FunctionOptions, Queueable, Run, Schemas, Worker,
+import type {Collect, FunctionOptions, Queueable, Received, Run, Schemas, Sent, Worker,
              WorkerOptions} from './index.cjs';
 
 /** What NestFactory.create() and createApplicationContext() return. */
@@ -23,7 +23,7 @@ export function Task(name: string, options?: MethodOptions): MethodDecorator;
 export type TasksOf<Provider> = {
     [Method in keyof Provider]:
         Provider[Method] extends (run: Run, ...args: infer Args) => infer Returned
-            ? Queueable<Args, Awaited<Returned>>
+            ? Queueable<Sent<Args>, Received<Returned>>
             : Provider[Method] extends (runs: Run[]) => unknown ? Queueable<any[], any> : never;
 };
 

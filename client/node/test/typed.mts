@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A user's program. tests/lint/node fails if tsc accepts a marked line, or
 // rejects another.
-import {around, onQueue, Run, Schema, startWorker, task} from 'stint';
+import {around, onQueue, remote, Run, Schema, startWorker, task} from 'stint';
 import {tasksOf} from 'stint/nestjs';
 
 const add = task('add', {retry_failed: 3}, (run, a: number, b: number) => a + b);
@@ -85,3 +85,32 @@ one.options({retry_on: RangeError});
 onQueue(async () => ({}));
 // @ts-expect-error
 tasksOf(Mail).send.delay(1);
+
+// Arguments and results travel as JSON.
+const remind = task('remind', (run, due: Date, note?: string) => ({due, note}));
+const greet = task('greet', (run, who: {id: UserId, data: Json}, ...more: number[]) => new Date());
+const maybe = task('maybe', (run, a: number[], b?: {c?: string}, d?: unknown) => {});
+export const stamp: string = await (await greet.delay(user, 1, 2)).result();
+export const none = async (): Promise<void> => (await maybe.delay([1], {}, user)).result();
+export const direct: Date = remind.direct(new Date()).due;
+// @ts-expect-error
+remind.delay(new Date());
+// @ts-expect-error
+remind.delay('2030-01-01');
+// @ts-expect-error
+task('nested', (run, who: User) => 1).delay(user);
+// @ts-expect-error
+export const wrong: Date = await (await greet.delay(user)).result();
+
+const summarize = remote<[text: string, words?: number], {text: string, at: Date}>('summarize');
+const parsed = remote('parsed', {group: 'ml', schema: day, result: day});
+export const summary: {text: string, at: string} = await (await summarize.delay('a')).result();
+export const when: Date = await (await parsed.options({priority: 1}).delay('')).result();
+await remote('any', {retry_failed: 1}).delay(1, 'a');
+task('calls', async (run): Promise<string> => (await run.call('a', summarize, 'text', 5)).at);
+// @ts-expect-error
+summarize.delay(1);
+// @ts-expect-error
+summarize.direct('a');
+// @ts-expect-error
+parsed.delay(1);

@@ -12,6 +12,7 @@ from ._base.errors import (ChildFailed, Error, NotFound, Refused, StateError,
 from ._base.ids import id_for
 from ._runs.hooks import NewTask, around, on_queue, on_start, on_stop
 from ._tasks.limit import limit
+from ._tasks.remote import remote
 from ._client.job import Job
 from ._outbox.outbox import Outbox, outbox
 from ._outbox.table import outbox_table
@@ -30,6 +31,6 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
            "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
            "check_result", "NewTask", "limit", "Outbox", "outbox",
-           "outbox_table", "id_for"]
+           "outbox_table", "id_for", "remote"]
 
 _name_errors()

@@ -101,7 +101,15 @@ async def steps(run: stint.Run) -> None:
     run.map("a", print_label, [1])  # type: ignore[misc]
 
 
+@stint.remote("summarize", group_name="ml")
+def summarize(text: str) -> list[str]:
+    raise NotImplementedError
+
+
 async def right() -> None:
+    assert_type(summarize.options(priority=1).delay("x").get(), list[str])
+    assert_type(stint.current_run().call("a", summarize, "x"), list[str])
+    stint.remote("resize").delay(1, width=2)
     assert_type(add(1, 2), int)
     assert_type(add.options(priority=5, group="g").delay(1, b=2).get(5), int)
     assert_type(await fetch("x"), str)
@@ -114,6 +122,7 @@ async def right() -> None:
 
 
 async def wrong() -> None:
+    summarize.delay(1)  # type: ignore[arg-type]
     add.delay("x")  # type: ignore[arg-type, call-arg]
     add.options(priority=1).delay(1, "x")  # type: ignore[arg-type]
     await fetch.adelay(1)  # type: ignore[arg-type]

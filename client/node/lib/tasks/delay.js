@@ -72,18 +72,18 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
     const checked = (args) => argsWrite(schemas, argsTrim(args)).catch(refuse);
     const habit = {isAwaited: false};
     const callHere = (args) => handler(directRun(name, args, options), ...args);
-    const direct = collect ? undefined : (...args) => schemas
+    const direct = collect || !handler ? undefined : (...args) => schemas
         ? checked(args).then((json) => argsRead(schemas, json)).then(callHere) : callHere(args);
     const isShortened = schemas && (options.unique || options.unique_for);
     const withKey = async (args) =>
         ({...options, [UNIQUE_ARGS]: argsTrim(await awaited(argsShortening(schemas, args)))});
-    const withModule = (all) => ({...all, [MODULE]: moduleName(definition.file)});
+    const withModule = (all) => handler ? {...all, [MODULE]: moduleName(definition.file)} : all;
     const prepared = async (given) => {
         const args = schemas ? await checked(given) : argsTrim(given);
         return [args, isShortened ? await withKey(args) : options];
     };
     const surplusCheck = (given) => {
-        if (given.length > Math.max(handler.length - 1, schemas?.length ?? 0, 1) && !collect)
+        if (handler && !collect && given.length > Math.max(handler.length - 1, schemas?.length ?? 0, 1))
             optionsRefuse(name, given.at(-1));
     };
     const checkedAtOnce = (check) => {
@@ -201,4 +201,4 @@ function callableMake(definition, clientGet) {
                          methodsMake(definition, definition.defaults, clientGet));
 }
 
-module.exports = {callableMake};
+module.exports = {callableMake, methodsMake};

@@ -10,7 +10,7 @@ const {ofFunction} = require('../queueing/inheritance.js');
 /** @typedef {object} Definition
  * @property {string} name
  * @property {string} file where it is defined
- * @property {Function} handler
+ * @property {Function} [handler] absent if another service has it
  * @property {Function} source what the user wrote, if the handler wraps that
  * @property {boolean} collect
  * @property {boolean} concurrent its runs may overlap others
@@ -39,10 +39,25 @@ function optionsJoin(defaults, options) {
     return all;
 }
 
+/** @param {string} caller @param {unknown} name */
+function nameCheck(caller, name) {
+    if (typeof name !== 'string' || !/^[A-Za-z0-9_.:/-]{1,128}$/.test(name))
+        throw new TypeError(`${caller}: the name must be 1 to 128 of A-Za-z0-9_.:/-`);
+}
+
+/** Returns the list of the schemas of the arguments, or undefined.
+ * @param {string} what @param {unknown} schema @param {unknown} result @returns {any[] | undefined} */
+function schemasRead(what, schema, result) {
+    const schemas = schema === undefined ? undefined : [schema].flat();
+    schemas?.forEach((one) => schemaCheck(`${what}: schema`, one));
+    if (result !== undefined)
+        schemaCheck(`${what}: result`, result);
+    return schemas;
+}
+
 /** @param {string} name @param {unknown} handler */
 function handlerCheck(name, handler) {
-    if (typeof name !== 'string' || !/^[A-Za-z0-9_.:/-]{1,128}$/.test(name))
-        throw new TypeError('task: the name must be 1 to 128 of A-Za-z0-9_.:/-');
+    nameCheck('task', name);
     if (typeof handler !== 'function')
         throw new TypeError(`task ${name}: pass a function`);
     if (/GeneratorFunction$/.test(handler[Symbol.toStringTag]))
@@ -65,11 +80,8 @@ function definitionRead(file, given, second, third) {
         delete defaults[key];
     }
     Object.assign(settings, ofFunction(defaults));
-    const [schemas, retryOn] = [schema, retried].map((one) =>
-        one === undefined ? undefined : [one].flat());
-    schemas?.forEach((one) => schemaCheck(`task ${name}: schema`, one));
-    if (result !== undefined)
-        schemaCheck(`task ${name}: result`, result);
+    const schemas = schemasRead(`task ${name}`, schema, result);
+    const retryOn = retried === undefined ? undefined : [retried].flat();
     if (typeof concurrent !== 'boolean')
         throw new TypeError(`task ${name}: concurrent: must be true or false`);
     if (retryOn?.some((one) => typeof one !== 'function'))
@@ -79,4 +91,4 @@ function definitionRead(file, given, second, third) {
             schemas, result, retryOn, settings, defaults};
 }
 
-module.exports = {OF_FUNCTION, definitionRead, optionsJoin};
+module.exports = {OF_FUNCTION, definitionRead, nameCheck, optionsJoin, schemasRead};

@@ -14,7 +14,7 @@ from .._base.stored_error import TAG
 from .._connection import testing_switch
 from .._control.status import ENDED, completed_read
 from .._control.wait import PAUSE_S, Watch
-from .._functions.registry import handlers
+from .._functions.registry import Handler, handlers
 from .._runs import run as _run
 from . import aio_calls
 from .client import Client
@@ -56,6 +56,7 @@ class Job(Generic[R]):
     """A queued task. Job(id) finds it again, in any process."""
 
     _origin: Origin | None = None  # until the first `get`
+    _handler: Handler | None = None  # of the function that has queued it
     # Of `delay_in`: the receipt of its row, and when it was inserted.
     _row: tuple[str, float] | None = None
 
@@ -152,7 +153,9 @@ class Job(Generic[R]):
             raise TaskFailed(task)
         if "locked" in task and task["result"] is None:
             raise Error("task %s: %s" % (self.id, task["locked"]), "NOAUTH")
-        result, handler = task["result"], handlers.get(task["function"])
+        result, handler = task["result"], self._handler
+        if handler is None or handler.name != task["function"]:
+            handler = handlers.get(task["function"])
         tag = result.get(TAG) if isinstance(result, dict) else None
         if isinstance(tag, list) and tag[:1] == ["lost"]:  # from Node.js
             raise Error("task %s has completed, but its result could not be "

@@ -106,6 +106,7 @@ class Call(Generic[P, R]):
              watch: Watch | None = None) -> Job[R]:
         self._note_effect("delay")
         job: Job[R] = Job(id, group=self._group, client=client)
+        job._handler = self._handler
         job._origin = Origin(self._handler.name, time.monotonic(), self._habit,
                              self._is_new, watch)
         return job
@@ -152,6 +153,7 @@ class Call(Generic[P, R]):
         job = insert(db, self._row(self._handler.signature.encode(args, vars)),
                      self.name + ".adelay_in")
         self._note_effect("delay_in")
+        job._handler = self._handler
         return job
 
     async def adelay_in(self, db: Any, /, *args: P.args,
@@ -160,6 +162,7 @@ class Call(Generic[P, R]):
         job = await ainsert(
             db, self._row(self._handler.signature.encode(args, vars)))
         self._note_effect("delay_in")
+        job._handler = self._handler
         return job
 
     def schedule(self, id: str, cronline: str, /, *args: P.args,

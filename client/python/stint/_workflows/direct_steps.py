@@ -73,7 +73,7 @@ class PlainSteps(Steps):
     async def _call(self, manner: Manner, name: str, callee: Callee,
                     calls: list[Call], is_map: bool, is_set: bool) -> Any:
         handler = callee.mocked or callee.handler
-        if handler is None or handler.collects:
+        if handler is None or handler.collects or handler.public is None:
             raise _needs_worker(name, "call " + callee.name)
         signature, outcomes = callee.signature, []
         step: Step = {"map": is_map}
