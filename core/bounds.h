@@ -54,6 +54,10 @@
 #define RESULT_BYTES_MAX    (256 * 1024)  /* result */
 #define STATE_BYTES_MAX     (256 * 1024)  /* saved state */
 #define SIGNAL_BYTES_MAX    (64 * 1024)   /* data of a signal */
+#define VALUE_BYTES_MAX     (64 * 1024)   /* a value that it emits */
+#define STREAM_BYTES_MAX    (8 * 1024 * 1024) /* the stream of a task, which then
+                                             drops its oldest values */
+#define STREAM_ENTRY_BYTES  100           /* what a value counts beyond its JSON */
 #define OUTPUT_BYTES_MAX    (64 * 1024)   /* output: of more, the middle is left
                                              out */
 #define ERROR_BYTES_MAX     1000          /* error message */

@@ -73,11 +73,21 @@ static int slot_save(struct stint_run *pub, const char *state)
     return r->n_saved == pub->n_saves ? 0 : -1;
 }
 
+static void slot_emit(struct stint_run *pub, const char *json)
+{
+    struct inline_slot *r = (struct inline_slot *)pub;
+    struct inline_executor *e = r->executor;
+    const struct run_value value = {.json = json, .len = strlen(json)};
+    e->o.on_emit(r->run, &value, e->o.arg);
+    e->o.pump(e->o.pump_arg);
+}
+
 static const struct stint_run_ops slot_ops = {
     .is_cancelled = slot_is_cancelled,
     .progress = slot_progress,
     .log = slot_log,
     .save = slot_save,
+    .emit = slot_emit,
     .mono_ms = slot_mono_ms,
 };
 

@@ -12,6 +12,7 @@ struct inline_options {
     void *find_arg;
     executor_done_fn on_done;
     executor_save_fn on_save;
+    executor_emit_fn on_emit;
     executor_run_fn on_progress;
     void *arg;
     int64_t (*clock)(void);       /* mono ms */

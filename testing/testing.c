@@ -278,6 +278,7 @@ static int bed_executors(struct bed *b, struct stint_err *err)
                                      .find_arg = b->sw->config,
                                      .on_done = held_on_done,
                                      .on_save = held_on_save,
+                                     .on_emit = held_on_emit,
                                      .on_progress = held_on_progress,
                                      .arg = w,
                                      .clock = bed_clock_ms,

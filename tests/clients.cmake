@@ -32,7 +32,7 @@ set(of_celery test_celery_parts test_celery_tasks test_celery_workers
 set(of_testing test_annotations test_children test_event_order test_failed_gathers
   test_generated_defaults test_lost_races test_mocked_tasks test_races
   test_inheritance test_limits test_open_branches
-  test_refactoring test_replay_progress test_replay_warnings test_step_errors
+  test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
   test_step_names test_step_retries test_step_rounds test_step_rules
   test_step_values test_steps_at_once test_testing test_testing_replay
   test_wait_names test_warn test_workflow_recipes test_workflows)
@@ -91,7 +91,7 @@ endfunction()
 set(of_testing event_order generated_defaults last_attempt mocked_tasks races replay
   inheritance limits open_branches
   step_errors step_names step_retries step_rounds step_rules step_values
-  step_warnings
+  step_warnings streams
   testing testing_replay workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace)
 foreach(name IN LISTS names)

@@ -7,6 +7,7 @@ target_sources(stinthttp PRIVATE
   broker.c
   broker_config.c
   cors.c
+  handle_follow.c
   handle_login.c
   handle_root.c
   http_call.c

@@ -117,8 +117,7 @@ static void listen_tell(struct server *s, struct evconnlistener *l)
     access_has_port(&s->access, port);
     snprintf(url, sizeof(url), "%s://%s%s%s:%d%s",
              s->access.tls != NULL ? "https" : "http", is_6 ? "[" : "", host,
-             is_6 ? "]" : "", port,
-             s->config.base_path);
+             is_6 ? "]" : "", port, s->config.base_path);
     server_say(s, STINT_LOG_INFO, "listen", log_text("url", url));
     /* A browser does not send the fragment, so no log of a proxy gets it. */
     char login[sizeof(LOGIN_PAGE) + AUTH_HASH_LEN] = "";

@@ -17,4 +17,7 @@ HANDLER(root);
 HANDLER(login);
 HANDLER(logout);
 
+/* handle_follow.c */
+int handle_follow(stint *s, struct http_call *c, struct stint_err *err);
+
 #endif

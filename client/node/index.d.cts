@@ -109,6 +109,10 @@ export interface Run {
     /** Reports how far the run is, for the dashboard and taskStatus(). It does nothing while
      * a workflow replays. */
     progress(percent?: number | null, text?: string | null): void;
+    /** Adds a value to the task's stream, which Job.follow() reads. It is JSON of up to 64 KiB, or
+     * else this throws. It does not wait for Redis, and does nothing once the run is over. A
+     * workflow that replays emits nothing twice. */
+    emit(value: unknown): void;
     /** Says what the run has really cost at the rate of one of its limits. The calls of one run add
      * up, and their sum replaces the task's `costs` when the run ends. */
     spend(limit: string, cost: number): void;
@@ -182,6 +186,22 @@ export type Handler = (run: Run, ...args: any[]) => unknown;
 export type Collector =
     (runs: Run[]) => void | unknown[] | Promise<void | unknown[]>;
 
+/** An entry of a task's stream. It has one of `value`, `restart` and `missed`. */
+export interface Entry<Value = any> {
+    /** It grows with each entry. To go on after this entry, pass it as `after`. */
+    id: number;
+    /** What run.emit() has added. */
+    value?: Stored<Value>;
+    /** Work runs again, as in a retry, so its values are void. They are those of `step`, or else
+     * all with an id above `keep`. */
+    restart?: true;
+    keep?: number;
+    /** The step of a workflow that has emitted the value, or that runs again. */
+    step?: string;
+    /** So many values were dropped here. */
+    missed?: number;
+}
+
 /** A task that was queued. */
 export interface Job<Result = any> {
     /** The id of the task. */
@@ -194,6 +214,11 @@ export interface Job<Result = any> {
      * it has completed. After `timeout` seconds it throws the code TIMEOUT, and the task
      * goes on. */
     result(options?: {timeout?: number; signal?: AbortSignal}): Promise<Result>;
+    /** Yields the entries of the task's stream, once and in order, until the task has ended in any
+     * way. `after` is the id of the last entry that you have. After `timeout` seconds it throws the
+     * code TIMEOUT, and the task goes on. */
+    follow<Value = any>(options?: {after?: number | string; timeout?: number; signal?: AbortSignal}):
+        AsyncGenerator<Entry<Value>, void>;
     /** Stops the task as Client.stopTask does. */
     stop(): Promise<boolean>;
 }
@@ -1226,6 +1251,10 @@ export class Client {
     wait(ids: Id | Iterable<Id>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;
+    /** Yields the entries of a task's stream as Job.follow() does. */
+    follow(id: Id, options?: OfGroup & {
+        after?: number | string; timeout?: number; signal?: AbortSignal;
+    }): AsyncGenerator<Entry, void>;
     /** Returns the tasks that fit the filter: all, or up to `limit`. */
     list(options?: Spelled<Filter> & {limit?: number}): Promise<TaskStatus[]>;
     /** Returns the counts of one group, or of each group. */

@@ -638,6 +638,7 @@ _Static_assert((int64_t)SEAL_PLAIN_BYTES == 2048, "SEAL_PLAIN_BYTES");
 _Static_assert((int64_t)SEAL_BYTES_MAX == 4194304, "SEAL_BYTES_MAX");
 _Static_assert((int64_t)STATE_BYTES_MAX == 262144, "STATE_BYTES_MAX");
 _Static_assert((int64_t)SIGNAL_BYTES_MAX == 65536, "SIGNAL_BYTES_MAX");
+_Static_assert((int64_t)VALUE_BYTES_MAX == 65536, "VALUE_BYTES_MAX");
 _Static_assert((int64_t)CONTEXT_BYTES_MAX == 8192, "CONTEXT_BYTES_MAX");
 _Static_assert((int64_t)FRAME_BYTES_MAX == 4194304, "FRAME_BYTES_MAX");
 _Static_assert((int64_t)PARTS_MAX == 256, "PARTS_MAX");

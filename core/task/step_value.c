@@ -15,7 +15,8 @@ static const struct {
     const char *member, *name;
     size_t bytes_max;
 } kinds[] = {[STEP_STATE] = {"state", "the state", STATE_BYTES_MAX},
-             [STEP_SIGNAL] = {"signal", "the signal's data", SIGNAL_BYTES_MAX}};
+             [STEP_SIGNAL] = {"signal", "the signal's data", SIGNAL_BYTES_MAX},
+             [STEP_EMITTED] = {"value", "the value", VALUE_BYTES_MAX}};
 
 static json_t *value_read(enum step_value kind, const char *json, size_t len,
                           struct stint_err *err)

@@ -11,7 +11,7 @@
 
 #include "keyring.h"
 
-enum step_value { STEP_STATE, STEP_SIGNAL };
+enum step_value { STEP_STATE, STEP_SIGNAL, STEP_EMITTED };
 
 /* Checks JSON text of a user. Errors: INVALID, TOO_BIG, NOMEM. */
 int step_value_check(enum step_value kind, const char *json, size_t len,

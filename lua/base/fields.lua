@@ -24,7 +24,7 @@ fields.KEYS = {
     'batch', 'counted', 'watch', 'zoned', 'module', 'recent', 'good', 'owed',
     'continued', 'skip', 'dropped', 'spent', 'owner', 'arrives', 'move', 'leaves',
     'began', 'failing', 'trials', 'woke', 'wasat', 'held', 'unbooked', 'unsent',
-    'refused'
+    'refused', 'emitted'
 }
 
 -- The names, in the same order.
@@ -57,7 +57,8 @@ fields.NAMES = {
     'recent_runs', 'succeeded_at', 'owed_since', 'continued_since', 'stops_run',
     'dropped_due', 'given_up_fence', 'owner', 'arrives_from', 'move_generation',
     'leaves_for', 'first_failure', 'was_failing', 'failed_trials', 'woke',
-    'former_slot', 'times_held', 'is_unbooked', 'unsent_since', 'refused_rows'
+    'former_slot', 'times_held', 'is_unbooked', 'unsent_since', 'refused_rows',
+    'emitted'
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.

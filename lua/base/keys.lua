@@ -25,6 +25,7 @@ keys.EXPIRY = ':expiry'             -- zset: id -> stop_time, of tasks that have
 keys.STEP_OF = ':step:'             -- ID, hash: the state and the signals of a task
 keys.JOURNAL_OF = ':journal:'       -- ID, hash: the steps of a workflow (features/journal.lua)
 keys.CALLED_OF = ':called:'         -- ID@LIFE, zset: the tasks that a workflow has called
+keys.STREAM_OF = ':stream:'         -- ID, hash: the values that it has emitted (features/streams.lua)
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
 keys.RETRIES = ':retries'           -- zset: id -> due time, of QUEUED tasks whose last run failed
 keys.FAILED = ':failed'             -- zset: id -> end, of failed tasks (task/failures.lua)

@@ -32,6 +32,7 @@ local parents = require 'features.parents'
 local schedules = require 'features.schedules'
 local steps = require 'features.steps'
 local stopping = require 'features.stopping'
+local streams = require 'features.streams'
 local unique = require 'features.unique'
 local watch = require 'features.watch'
 
@@ -124,6 +125,9 @@ function hooks.on_requeue(w, id, r, due, task, turn)
         if r.slot then
             limits.free_slots(w, id, r)
         end
+    end
+    if r.emitted then
+        streams.on_requeue(w, id, r)
     end
     if r.limits then
         turn = limits.line_up(w, id, r, due, turn)
@@ -219,6 +223,9 @@ function hooks.after_end(w, id, r)
         w.ended[#w.ended + 1] = {id, r.status}
         w.must_settle = true
     end
+    if r.emitted then
+        streams.after_end(w, id, r)
+    end
     if r.is_dropped then -- Its caller has been deleted: see features/deleting.lua.
         writer.put(w, 'ZADD', w.base .. keys.ENDINGS, '0', callers.deletion_entry(id))
         w.must_settle = true
@@ -228,6 +235,9 @@ end
 -- Called when a task is deleted.
 function hooks.on_erase(w, id, r)
     steps.drop(w, id, r)
+    if r.emitted then
+        streams.drop(w, id)
+    end
     if recent.is_schedule(r) then
         schedules.drop(w, id)
     end

@@ -27,6 +27,7 @@ local hooks = require 'features.hooks'
 local journal = require 'features.journal'
 local signals = require 'features.signals'
 local steps = require 'features.steps'
+local streams = require 'features.streams'
 
 local find, match = string.find, string.match
 
@@ -144,6 +145,9 @@ local function change(base, c, verb)
     r.start_time = r.start_time or num(r.next)
     if r.renew_at then -- It may have been declared before its first step was stored.
         steps.outlast_declaration(r)
+    end
+    if r.emitted then
+        streams.on_store(w, c.id, r, c.step and c.step.status == 'COMPLETED' and c.name)
     end
     moves.save(w, c.id, r)
     -- The call has read these two keys, so their types are right.

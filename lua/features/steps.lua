@@ -133,6 +133,7 @@ function steps.replace(w, id, r, was)
     r.signal_key, r.named_sent, r.named_kept = was.signal_key, was.named_sent, was.named_kept
     r.seal = r.seal or (steps.unheard(r) > 0 or r.named_kept) and was.seal or nil
     journal.inherit(w, id, r, was)
+    r.emitted = was.emitted
     if was.status ~= 'RUNNING' then
         steps.restart(w, id, r)
     end
@@ -226,6 +227,7 @@ function steps.continue(w, id, r, result, report, now, turn)
         return
     end
     moves.add_to_history(w, id, r, 'CONTINUED', now, outcome)
+    r.is_continued = true -- a note for features/streams.lua
     if not is_interrupted then
         series.note_progress(r)
     end

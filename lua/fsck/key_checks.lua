@@ -139,6 +139,8 @@ local function check_group_key(f, name, key)
         elseif kind == 'journal' and not (r and r.step_count) then
             f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds steps that belong to no '
                 .. 'task'}
+        elseif kind == 'stream' and not (r and r.emitted) then
+            faults.orphan(f, key, 'holds values that belong to no task')
         elseif kind == 'parents' and not (r and r.open_parents) then
             faults.orphan(f, key, 'belongs to a task that waits for no parents')
         elseif kind == 'children' and not r then

@@ -44,6 +44,7 @@ known_keys.KINDS = {
     parents = {type = 'set'}, children = {type = 'zset'}, ending = {type = 'zset'},
     run = {type = 'list'}, step = {type = 'hash'}, batch = {type = 'hash'},
     journal = {type = 'hash'}, called = {type = 'zset'}, after = {type = 'zset'},
+    stream = {type = 'hash'},
     inbox = {type = 'zset'}, watchers = {type = 'zset'},
     signal = {type = 'zset'}, wake = {type = 'zset'},
     history = {type = 'list'}, kept = {type = 'zset'}, absorbed = {type = 'string'},

@@ -96,6 +96,17 @@ function commands.SAVE(name, state)
     call('save_state', run.base, run.id, run.record.ticket, digits(run.n_saves), state)
 end
 
+-- step: the step that emits the value, or ''. is_new: '1' if no replay emits it again.
+function commands.EMIT(name, value, step, is_new)
+    local run, place = held[name], step ~= '' and '=' .. step or ''
+    run.n_emitted = (run.n_emitted or 0) + 1
+    if step == '' and is_new ~= '1' then
+        run.n_outside = (run.n_outside or 0) + 1
+        place = digits(run.n_outside)
+    end
+    call('emit', run.base, run.id, run.record.ticket, digits(run.n_emitted), place, value)
+end
+
 local STEP_VERBS = {complete = 'complete_step', fail = 'fail_step', sleep = 'sleep_step',
                     signal = 'await_signal', call = 'open_call', part = 'store_part',
                     join = 'await_children'}

@@ -36,7 +36,7 @@ WORKERS_CALL = set('''close_offer offer offer_modules
     assign awaited expire heartbeat progress prune recover
     release report rewind sample settle start wake load_state
     save_state complete_step fail_step sleep_step await_signal open_call
-    store_part await_children'''.split())
+    store_part await_children emit'''.split())
 WHOLE = ('KEYS', 'SMEMBERS', 'LREM', 'FLUSHDB', 'FLUSHALL', 'SORT')
 # HGETALL: of the groups in parts; LRANGE: with a limit.
 

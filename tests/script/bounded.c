@@ -216,8 +216,9 @@ static int is_public(const char *verb)
 {
     return !strcmp(verb, "add") || !strcmp(verb, "show") ||
            !strcmp(verb, "counts") || !strcmp(verb, "find") ||
-           !strcmp(verb, "explain") || !strcmp(verb, "act") ||
-           !strcmp(verb, "queue") || !strcmp(verb, "result");
+           !strcmp(verb, "follow") || !strcmp(verb, "explain") ||
+           !strcmp(verb, "act") || !strcmp(verb, "queue") ||
+           !strcmp(verb, "result");
 }
 
 double call(const char *verb, int n, const char *const *args)

@@ -100,6 +100,29 @@ static void long_journal(void)
          NULL, NULL);
 }
 
+/* Task r1, whose stream is full of values of that many bytes. */
+static void stream_fill(const char *bytes)
+{
+    make((struct some){"r", 1, RUNNING "_emitted=80000", ":running:w1", LARGEST,
+                       0});
+    eval("local key, size = '" G ":stream:r1', ARGV[1] + 100 "
+         "local first = 80001 - math.floor(8388608 / size) "
+         "for i = first, first + math.min(2000, 80000 - first) do"
+         "    redis.call('HSET', key, i, string.rep('x', ARGV[1])) "
+         "end redis.call('HSET', key, 'head', first .. ' 8388608')",
+         bytes, NULL);
+}
+
+static void small_values(void)
+{
+    stream_fill("20");
+}
+
+static void large_values(void)
+{
+    stream_fill("65536");
+}
+
 static void stopped_journal(void)
 {
     long_journal();
@@ -664,6 +687,14 @@ static const struct one ones[] = {
      .args = {"q1"}},
     {"stop_task", "with parked called tasks of 1 MiB", .prepare = large_called,
      .args = {"q1"}},
+    {"emit", "64 KiB in place of small values", .prepare = small_values,
+     .args = {"r1", "5 t", "1", "1", kib64}},
+    {"read_stream", "values of 64 KiB", .prepare = large_values,
+     .args = {"r1", "0"}},
+    {"watch_stream", "250 values", .prepare = small_values,
+     .args = {"r1", "0", "77"}},
+    {"follow", "values of 64 KiB", .prepare = large_values,
+     .args = {"r1", "0", "77"}},
     {"load_state", "of a task of 1 MiB",
      .has = {"r", 1, RUNNING, ":running:w1", LARGEST, 0},
      .args = {"r1", "5 t"}},

@@ -132,6 +132,7 @@ SHOWS(on_late, stint_late)
 SHOWS(on_release, stint_release)
 SHOWS(on_trouble, stint_trouble)
 SHOWS(on_step, stint_step)
+SHOWS(on_entry, stint_entry)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
@@ -139,6 +140,8 @@ SHOWS(on_shard_memory, stint_shard_memory)
 SHOWS(on_stray_limit, stint_stray_limit)
 SHOWS(on_failures, stint_failure)
 SHOWS(on_schedule, stint_schedule)
+
+static struct stint_following following;
 
 static int on_first(const struct stint_status *t, void *arg)
 {
@@ -314,6 +317,8 @@ static int is_missing(int kind)
       stint_failures(N(s), O(&searched), N(on_failures), O(NULL), O(NULL), E)) \
     X(stint_reader_notes, stint_reader_notes(N(s), N("n"), N("me"), 1, O("1"), \
                                              N(notes), O(NULL), E))            \
+    X(stint_follow, stint_follow(N(s), O("g"), N("there"), N(&following), 0,   \
+                                 N(on_entry), O(NULL), E))                     \
     X(stint_follow_task,                                                       \
       stint_follow_task(N(s), O("g"), N("there"), 0, N(on_first), O(NULL), E)) \
     X(stint_sync_schedules,                                                    \
@@ -386,6 +391,7 @@ static int is_missing(int kind)
       -(stint_run_await_signal(O(NULL), 1, "1") != -1))                        \
     X(stint_run_count, -(stint_run_count(O(NULL)) != 0))                       \
     X(stint_run_deadline_ms, -(stint_run_deadline_ms(O(NULL)) != 0))           \
+    X(stint_run_emit, -(stint_run_emit(O(NULL), "1") != -1))                   \
     X(stint_run_fence, -(stint_run_fence(O(NULL)) != 0))                       \
     X(stint_run_function, -(stint_run_function(O(NULL)) != NULL))              \
     X(stint_run_id, -(stint_run_id(O(NULL)) != NULL))                          \

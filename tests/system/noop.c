@@ -130,6 +130,19 @@ static int steps(stint_run *run, void *arg)
     return stint_run_set_result(run, data);
 }
 
+/* args: [MS, N, VALUE]. Emits the value N times, and then sleeps. */
+static int emit(stint_run *run, void *arg)
+{
+    char *value;
+    long n = strtol(strchr(stint_run_args(run), ',') + 1, &value, 10);
+    int rc = 0;
+    value = strndup(value + 1, strlen(value) - 2);
+    for (; n > 0; n--)
+        rc |= stint_run_emit(run, value);
+    free(value);
+    return rc || sleep_ms(run, arg);
+}
+
 static const struct stint_function functions[] = {
     {"crash", crash, NULL},
     {"noop", noop, NULL},
@@ -139,6 +152,8 @@ static const struct stint_function functions[] = {
     {"trace", trace, NULL},
     {"steps_thread", steps, NULL},
     {"steps_process", steps, NULL},
+    {"emit_thread", emit, NULL},
+    {"emit_process", emit, NULL},
     {"many", many, NULL},
 };
 

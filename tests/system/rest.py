@@ -326,7 +326,8 @@ def numbers_out_of_bounds():
 def no_such_task():
     for method, rest in (("GET", ""), ("DELETE", ""), ("GET", "/wait"),
                          ("GET", "/why"), ("GET", "/graph"), ("GET", "/steps"),
-                         ("GET", "/timeline"), ("POST", "/stop"),
+                         ("GET", "/timeline"), ("GET", "/follow"),
+                         ("POST", "/stop"),
                          ("POST", "/requeue"), ("POST", "/enable"),
                          ("POST", "/disable"), ("POST", "/run-now")):
         for id in ("no-such", quoted(EVIL.replace("/", "")), "..%2E",
@@ -494,6 +495,10 @@ def workflows():
     same("hidden", {"paid": 7, "password": "(hidden)"},
          hiding.get(f"{path}/steps")["steps"][0]["result"])
     same("a plain task", [], c.get(f"{API}/tasks/k/steps")["steps"])
+    queue(function="order", id="silent", start_time="+1h")
+    c.post(f"{API}/tasks/silent/stop", {})
+    check(b"event: end" in c.get(f"{API}/tasks/silent/follow").body, "its end")
+    c.send("DELETE", f"{API}/tasks/silent")
     found = c.get(f"{API}/workflows?function=order")
     same("only the workflow is counted", [("order", 1, 0)],
          [(f["function"], f["waiting"], f["completed"])

@@ -5,6 +5,7 @@ target_sources(stintworker PRIVATE
   call.c
   chunk.c
   data_lost.c
+  emit.c
   fleet_heartbeat.c
   functions.c
   groups.c

@@ -77,6 +77,10 @@ int64_t steps_tick(struct worker *w, int64_t now_ms);
 int steps_have_room(const struct worker *w);
 /* Sends a call. It must be needed, and in no list. */
 void call_step(struct worker *w, struct step_call *call);
+/* emit.c. Does what steps_tick does, for the values that runs emit. */
+int64_t emit_tick(struct worker *w, int64_t now_ms);
+/* steps.c. Returns 1 if Redis would refuse the same call again. */
+int call_is_refused(enum stint_code code);
 /* steps_confirm.c. Does what steps_tick does, for the calls that need
  * replicas. */
 int64_t steps_confirm_tick(struct worker *w, int64_t now_ms);

@@ -280,7 +280,8 @@ static void done_send(struct worker *w, struct worker_group *g,
         next = h->next;
         if (h->group != g || (h->status[0] != '\0') != has_status ||
             h->is_undated || h->doubt != NULL || h->step.unsaved != NULL ||
-            held_has_step_calls(h) || held_awaits_return(w, h))
+            held_has_step_calls(h) || held_awaits_return(w, h) ||
+            held_has_unstored_values(h, INT64_MAX))
             continue;
         bytes += h->payload_len + 256 + limits_bytes(h);
         if (h->record.is_member)

@@ -41,8 +41,7 @@ int steps_have_room(const struct worker *w)
 
 /* ---- The reply ----------------------------------------------------------- */
 
-/* Returns 1 if Redis would refuse the same call again. */
-static int is_refusal(enum stint_code code)
+int call_is_refused(enum stint_code code)
 {
     return code == STINT_INVALID || code == STINT_TOO_BIG ||
            code == STINT_STATE || code == STINT_NOT_FOUND ||
@@ -59,7 +58,7 @@ static void step_failed(struct worker *w, struct step_call *call,
     }
     if (err->code != STINT_INVALID && err->code != STINT_TOO_BIG)
         call_failed(w, NULL, err, "step");
-    if (is_refusal(err->code)) {
+    if (call_is_refused(err->code)) {
         call->answer = step_error_write(err);
         step_call_end(call);
         return;

@@ -130,7 +130,8 @@ static int64_t tick_saves(struct worker *w, int64_t now_ms)
         return w->redis.parents_mono_ms;
     for (int in = HELD_RUNNING; in <= HELD_DONE; in++)
         for (struct held *h = w->held.in[in].first; h; h = h->next)
-            if (h->step.unsaved != NULL && !h->step.is_saving)
+            if (h->step.unsaved != NULL && !h->step.is_saving &&
+                !held_has_unstored_values(h, h->step.n_before_save))
                 call_save_state(w, h);
     return INT64_MAX;
 }
@@ -291,6 +292,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     /* Runs wait for saves and steps, so these go out even in a lull. */
     int64_t next = tick_saves(w, now_ms);
     next = sooner(next, steps_tick(w, now_ms));
+    next = sooner(next, emit_tick(w, now_ms));
     next = sooner(next, step_clock_tick(w, now_ms));
     int64_t lull_ms = lull_end_ms(w, now_ms);
     if (lull_ms > 0)

@@ -11,4 +11,5 @@ target_sources(stintworker PRIVATE
   step_calls.c
   step_clock.c
   step_end.c
+  stream.c
   zones.c)

@@ -262,6 +262,8 @@ void held_free(struct worker *w, struct held *h)
     held_forget_unsaved(w, h);
     if (h->step.caller != NULL)
         held_forget_steps(h);
+    if (h->step.stream != NULL)
+        held_forget_stream(h);
     free(h->json);
     free(h->locked);
     free(h->payload);
@@ -293,6 +295,8 @@ struct held *held_overstay(struct held_tasks *tasks, struct held *h)
     h->step = (struct held_step){0};
     if (twin->step.caller != NULL)
         twin->step.caller->held = twin;
+    if (twin->step.stream != NULL)
+        twin->step.stream->held = twin;
     held_unlink(tasks, h);
     held_link(tasks, h, HELD_OVERSTAYED);
     held_link(tasks, twin, HELD_RUNNING);
@@ -320,6 +324,7 @@ void held_close(struct worker *w)
     for (int s = 0; s < HELD_N; s++)
         while (w->held.in[s].first != NULL)
             held_free(w, w->held.in[s].first);
+    held_close_streams(w);
     held_close_steps(w);
     held_close_spare(&w->held);
 }

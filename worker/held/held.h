@@ -129,6 +129,24 @@ void held_forget_unsaved(struct worker *w, struct held *h);
 void held_add_state(const struct worker *w, struct held *h,
                     const struct run_again *again);
 
+/* ---- stream.c: the values that runs emit --------------------------------- */
+
+/* This is a callback of the executors. `arg` is the worker. */
+void held_on_emit(struct run *run, const struct run_value *value, void *arg);
+/* Returns how many values its run has emitted. */
+int64_t held_n_emitted(const struct held *h);
+/* Returns 1 if one of the run's first n values waits for Redis. */
+int held_has_unstored_values(const struct held *h, int64_t n);
+/* Frees the first n values of a stream that is in no list, and lets go what has
+ * waited for them. If its task is gone, this frees the stream. */
+void stream_confirm(struct run_stream *s, int64_t n);
+void stream_list_add(struct stream_list *list, struct run_stream *s);
+struct run_stream *stream_list_take(struct stream_list *list);
+/* Call it before a task with h->step.stream is freed. */
+void held_forget_stream(struct held *h);
+/* Frees all streams that wait in a list. Call it before held_close_steps. */
+void held_close_streams(struct worker *w);
+
 /* ---- step_calls.c: the steps of workflows -------------------------------- */
 
 /* This is a callback of the executors. `arg` is the worker. */
@@ -137,6 +155,8 @@ void held_on_step(struct run *run, const struct step_ask *ask, void *arg);
  * borrowed. */
 void held_add_step_call(struct worker *w, struct held *h,
                         const struct step_ask *ask);
+/* Puts a call that is in no list among those to be sent. */
+void step_call_make_due(struct worker *w, struct step_call *call);
 /* Queues the failures that were held back, as step_ask.is_doubted says. */
 void held_count_doubted_steps(struct worker *w, struct held *h);
 /* Tells all runs to begin no new step, because the worker shuts down. */

@@ -37,6 +37,7 @@ void held_on_save(struct run *run, const char *state, size_t len, void *arg)
     held_forget_unsaved(w, h);
     h->step.unsaved = state_encode(w, h, state, len);
     h->step.n_saves++;
+    h->step.n_before_save = held_n_emitted(h);
     w->held.n_unsaved++;
     step_clock_set_saving(w, h, 1);
     worker_wake(w);

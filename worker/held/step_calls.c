@@ -185,13 +185,23 @@ static char *error_copy(const struct worker *w, const struct held *h,
     return error;
 }
 
-static void step_call_queue(struct worker *w, struct step_call *call)
+void step_call_make_due(struct worker *w, struct step_call *call)
 {
-    call->caller->n_calls++;
     step_list_add(call->caller->replicas > 0 ? &w->steps.durable.unsent
                                              : &w->steps.unsent,
                   call);
     worker_wake(w);
+}
+
+static void step_call_queue(struct worker *w, struct step_call *call)
+{
+    const struct held *h = call->caller->held;
+    call->caller->n_calls++;
+    call->n_emitted = held_n_emitted(h);
+    if (held_has_unstored_values(h, call->n_emitted))
+        step_list_add(&h->step.stream->behind, call);
+    else
+        step_call_make_due(w, call);
 }
 
 void held_add_step_call(struct worker *w, struct held *h,

@@ -111,6 +111,16 @@ typedef void (*executor_save_fn)(struct run *run, const char *state, size_t len,
 typedef void (*executor_step_fn)(struct run *run, const struct step_ask *ask,
                                  void *arg);
 
+/* A value that a run emits. All of it is checked, and borrowed. */
+struct run_value {
+    const char *json;
+    size_t len;
+    const char *step; /* the step of a workflow that emits it, or NULL */
+    int is_new;       /* No replay emits it again. */
+};
+typedef void (*executor_emit_fn)(struct run *run, const struct run_value *value,
+                                 void *arg);
+
 /* Output and progress of a run that goes on. */
 struct run_news {
     /* This gets the output so far: valid UTF-8 of at most OUTPUT_BYTES_MAX. */
@@ -266,6 +276,7 @@ struct executor_options {
     struct children *children; /* Threads do not need it. */
     executor_done_fn on_done;
     executor_save_fn on_save;
+    executor_emit_fn on_emit;
     executor_step_fn on_step;
     /* The run has new progress. This may be called often. */
     executor_run_fn on_progress;

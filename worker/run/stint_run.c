@@ -327,6 +327,21 @@ int stint_run_save(stint_run *r, const char *state)
     return r->ops->save(r, state);
 }
 
+int stint_run_emit(stint_run *r, const char *value)
+{
+    struct stint_err why = {0};
+    if (r == NULL)
+        return -1;
+    if (is_collected(r))
+        return refuse(r, "a function with collect cannot emit values");
+    if (value == NULL)
+        value = "";
+    if (step_value_check(STEP_EMITTED, value, strlen(value), &why) < 0)
+        return refuse(r, "%s", why.text);
+    r->ops->emit(r, value);
+    return 0;
+}
+
 int stint_run_again(stint_run *r, double after_s, const char *state)
 {
     struct stint_err why = {0};

@@ -24,6 +24,8 @@ struct stint_run_ops {
     /* Gives the worker a checked state, the n_saves-th. Returns 0 when Redis has
      * it, -1 when the run is cancelled. */
     int (*save)(struct stint_run *r, const char *state);
+    /* Gives the worker a checked value for the stream. */
+    void (*emit)(struct stint_run *r, const char *value);
 };
 
 struct stint_run {

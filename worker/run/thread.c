@@ -63,6 +63,9 @@ struct slot {
     /* A state for the loop to save, under notes_lock. It is owned, or NULL. */
     char *state;
     int64_t n_saved; /* How many states Redis has, under notes_lock. */
+    /* The values for the loop to take, each with a NUL after it, under
+     * notes_lock. */
+    struct buf values;
 };
 
 /* An idle thread. The struct is on that thread's stack. */
@@ -86,9 +89,9 @@ struct thread_pool {
     /* One lock serves the notes of all runs, because notes are rare. */
     pthread_mutex_t notes_lock;
     atomic_int spoken; /* some run has new progress */
-    atomic_int saving; /* some run has a state */
-    /* This is signalled, with notes_lock, when n_saved or `cancelled`
-     * changes. */
+    atomic_int saving; /* some run has a state or values */
+    /* This is signalled, with notes_lock, when n_saved, `values` or
+     * `cancelled` changes. */
     pthread_cond_t saved;
 
     pthread_mutex_t lock; /* for all below */
@@ -167,8 +170,27 @@ static int run_save(struct stint_run *pub, const char *state)
     return rc;
 }
 
-static const struct stint_run_ops run_ops = {run_is_cancelled, run_progress,
-                                             run_log, NULL, run_save};
+/* Waits while the loop has much to take. A cancelled run does not wait, because
+ * the loop may be waiting for it, and so its value may be dropped. */
+static void run_emit(struct stint_run *pub, const char *value)
+{
+    struct slot *r = (struct slot *)pub;
+    struct thread_pool *p = r->pool;
+
+    pthread_mutex_lock(&p->notes_lock);
+    while (r->values.len > VALUE_BYTES_MAX && !atomic_load(&r->cancelled))
+        pthread_cond_wait(&p->saved, &p->notes_lock);
+    if (r->values.len == 0)
+        buf_init(&r->values, 2 * STREAM_BYTES_MAX);
+    if (r->values.len < STREAM_BYTES_MAX)
+        check(buf_add(&r->values, value, strlen(value) + 1) == 0);
+    if (atomic_exchange(&p->saving, 1) == 0)
+        pool_wake(p);
+    pthread_mutex_unlock(&p->notes_lock);
+}
+
+static const struct stint_run_ops run_ops = {
+    run_is_cancelled, run_progress, run_log, NULL, run_save, run_emit};
 
 /* ---- The threads --------------------------------------------------------- */
 
@@ -501,12 +523,28 @@ static void pool_saved(struct executor *e, struct run *run, int64_t n)
     pthread_mutex_unlock(&p->notes_lock);
 }
 
+/* Call it with notes_lock held. */
+static void values_deliver(struct thread_pool *p, struct slot *r)
+{
+    for (size_t at = 0; at < r->values.len && !r->given_up;) {
+        struct run_value value = {.json = r->values.data + at};
+        value.len = strlen(value.json);
+        p->o.on_emit(r->run, &value, p->o.arg);
+        at += value.len + 1;
+    }
+    buf_close(&r->values);
+    r->values = (struct buf){0};
+    pthread_cond_broadcast(&p->saved);
+}
+
 static void states_deliver(struct thread_pool *p)
 {
     if (atomic_exchange(&p->saving, 0) == 0)
         return;
     pthread_mutex_lock(&p->notes_lock);
     for (struct slot *r = p->all; r; r = r->down) {
+        if (r->values.len > 0)
+            values_deliver(p, r);
         if (r->state && !r->given_up)
             p->o.on_save(r->run, r->state, strlen(r->state), p->o.arg);
         free(r->state);

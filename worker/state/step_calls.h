@@ -70,6 +70,7 @@ struct step_call {
     size_t bytes;
     /* The answer while it waits for the replicas. It is owned, or NULL. */
     char *answer;
+    int64_t n_emitted; /* how many values the run had emitted before it */
 };
 
 struct step_calls {

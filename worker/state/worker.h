@@ -21,6 +21,7 @@
 #include "redis/script.h"
 #include "run/executor.h"
 #include "step_calls.h"
+#include "stream.h"
 #include "task/task.h"
 #include "text/buf.h"
 #include "text/log.h"
@@ -90,6 +91,9 @@ struct held_step {
     int is_saving;   /* A call of save_state is under way. */
     /* The calls for a workflow's steps, or NULL before the first. */
     struct step_caller *caller;
+    /* The values that the run emits, or NULL before the first. */
+    struct run_stream *stream;
+    int64_t n_before_save; /* how many it had emitted before its last state */
 };
 
 /* A task that this worker holds, from the reply of assign until Redis has its
@@ -558,6 +562,7 @@ struct worker {
     struct troubles troubles;
     struct held_tasks held;
     struct step_calls steps;
+    struct streams streams;
     struct missing_zone missing_zone;
     struct worker_slots slots;
     struct worker_rooms rooms;

@@ -13,6 +13,7 @@ target_sources(stint-cli PRIVATE
   cmd_errors.c
   cmd_events.c
   cmd_fleet.c
+  cmd_follow.c
   cmd_fsck.c
   cmd_graph.c
   cmd_group.c

@@ -126,7 +126,7 @@ void field_print(const char *key, const char *value)
 
 void json_print(json_t *v)
 {
-    char *text = json_write(v, JSON_COMPACT);
+    char *text = json_write(v, JSON_COMPACT | JSON_ENCODE_ANY);
     if (!text)
         memory_lack();
     /* DEL may stand in strings as it is, but not on terminals. */

@@ -721,6 +721,46 @@ STINT_API STINT_CHECKED int stint_follow_task(stint *s, const char *group,
                                               stint_follow_fn fn, void *arg,
                                               struct stint_err *err);
 
+/* An entry of a task's stream. Exactly one of `value`, `is_restart`, `n_missed`
+ * and `locked` is set. */
+struct stint_entry {
+    int64_t id;        /* It grows with each entry. */
+    const char *value; /* what a run has emitted, as JSON text */
+    /* Work runs again, as in a retry. The values that it has emitted are void:
+     * those of `step`, or else all with an id above `keep`. */
+    int is_restart;
+    int64_t keep;
+    int64_t n_missed;   /* So many values were dropped here. */
+    const char *locked; /* why the value cannot be decrypted */
+    /* The step of a workflow that has emitted the value, or that runs again.
+     * Otherwise it is NULL. */
+    const char *step;
+    const char *json; /* all of this, as `stint follow --json` prints it */
+};
+
+/* Where a follower is. Zero it to begin with the first entry. */
+struct stint_following {
+    int64_t after;   /* the id of the last entry that it has got */
+    char status[16]; /* the status of the task at the last look */
+};
+
+/* Receives an entry, which is borrowed. It may make calls with the handle, but
+ * must not wait with it. Return non-zero to stop. */
+typedef int (*stint_entry_fn)(const struct stint_entry *e, void *arg);
+
+/* Calls `fn` for each entry of the task's stream that comes after at->after,
+ * once and in order, and keeps *at up to date. Returns 0 when the task has
+ * ended, in whatever way, and 1 if `fn` has stopped. A negative timeout means
+ * never.
+ *
+ * Errors: TIMEOUT, and those of stint_task_status. To go on after an error,
+ * call it again with the same `at`. */
+STINT_API STINT_CHECKED int stint_follow(stint *s, const char *group,
+                                         const char *id,
+                                         struct stint_following *at,
+                                         double timeout_s, stint_entry_fn fn,
+                                         void *arg, struct stint_err *err);
+
 /* ---- Changing tasks ------------------------------------------------------ */
 
 /* If `group` is NULL, these functions look for the task in every group. They

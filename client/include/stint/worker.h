@@ -83,6 +83,12 @@ STINT_API int stint_run_is_cancelled(const stint_run *r);
 STINT_API void stint_run_progress(stint_run *r, double percent,
                                   const char *text);
 
+/* Adds a copy of this JSON text to the task's stream, which stint_follow reads.
+ * It does not wait for Redis. Returns -1 if the text is not JSON or is over 64
+ * KiB, or if the function collects. The run then fails with an error that says
+ * so. */
+STINT_API int stint_run_emit(stint_run *r, const char *value);
+
 /* Adds a line to the run's output, formatted as by printf. The line is cut at
  * 4,000 bytes, and gets a line feed. */
 STINT_API void stint_run_log(stint_run *r, const char *format, ...)

@@ -4,6 +4,7 @@ target_sources(stintcore PRIVATE
   cron_next.c
   failed_runs.c
   failures.c
+  follow.c
   follow_task.c
   graph.c
   ids_exist.c

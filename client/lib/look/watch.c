@@ -87,14 +87,19 @@ static void watch_call(struct watch *w)
     args_close(&a);
 }
 
-void watch_begin(struct watch *w)
+int watch_open(struct watch *w)
 {
     struct stint *s = w->s;
     w->state = WATCH_OPEN;
     w->wakes_others = 0;
     if (s->learnt->may_not_watch || (s->listen != NULL && s->listen(s, w)))
         w->state = WATCH_FAILED;
-    else
+    return w->state == WATCH_OPEN;
+}
+
+void watch_begin(struct watch *w)
+{
+    if (watch_open(w))
         watch_call(w);
 }
 

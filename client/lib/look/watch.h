@@ -32,6 +32,9 @@ struct watch {
 void watch_init(struct watch *w, struct stint *s);
 /* From now on no end of these tasks is missed. watch_sleep must follow. */
 void watch_begin(struct watch *w);
+/* Does the same without the call to Redis, for a caller that passes w->name to
+ * a verb of its own. Returns 0 if it must not do that. */
+int watch_open(struct watch *w);
 /* Sleeps for ms at most; 0: not at all. */
 void watch_sleep(struct watch *w, int64_t ms);
 

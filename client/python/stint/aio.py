@@ -105,6 +105,7 @@ class Client:
     delete_limit = _awaited(_Sync.delete_limit)
     limits = _awaited(_Sync.limits)
     wait = _awaited(_Sync.wait)
+    follow = _iterated(_Sync.follow)
     queue_and_wait = _awaited(_Sync.queue_and_wait)
     set_breaker = _awaited(_Sync.set_breaker)
     close_breaker = _awaited(_Sync.close_breaker)

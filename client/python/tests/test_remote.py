@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: MIT
 """remote(): a function of another service."""
 import dataclasses
+import os
 import unittest
+from unittest import mock
 
 import stint
 from worker_case import HERE, WithWorker
@@ -56,7 +58,8 @@ class Services(WithWorker):
         self.assertEqual(
             [job.status()[key] for key in ("status", "priority", "args")],
             ["QUEUED", 3, ["2030-01-02", {"day": "2030-01-02", "n": 1}]])
-        self.worker(serves=("--node", module))
+        with mock.patch.dict(os.environ, NODE_PATH="/usr/share/nodejs"):
+            self.worker(serves=("--node", module))
         self.assertEqual(self.result(job), Stamp(DAY, 2))
         self.assertEqual(self.result(remote_flow.delay()), [DAY, [4, 10]])
 

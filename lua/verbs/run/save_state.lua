@@ -23,6 +23,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
 local steps = require 'features.steps'
+local streams = require 'features.streams'
 
 local find, match = string.find, string.match
 
@@ -45,6 +46,9 @@ return function(KEYS, ARGV)
     local w = hooks.writer(base, 'save_state')
     put(w, 'HSET', key, 'state', state)
     put(w, 'HSET', key, 'save', ticket .. ' ' .. number)
+    if r.emitted then
+        streams.on_store(w, id, r)
+    end
     -- If the state is encrypted, only a worker with the key may get the next run.
     local seal = r.seal or payloads.seal_of(state)
     if not r.has_state or seal ~= r.seal then

@@ -450,6 +450,7 @@ static const struct heard {
     {"failed", 1, 0, pool_run_on_failed},
     {"again", 1, 1, pool_run_on_again},
     {"save", 0, 1, pool_run_on_save},
+    {"emit", 0, 1, pool_run_on_emit},
     {"step", 0, 1, pool_run_on_step},
     {"progress", 0, 0, pool_run_on_progress},
     {"spend", 0, 0, pool_run_on_spend},

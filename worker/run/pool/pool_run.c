@@ -18,6 +18,7 @@
 #include "run/ending.h"
 #include "run/process/reap.h"
 #include "run/result.h"
+#include "task/journal.h"
 #include "task/step_value.h"
 #include "text/utf8.h"
 
@@ -133,8 +134,8 @@ static int run_write(const struct pool_run *e, struct buf *frame)
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
     if (rc == 0 && run->collection == NULL)
-        rc = buf_add_str(
-            frame, ",\"step_clock\":true,\"steps\":true,\"workflows\":true");
+        rc = buf_add_str(frame, ",\"emits\":true,\"step_clock\":true,"
+                                "\"steps\":true,\"workflows\":true");
     if (rc == 0 && e->is_concurrent)
         rc = buf_add_str(frame, ",\"drafts\":true,\"concurrent\":true");
     if (rc == 0 && run->must_leave)
@@ -307,6 +308,27 @@ void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
         resident_break(&e->place->resident, why.text);
     else
         o->on_save(e->run, state, len, o->arg);
+}
+
+void pool_run_on_emit(struct pool_run *e, const struct json_t *frame,
+                      const char *json)
+{
+    const struct executor_options *o = &e->pool->pools->o;
+    const json_t *step = json_object_get(frame, "step");
+    struct stint_err why = {0};
+    struct run_value value = {.step = json_string_value(step),
+                              .is_new =
+                                  json_is_true(json_object_get(frame, "new"))};
+    value.json = frame_value(json, "value", &value.len);
+    if (value.json == NULL)
+        resident_break(&e->place->resident, "an emit without a value");
+    else if (value.step != NULL &&
+             !journal_name_is_valid(value.step, json_string_length(step)))
+        resident_break(&e->place->resident, "an emit with an invalid step");
+    else if (step_value_check(STEP_EMITTED, value.json, value.len, &why) < 0)
+        resident_break(&e->place->resident, why.text);
+    else
+        o->on_emit(e->run, &value, o->arg);
 }
 
 void pools_saved(struct executor *executor, struct run *run, int64_t n)

@@ -395,6 +395,7 @@ void pool_run_say_wait(struct pool_run *e, const char *word, const char *text);
 typedef void pool_run_hear_fn(struct pool_run *e, const struct json_t *frame,
                               const char *json);
 pool_run_hear_fn pool_run_on_progress, pool_run_on_output, pool_run_on_save;
+pool_run_hear_fn pool_run_on_emit;
 pool_run_hear_fn pool_run_on_spend;
 /* These take its answer, and call on_done. */
 pool_run_hear_fn pool_run_on_done, pool_run_on_failed, pool_run_on_again;

@@ -195,8 +195,16 @@ static int serve_save(struct stint_run *pub, const char *state)
     return s->n_saved < pub->n_saves ? -1 : 0;
 }
 
+static void serve_emit(struct stint_run *pub, const char *value)
+{
+    struct server *s = (struct server *)pub;
+    frame_send(s, json_pack("{s:s, s:s, s:o}", "type", "emit", "run", s->run,
+                            "value", state_json(value)));
+}
+
 static const struct stint_run_ops serve_ops = {
-    serve_is_cancelled, serve_progress, serve_log, NULL, serve_save};
+    serve_is_cancelled, serve_progress, serve_log, NULL,
+    serve_save,         serve_emit};
 
 /* ---- A run --------------------------------------------------------------- */
 

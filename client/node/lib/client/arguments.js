@@ -128,6 +128,9 @@ function checksAdd({prototype}) {
                         return;
                 }
             }
+            : name === 'follow' ? /** @this {unknown} */ async function* (...args) {
+                yield* method.apply(this, argumentsRead(name, args));
+            }
             : /** @this {unknown} */ function (...args) {
                 try {
                     return method.apply(this, argumentsRead(name, args));

@@ -31,6 +31,7 @@ const {search} = require('../control/search.js');
 const {signalEncode} = require('../control/state_and_signals.js');
 const {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead, statusFull,
        stepsRead} = require('../control/status.js');
+const {entriesRead} = require('../control/streams.js');
 const {Watches} = require('../control/wait.js');
 const {whyRead} = require('../control/why.js');
 const {cycleCheck} = require('../queueing/batch_join.js');
@@ -427,6 +428,25 @@ class Client {
     // throws TIMEOUT. An aborted `signal` throws its reason.
     wait(ids, options = {}) {
         return abortable(options.signal, () => this.#wait(ids, options));
+    }
+
+    // Yields the entries of a task's stream until the task has ended.
+    async* follow(id, options = {}) {
+        const {after = 0, timeout = Infinity, signal, group} = options;
+        if (Number.isNaN(Number(timeout)))
+            throw new StintError('INVALID', 'timeout: must be a number of seconds');
+        const until = memory.active ? 0 : performance.now() + timeout * 1000;
+        const part = await abortable(signal, () => this.#groups.lookTwice(group, async (groups) => {
+            const found = await this.#locate(groups, group, id);
+            if (!isThere((await groups.caller.call('task_status', found, ['there', id]))[2]))
+                throw notFound(id);
+            return found;
+        }));
+        await memory.active?.wait(this, [id], {group, timeout, signal}).catch((err) => {
+            if (err.code !== 'TIMEOUT') // That comes after the entries.
+                throw err;
+        });
+        yield* entriesRead(this.#caller, this.#watches, {part, id, after, until, signal});
     }
 
     async #wait(ids, options) {

@@ -54,6 +54,10 @@ class Job {
         return this.#client.stopTask(this.id, {group: this.group});
     }
 
+    follow(options = {}) {
+        return this.#client.follow(this.id, {...options, group: this.group});
+    }
+
     /** Sleeps without a look at the task. Returns its status, or what result() needs of that.
      * Returns undefined if the client cannot sleep.
      * @param {Origin} origin @param {number} ms @param {AbortSignal} [signal] */
@@ -146,12 +150,12 @@ class RowJob {
             (found.size > 0 && performance.now() - this.#insertedMs > RECEIPT_MS);
     }
 
-    async result(options = {}) {
-        namesCheck(options, ['timeout', 'signal']);
+    // Waits until the relay has sent the row. Returns the options with the rest of the timeout.
+    async #awaitSent(options) {
         const {timeout = Infinity, signal} = options, receipt = this.#receipt;
         const untilMs = performance.now() + timeout * 1000;
         if (receipt === undefined)
-            return this.#job.result(options);
+            return options;
         await memory.active?.relay();
         for (let ms = 5; !await this.#isSent(receipt); ms = Math.min(ms * 1.5, PAUSE_MS)) {
             signal?.throwIfAborted();
@@ -162,7 +166,18 @@ class RowJob {
         }
         this.#receipt = undefined;
         const left = memory.active ? timeout : Math.max(0, untilMs - performance.now()) / 1000;
-        return this.#job.result({timeout: left, signal});
+        return {...options, timeout: left};
+    }
+
+    async result(options = {}) {
+        namesCheck(options, ['timeout', 'signal']);
+        const rest = await this.#awaitSent(options);
+        return this.#job.result(rest);
+    }
+
+    async* follow(options = {}) {
+        const rest = await this.#awaitSent(options);
+        yield* this.#job.follow(rest);
     }
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// The state of a task and the data of a signal, as core/task/step_value.c has
-// them.
+// The state of a task, the data of a signal and an emitted value, as
+// core/task/step_value.c has them.
 'use strict';
 const {StintError} = require('../base/errors.js');
-const {SIGNAL_BYTES_MAX, STATE_BYTES_MAX} = require('../base/generated.js');
+const {SIGNAL_BYTES_MAX, STATE_BYTES_MAX, VALUE_BYTES_MAX} = require('../base/generated.js');
 const {TooLarge, jsonWrite, lossRefuse} = require('../base/json.js');
 const {keysLoad, seal, sealReady} = require('../queueing/encryption.js');
 
@@ -31,6 +31,13 @@ function stateFrame(frame, state) {
         textOf('the state', state, STATE_BYTES_MAX)}}`;
 }
 
+/** Returns the text of a frame with an emitted value. Throws StintError.
+ * @param {object} frame @param {unknown} value */
+function valueFrame(frame, value) {
+    return `${JSON.stringify(frame).slice(0, -1)},"value":${
+        textOf('the value', value, VALUE_BYTES_MAX)}}`;
+}
+
 /** Returns the text for Redis. Throws StintError.
  * @param {string} id @param {unknown} data */
 async function signalEncode(id, data = true) {
@@ -43,4 +50,4 @@ async function signalEncode(id, data = true) {
     return keys ? `{"sealed":"${seal(keys, '', id, text)}"}` : text;
 }
 
-module.exports = {signalEncode, stateFrame};
+module.exports = {signalEncode, stateFrame, valueFrame};

@@ -18,6 +18,7 @@ const RENEW_MS = 20000; // the longest sleep
 const PAUSE_MS = 250; // the longest pause
 const IDLE_MS = 200; // an unused listener keeps the process alive so long
 const LISTENERS_MAX = 64;
+const FEW_SLEEPERS = 8; // With more, a listener takes many wake-ups in one round trip.
 
 class Listener {
     name = String(randomBytes(8).readBigUInt64BE()).padStart(20, '0');
@@ -48,8 +49,15 @@ class Listener {
         try {
             while (!this.#isClosed && this.#sleepers.size > 0) {
                 this.#late.refresh();
-                this.#hear(await this.#connection.command(
-                    key, ['BZPOPMIN', key, String(RENEW_MS / 1000)]));
+                const reply = await this.#connection.command(
+                    key, ['BZPOPMIN', key, String(RENEW_MS / 1000)]);
+                this.#hear(reply?.[1] ?? '', reply?.[2]);
+                if (reply && this.#sleepers.size > FEW_SLEEPERS) {
+                    const more = (await this.#connection.command(
+                        key, ['ZPOPMIN', key, String(IDS_MAX)])).flat();
+                    for (let i = 0; i < more.length; i += 2)
+                        this.#hear(more[i], more[i + 1]);
+                }
             }
         } catch (err) {
             this.close(err);
@@ -57,14 +65,14 @@ class Listener {
         this.#isListening = false;
     }
 
-    #hear(reply) {
-        const lines = String(reply?.[1] ?? '').split('\n');
+    #hear(member, score) {
+        const lines = String(member).split('\n');
         this.#sleepers.forEach((ids, wake) => {
             if (!ids.includes(lines[0]))
                 return;
             this.#sleepers.delete(wake);
             wake({record: lines[1], outcome: lines.slice(2).join('\n'),
-                  wakesOthers: Number(reply[2]) === 1});
+                  wakesOthers: Number(score) === 1});
         });
     }
 
@@ -159,6 +167,20 @@ class Watches {
         if (woken)
             return 0;
         await pause(pauseMs);
+        return Math.max(5, pauseMs * 1.5);
+    }
+
+    // Calls look() with the name that it has to give to Redis as a waiter, or with ''. Sleeps if
+    // that resolves to true. Returns the next pauseMs.
+    async sleepAfter(look, {part, id, until, pauseMs, signal}) {
+        const listener = this.listener(part);
+        let isIdle = false;
+        const call = async () => isIdle = await look(listener?.name ?? '');
+        const woken = listener ? await listener.sleep([id], until - performance.now(), call, signal)
+                               : await call() && null;
+        if (woken || !isIdle)
+            return 0;
+        await sleep(Math.max(0, Math.min(pauseMs, PAUSE_MS, until - performance.now())));
         return Math.max(5, pauseMs * 1.5);
     }
 

@@ -76,7 +76,7 @@ class Held {
         this.#payload = objectRead(text, fn);
         [this.#timeout, this.#deadline] = [task.timeout, start + task.timeout * 1000];
         this.run = new Run(
-            {run: task.run_id, task, steps, workflows: steps, step_clock: steps,
+            {run: task.run_id, task, steps, workflows: steps, step_clock: steps, emits: steps,
              timeout: task.timeout, deadline: this.#deadline},
             (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
             (run, value) => this.end(jsonRead(answerFrame(run, value))));
@@ -190,6 +190,9 @@ class Held {
             this.#log(text);
         } else if (type === 'spend') {
             this.#call('SPEND', this.#name, limitStored(frame.limit), frame.cost);
+        } else if (type === 'emit') {
+            this.#call('EMIT', this.#name, this.#encode({value: frame.value}), frame.step ?? '',
+                       Number(frame.new ?? 0));
         } else if (type === 'progress') {
             this.#call('PROGRESS', this.#name, this.#encode({progress: {percent, text}}));
         } else {

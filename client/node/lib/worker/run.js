@@ -7,7 +7,7 @@ const {Cancelled} = require('../base/errors.js');
 const {COST_MAX} = require('../base/generated.js');
 const {isLimit} = require('../base/ids.js');
 const {textClean} = require('../base/json.js');
-const {stateFrame} = require('../control/state_and_signals.js');
+const {stateFrame, valueFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
@@ -69,6 +69,7 @@ class Run {
     /** @type {number | undefined} when isLastAttempt was last read as true */
     #readLastMs;
     #hasSteps;
+    #mayEmit;
     #again = null; // the text of that frame
     #saves = []; // of each that waits: its number, and what answers it
     #nSaves = 0;
@@ -106,6 +107,7 @@ class Run {
         this.context = task.context ?? {};
         this.error = undefined; // what its answer() has failed it with
         this.#hasSteps = frame.steps === true;
+        this.#mayEmit = frame.emits === true;
         if (frame.step_clock === true)
             this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
         this.#mustLeave = frame.leave === true;
@@ -165,6 +167,18 @@ class Run {
         this.#progress = progressFrame(percent, text);
         if (this.#timer === null)
             this.#progressSend();
+    }
+
+    emit(value) {
+        if (!this.#mayEmit)
+            throw markFinal(new Error('emit needs a worker of 0.4, and a handler without collect'));
+        const within = inside.getStore(), step = within?.flow.run === this ? within.name : undefined;
+        // A replay would take another path after a cancel, or from a state.
+        const isNew = this.#abort?.signal.aborted ||
+            (this.#replay?.hasReadState && this.task.step?.state !== undefined);
+        const text = valueFrame({type: 'emit', run: this.runId, step, new: isNew || undefined}, value);
+        if (!this.#isOver)
+            this.#send(text);
     }
 
     spend(limit, cost) {

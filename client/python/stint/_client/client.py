@@ -30,6 +30,7 @@ from .._control.limits import (Limits, Setting, breakers_read, call_parts,
 from .._control.schedules import schedules_read
 from .._control.state_and_signals import signal_encode
 from .._control.status import steps_read
+from .._control.streams import Follower
 from .._control.wait import Watch
 from .._control.why import explain
 from .._functions.untyped_values import without_models
@@ -589,6 +590,27 @@ class Client:
                 raise _not_found(id)
         self._wait(Watch(self._link), wanted, where, ended, until)
         return {id: ended[id] for id in wanted}
+
+    def follow(self, id: TaskId, *, after: int | str | None = None,
+               timeout: float | None = None,
+               group: str | None = None) -> Iterator[dict[str, Any]]:
+        """Yields the entries of a task's stream as `Job.follow` does."""
+        id, link = _id(id), self._link
+        until = time.monotonic() + (float("inf") if timeout is None
+                                    else timeout)
+
+        def find() -> str:
+            part = self._locate(group, id)
+            if link.call("task_status", part, "there", id)[2] != "+":
+                raise _not_found(id)
+            return part
+
+        follower = Follower(link, self._looking(group, find), id, after or 0)
+        if testing_switch.active:
+            with contextlib.suppress(WaitTimeout):
+                testing_switch.active._wait(self, [id], group, timeout)
+            until = 0
+        yield from follower.entries(until)
 
     def _look(self, group: str, ids: Texts) -> dict[str, Texts]:
         """Does what Link.look does, for ids that may be GROUP/ID."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import logging
 import time
+from collections.abc import AsyncIterator, Iterator
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, cast
 
 from .._base.errors import Error, NotFound, TaskFailed, WaitTimeout
@@ -167,6 +168,13 @@ class Job(Generic[R]):
             raise Error("task %s: the result %s" % (self.id, why),
                         "INVALID") from None
 
+    def _follow(self, client: Client, after: int | str | None,
+                timeout: float | None) -> Iterator[dict[str, Any]]:
+        if row := self._row:
+            timeout = self._await_row(client, *row, timeout)
+        yield from client.follow(self.id, after=after, timeout=timeout,
+                                 group=self.group)
+
     def status(self) -> dict[str, Any]:
         """Returns what `stint task-status --json --output` prints."""
         return self._status(self._client)
@@ -177,6 +185,20 @@ class Job(Generic[R]):
         `timeout` seconds it raises WaitTimeout, and the task goes on. After
         `delay_in`, it first waits until the task is queued."""
         return self._get(self._client, timeout)
+
+    def follow(self, *, after: int | str | None = None,
+               timeout: float | None = None) -> Iterator[dict[str, Any]]:
+        """Yields the entries of the task's stream, once and in order, until the
+        task has ended in any way. Each has an `id`, and one of these:
+
+        - `value`: what `run.emit` has added.
+        - `restart`: work runs again, as in a retry, so its values are void.
+          They are those of `step`, or else all with an id above `keep`.
+        - `missed`: so many values were dropped here.
+
+        To go on after an entry, pass its id as `after`. After `timeout` seconds
+        it raises WaitTimeout, and the task goes on."""
+        return self._follow(self._client, after, timeout)
 
     def stop(self) -> str:
         """Stops the task. Returns "STOPPED", or "STOPPING" if it is running and
@@ -191,3 +213,14 @@ class Job(Generic[R]):
         """The same as `get`, for asyncio."""
         return await aio_calls.call(self._client,
                                     lambda c: self._get(c, timeout))
+
+    async def afollow(self, *, after: int | str | None = None,
+                      timeout: float | None = None
+                      ) -> AsyncIterator[dict[str, Any]]:
+        """The same as `follow`, for `async for`."""
+        client = self._client
+        entries = await aio_calls.call(
+            client, lambda c: self._follow(c, after, timeout))
+        while entry := await aio_calls.call(client,
+                                            lambda _: next(entries, None)):
+            yield entry

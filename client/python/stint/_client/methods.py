@@ -11,6 +11,8 @@ CALLS: dict[str, dict[str, str]] = {
         "runs": "flag"},
     "task_steps": {"id": "id", "group": "value"},
     "wait": {"ids": "ids", "timeout": "seconds", "group": "value"},
+    "follow": {"id": "id", "after": "value", "timeout": "seconds",
+        "group": "value"},
     "list": {"status": "statuses", "kind": "words", "group": "value",
         "function": "value", "id": "id", "id_prefix": "value",
         "task_name": "value", "tag": "value", "batch": "value",

@@ -100,6 +100,10 @@ class Inboxes:
             with self._lock:
                 inbox.bells.pop(sleeper, None)
 
+    def n_awaited(self, part: str) -> int:
+        """Returns for how many tasks of the part somebody sleeps."""
+        return len(self._by_part[part].by_id)
+
     def wake(self, part: str, id: str, told: list[str]) -> None:
         """Passes on a wake-up that the reader has got."""
         with self._lock:

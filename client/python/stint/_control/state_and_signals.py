@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The state of a task and the data of a signal, as core/task/step_value.c has
-them."""
+"""The state of a task, the data of a signal and an emitted value, as
+core/task/step_value.c has them."""
 from __future__ import annotations
 
 import json
@@ -8,7 +8,8 @@ from typing import Any
 
 from .._base import json as _json
 from .._base.errors import Error
-from .._base.generated import SIGNAL_BYTES_MAX, STATE_BYTES_MAX
+from .._base.generated import (SIGNAL_BYTES_MAX, STATE_BYTES_MAX,
+                               VALUE_BYTES_MAX)
 from .._queueing.encryption import keys_load
 
 
@@ -27,6 +28,11 @@ def _text(name: str, value: Any, most: int) -> str:
 def state_copy(state: Any) -> Any:
     """Returns the state as later runs get it. Raises Error."""
     return json.loads(_text("the state", state, STATE_BYTES_MAX))
+
+
+def value_copy(value: Any) -> Any:
+    """Returns an emitted value as followers get it. Raises Error."""
+    return json.loads(_text("the value", value, VALUE_BYTES_MAX))
 
 
 def signal_encode(id: str, data: Any) -> str:

@@ -5,6 +5,7 @@ fails: if Redis cannot wake us, the sleep is a short pause."""
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
 
 from .._connection import testing_switch
 from .._connection.inbox import Inboxes, Sleeper
@@ -14,6 +15,7 @@ from .._connection.scripts import Failed, text_of
 IDS_MAX = 100  # as in watch.lua
 RENEW_S = 20.0  # the longest sleep
 PAUSE_S = 0.25  # the longest pause
+FEW_TASKS = 8  # With more, a reader takes many wake-ups in one round trip.
 
 
 def _block_s(link: Link) -> float:
@@ -56,8 +58,14 @@ class Watch:
         self._n_ended = 0 if reply[1] == "OK" else self._n_ended + 1
         return self._n_ended == 0
 
+    def _pass_on(self, part: str, member: object, score: str) -> None:
+        id, *told = str(text_of(member)).split("\n", 2)
+        self._inboxes.wake(part, id, told)
+        if float(score) == 1:  # other processes still sleep
+            self._call(part, [id])
+
     def _read(self, sleeper: Sleeper) -> None:
-        """Waits for one wake-up, and passes it on."""
+        """Waits for wake-ups, and passes them on."""
         caller, part = self._link.caller, sleeper.part
         key = "%s:inbox:%s" % (caller.key(part), self.name)
         seconds = max(0.002, min(sleeper.seconds_left(), self._block_s))
@@ -66,14 +74,27 @@ class Watch:
             reply = caller.command("BZPOPMIN", key, "%.3f" % seconds)
             caller.deadline.block_s = 0
             if reply:
-                id, *told = str(text_of(reply[1])).split("\n", 2)
-                self._inboxes.wake(part, id, told)
-                if float(reply[2]) == 1:  # other processes still sleep
-                    self._call(part, [id])
+                self._pass_on(part, *reply[1:])
+            if reply and self._inboxes.n_awaited(part) > FEW_TASKS:
+                more = caller.command("ZPOPMIN", key, IDS_MAX)
+                if more and not isinstance(more[0], (list, tuple)):  # RESP2
+                    more = zip(more[::2], more[1::2])
+                for member, score in more:
+                    self._pass_on(part, member, score)
         except BaseException:
             caller.deadline.block_s = 0
             self._inboxes.cut_off(part)
             raise
+
+    def _await(self, sleeper: Sleeper) -> bool:
+        """Returns False if a wake-up may have been lost."""
+        while self._inboxes.await_turn(sleeper, self._link.deadline.bell):
+            self._read(sleeper)
+        return sleeper.told is not None or not sleeper.is_cut_off
+
+    def _pause(self, until: float) -> None:
+        self._nap(max(0, min(self._pause_s, until - time.monotonic())))
+        self._pause_s = min(self._pause_s * 1.5, PAUSE_S)
 
     def _block(self, sleeper: Sleeper, is_known: bool) -> bool:
         """Returns False if the caller has to pause instead."""
@@ -88,9 +109,7 @@ class Watch:
             is_known = is_known and inboxes.n_missed == self._n_missed
             if not (is_known or self._call(sleeper.part, list(sleeper.ids))):
                 return self._n_ended <= 2  # a damaged task seems so for ever
-            while inboxes.await_turn(sleeper, self._link.deadline.bell):
-                self._read(sleeper)
-            return sleeper.told is not None or not sleeper.is_cut_off
+            return self._await(sleeper)
         finally:
             inboxes.leave(sleeper)
 
@@ -106,9 +125,28 @@ class Watch:
         except Failed as why:
             if why.code == "NOAUTH":
                 self._link.may_watch = False
-        self._nap(max(0, min(self._pause_s, until - time.monotonic())))
-        self._pause_s = min(self._pause_s * 1.5, PAUSE_S)
+        self._pause(until)
         return []
+
+    def sleep_after(self, part: str, id: str, until: float,
+                    look: Callable[[str], bool]) -> None:
+        """Calls `look` with the name that it has to give to Redis as a waiter,
+        or with "". Sleeps if it returns True."""
+        sleeper = Sleeper(part, [id], min(until, time.monotonic() + RENEW_S))
+        if self._scope != self._link.deadline.scope():
+            self._join()
+        try:
+            blocks = self.may_block() and self._inboxes.enter(sleeper)
+            if not look(self.name if blocks else ""):
+                return
+            try:
+                if blocks and self._await(sleeper):
+                    return
+            except Failed as why:
+                self._link.may_watch &= why.code != "NOAUTH"
+        finally:
+            self._inboxes.leave(sleeper)
+        self._pause(until)
 
     def sleep_for_all(self, groups: dict[str, str], until: float) -> None:
         """groups: of each open task. Watches the last ones, which mostly end

@@ -21,7 +21,7 @@ from .._base.errors import Error
 from .._base.generated import COST_MAX
 from .._base.ids import is_limit
 from .._base.own_threads import to_own_thread
-from .._control.state_and_signals import state_copy
+from .._control.state_and_signals import state_copy, value_copy
 from .._functions.untyped_values import without_models
 
 if TYPE_CHECKING:
@@ -88,6 +88,7 @@ class Again(BaseException):
 
 
 NO_STEPS = "steps need a worker, and a function without collect"
+NO_STREAM = "emit needs a worker of 0.4, and a function without collect"
 
 
 class Run:
@@ -97,7 +98,8 @@ class Run:
     __slots__ = ("__dict__", "__weakref__", "_awaited", "_began", "_deadline",
                  "_error", "_has_steps",
                  "_is_guest", "_is_in_function", "_is_last", "_is_over",
-                 "_must_leave", "_overlaps", "_read_last_at", "_reason",
+                 "_may_emit", "_must_leave", "_overlaps", "_read_last_at",
+                 "_reason",
                  "_saved", "_saving", "_send", "_started", "_steps_of",
                  "_timeout_s", "_until")
 
@@ -152,6 +154,7 @@ class Run:
         self.signal_data: Any = task.get("step", {}).get("signal")
         # False in a plain call, and in a function with collect.
         self._has_steps = frame.get("steps") is True
+        self._may_emit = frame.get("emits") is True
         self._must_leave = "leave" in frame  # it begins no new step
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
@@ -311,6 +314,24 @@ class Run:
         if not (self._flow is not None and self._flow.is_unwinding()
                 or self._is_replayed(frame)):
             self._send(self, frame)
+
+    def emit(self, value: Any) -> None:
+        """Adds a value to the task's stream, which `Job.follow` reads. It is
+        JSON of up to 64 KiB, or else this raises Error. Any thread may call it,
+        and it does not wait for Redis. It does nothing once the run is over. A
+        workflow that replays emits nothing twice."""
+        if not self._may_emit:
+            raise RuntimeError(NO_STREAM)
+        frame = {"type": "emit", "value": value_copy(without_models(value))}
+        flow = self._flow
+        if flow is not None and flow.is_unwinding():
+            return  # The replay comes here again.
+        if flow is not None and (step := flow.step_name()) is not None:
+            frame["step"] = step
+        elif self._reason or (self._has_read_state
+                              and "state" in self.task.get("step", ())):
+            frame["new"] = True  # A replay would take another path.
+        self._send(self, frame)
 
     def save(self, state: Any) -> bool:
         """Saves a state for later runs, and waits until Redis has it. Returns

@@ -18,7 +18,7 @@ from .delay import Call
 
 
 class _PlainRun(_run.Run):
-    """The run of a plain call. Its progress and log go nowhere."""
+    """The run of a plain call. Its progress, log and values go nowhere."""
 
     _is_async = False  # its function is
     _goes_on = False  # A decorator has only returned a coroutine.
@@ -44,7 +44,8 @@ def _plain(call: Call[..., Any], args: Any, vars: Any,
     id = id_make()
     task = {"id": id, "function": call.name, "args": list(args), "vars": vars,
             "group_name": call._group, "is_last_attempt": True}
-    run = _PlainRun({"run": id + "@0", "task": task}, lambda *_: None)
+    run = _PlainRun({"run": id + "@0", "task": task, "emits": True},
+                    lambda *_: None)
     run._is_async, run._outer = is_async, outer
     token, n_before = _run.plain.set(run), _n_steps(outer)
     try:

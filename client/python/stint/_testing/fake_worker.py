@@ -90,8 +90,8 @@ class Held:
             task["encrypted"] = True
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
-                        **({"workflows": True, "step_clock": True} if steps
-                           else {}),
+                        **({"workflows": True, "step_clock": True,
+                            "emits": True} if steps else {}),
                         "timeout": task["timeout"],
                         "deadline": self._deadline_ms}, self._hear,
                        partial(steps_of, self))
@@ -136,6 +136,10 @@ class Held:
         elif frame["type"] == "spend":
             self._server.call("SPEND", self._name, limit_stored(frame["limit"]),
                               frame["cost"])
+        elif frame["type"] == "emit":
+            self._server.call("EMIT", self._name,
+                              self._encode(value=frame["value"]),
+                              frame.get("step", ""), int("new" in frame))
         elif frame["type"] == "save":
             self._server.call("SAVE", self._name,
                               self._encode(state=frame["state"]))

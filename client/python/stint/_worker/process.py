@@ -58,6 +58,13 @@ def flush_lines() -> None:
             stream.reconfigure(line_buffering=True)
 
 
+def _pass_breakpoint(*args: object, **vars: object) -> None:
+    """The debugger would find no input here, and fail the run."""
+    print("stint: breakpoint() is passed over, because this process has no "
+          "terminal. To stop there, run the task in a program of your own: "
+          "with stint.Worker() as worker: worker.wait()", file=sys.stderr)
+
+
 def _end_after(seconds: float) -> None:
     def end() -> None:
         time.sleep(seconds)
@@ -154,6 +161,9 @@ def run(*, on_terminating: Callable[[], object] | None = None) -> None:
     if threading.current_thread() is not threading.main_thread():
         raise RuntimeError("call stint.run() in the main thread")
     flush_lines()
+    if sys.breakpointhook is sys.__breakpointhook__ and \
+            not os.environ.get("PYTHONBREAKPOINT"):
+        sys.breakpointhook = _pass_breakpoint
     try:
         _serve(on_terminating)
     except KeyboardInterrupt:

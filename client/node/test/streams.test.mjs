@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MIT
+// run.emit() and job.follow(), within testing() and with a real worker.
+import assert from 'node:assert/strict';
+import {EventEmitter, once} from 'node:events';
+import test from 'node:test';
+
+import {Client, remote, setDefaultClient, startWorker, task, testing} from '../index.js';
+import {STINT, Server} from './server.mjs';
+
+const gates = new EventEmitter().setMaxListeners(0);
+const count = task('count', async (run, n, gate) => {
+    const opened = gate && once(gates, gate);
+    for (let i = 0; i < n; i++)
+        run.emit(i);
+    await opened;
+    run.emit(null);
+});
+const stutter = task('stutter', {retry_failed: 1, retry_delay: 0}, (run) => {
+    run.emit(`try ${run.attempt}`);
+    if (run.attempt === 1)
+        throw new Error('once');
+});
+const report = task('report', {retry_failed: 1, retry_delay: 0}, async (run) => {
+    run.emit('begun');
+    await run.step('draft', () => {
+        run.emit(run.attempt);
+        if (run.attempt === 1)
+            throw new Error('once');
+    });
+    run.emit('drafted');
+    await run.sleep('rest', 0.01);
+    run.emit('over');
+});
+const resume = task('resume', async (run) => {
+    for (let i = run.state ?? 0; i < 3; i++) {
+        run.emit(i);
+        await run.save(i + 1);
+        await run.sleep(`rest ${i}`, 0.01);
+    }
+});
+const large = task('large', (run) => run.emit('x'.repeat(65536)));
+
+async function all(entries) {
+    const got = [];
+    for await (const entry of entries)
+        got.push(entry);
+    return got;
+}
+const values = async (entries) => (await all(entries)).map(({value}) => value);
+
+async function rulesCheck() {
+    const job = await count.delay(600);
+    assert.deepEqual(await values(job.follow()), [...Array(600).keys(), null]);
+    assert.deepEqual(await all(job.follow({after: '600'})), [{id: 601, value: null}]);
+    assert.deepEqual(await all((await stutter.delay()).follow()), [
+        {id: 1, value: 'try 1'}, {id: 2, restart: true, keep: 0}, {id: 3, value: 'try 2'}]);
+    assert.deepEqual(await all((await report.delay()).follow()), [
+        {id: 1, value: 'begun'}, {id: 2, step: 'draft', value: 1}, {id: 3, step: 'draft', restart: true},
+        {id: 4, step: 'draft', value: 2}, {id: 5, value: 'drafted'}, {id: 6, value: 'over'}]);
+    assert.deepEqual(await values((await resume.delay()).follow()), [0, 1, 2]);
+    await assert.rejects((await large.delay()).result(), /larger than 65536/);
+
+    const unserved = await remote('nowhere').delay();
+    await assert.rejects(all(unserved.follow({timeout: 0.01})), {code: 'TIMEOUT'});
+    await assert.rejects(all(unserved.follow({after: -1})), {code: 'INVALID'});
+    await assert.rejects(all(unserved.follow({aftre: 1})), /aftre/);
+    await assert.rejects(all(count.job('none').follow()), {code: 'NOTFOUND'});
+}
+
+test('within testing()', async (context) => {
+    const t = await testing({replay: true});
+    context.after(() => t.close());
+    await rulesCheck();
+    await count.direct(1);
+});
+
+test('with a worker', async (context) => {
+    const server = await new Server().start();
+    const client = new Client(server.url);
+    setDefaultClient(client);
+    const worker = await startWorker({url: server.url, program: STINT, concurrency: 30, log_level: 'error'});
+    context.after(async () => {
+        await worker.close();
+        await client.close();
+        await server.stop();
+    });
+    await rulesCheck();
+
+    const jobs = await Promise.all(Array.from({length: 20}, () => count.delay(1, 'open')));
+    const followers = Array.from({length: 200}, (_, i) => jobs[i % 20].follow());
+    for (const {value} of await Promise.all(followers.map((entries) => entries.next())))
+        assert.deepEqual(value, {id: 1, value: 0});
+    const rests = Promise.all(followers.map(values));
+    const abort = new AbortController(), aborted = all(jobs[0].follow({after: 1, signal: abort.signal}));
+    assert.ok((await server.cli('CLIENT', 'LIST')).split('\n').length < 15);
+    abort.abort(new Error('gone'));
+    await assert.rejects(aborted, /gone/);
+    gates.emit('open');
+    assert.deepEqual(await rests, Array(200).fill([null]));
+});
