@@ -2,7 +2,7 @@
 -- chance (math.random), numbers become text by num() (tostring), and payloads stay as
 -- they are (cjson).
 std = {read_globals = {
-    'error', 'ipairs', 'next', 'pairs', 'require', 'tonumber', 'type', 'unpack',
+    'error', 'ipairs', 'next', 'pairs', 'require', 'setmetatable', 'tonumber', 'type', 'unpack',
     bit = {fields = {'band', 'bxor'}},
     math = {fields = {'abs', 'ceil', 'floor', 'huge', 'max', 'min'}},
     redis = {fields = {'acl_check_cmd', 'call', 'error_reply', 'pcall', 'sha1hex'}},

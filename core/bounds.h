@@ -117,6 +117,7 @@
 #define PARTED_LIMITS_MAX 50 /* names of limits in a group with parts */
 #define SEARCH_TEXT_MAX     200           /* bytes of a string to search for:
                                              Redis looks, too */
+#define OWNED_SCHEDULES_MAX 1000          /* schedules of one owner */
 #define EVENTS_MAX          10000         /* events that one call shows */
 #define RETAINED_MAX        1000000       /* failed tasks that a group keeps,
                                              and as many other finished ones */

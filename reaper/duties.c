@@ -35,6 +35,7 @@ struct stint_duties {
     struct log_limit log_limit;
     struct store *store;
     struct script_caller caller;
+    struct script_meter meter; /* The reaper tells slow replies by it. */
     struct reaper reaper;
     char name[STINT_NAME_LEN + 1];
     char name_space[STINT_NAME_LEN + 1];
@@ -241,6 +242,8 @@ static int duties_open(struct stint_duties *d, struct stint_err *err)
     if (d->store == NULL)
         return -1;
     script_caller_init(&d->caller, d->store, d->name_space);
+    d->meter.clock_us = clock_mono_us;
+    d->caller.meter = &d->meter;
     duties_want_tick(d);
     return 0;
 }

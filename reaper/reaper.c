@@ -120,12 +120,29 @@ static void reaper_went_back(struct reaper *r, const struct reaper_clock *c,
     r->fleet_mono_ms = now_ms;
 }
 
+/* A slow reply looks like a jump back, and the next one like a jump ahead.
+ * `slow_ms` is how long the slow one of the two took. */
+static void reaper_log_jump(const struct reaper *r, int64_t jump_ms,
+                            int64_t slow_ms)
+{
+    if (llabs(jump_ms) - slow_ms > r->lease_ms / 2)
+        log_warn(r->log, log_event("clock"), log_s("jump_s", jump_ms),
+                 log_s("hold_s", r->lease_ms),
+                 log_text("text", "Redis's clock jumped: nobody is held "
+                                  "for lost for a while"));
+    else if (jump_ms < 0)
+        log_warn(r->log, log_event("slow_reply"), log_s("took_s", slow_ms),
+                 log_text("text", "a reply of Redis took long to arrive"));
+}
+
 /* Compares Redis's clock with ours. After a jump no lease expires until all
  * workers had the time to renew theirs. */
 void reaper_saw_clock(struct reaper *r, const char *group, int64_t redis_us,
                       int64_t now_ms)
 {
     struct reaper_clock *c = reaper_clock_find(r, group);
+    const struct script_meter *meter = r->caller->meter;
+    int64_t took_ms = meter != NULL ? meter->last_us / 1000 : 0;
     if (c == NULL)
         return;
     if (c->mono_ms == 0) {
@@ -134,10 +151,7 @@ void reaper_saw_clock(struct reaper *r, const char *group, int64_t redis_us,
     } else {
         int64_t jump = (redis_us - c->redis_us) / 1000 - (now_ms - c->mono_ms);
         if (jump > r->lease_ms / 2 || jump < -r->lease_ms / 2) {
-            log_warn(r->log, log_event("clock"), log_s("jump_s", jump),
-                     log_s("hold_s", r->lease_ms),
-                     log_text("text", "Redis's clock jumped: nobody is held "
-                                      "for lost for a while"));
+            reaper_log_jump(r, jump, jump < 0 ? took_ms : c->took_ms);
             r->hold_until_mono_ms = now_ms + r->lease_ms;
         }
         /* A late reply looks like a jump back, too, but its time is not before
@@ -148,6 +162,7 @@ void reaper_saw_clock(struct reaper *r, const char *group, int64_t redis_us,
     }
     c->redis_us = redis_us;
     c->mono_ms = now_ms;
+    c->took_ms = took_ms;
 }
 
 void reaper_was_away(struct reaper *r, int64_t now_ms)

@@ -22,6 +22,7 @@ struct reaper_memory;
 /* Redis's clock and ours, as they were seen at the same moment. */
 struct reaper_clock {
     int64_t redis_us, mono_ms; /* the last time; 0 before the first */
+    int64_t took_ms; /* how long the call for that reply took, if known */
     int64_t first_redis_ms, first_mono_ms; /* the first time */
 };
 

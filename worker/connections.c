@@ -2,7 +2,7 @@
 /* A worker has one connection to Redis for calls, and others that block
  * (w.wakeups). The worker counts as connected when Redis has our functions.
  *
- * The connections that block are open only while the one for calls is.
+ * These and the spare one (calls/slow_link.c) are open only while the one for calls is.
  * Otherwise they could take the last connections that maxclients allows, and
  * keep the worker out for good. */
 #include <event2/event.h>
@@ -224,6 +224,36 @@ static void waits_disconnect(stint_worker *sw)
     }
 }
 
+/* ---- The spare connection ------------------------------------------------ */
+
+static void on_spare_state(int connected, const struct stint_err *why,
+                           void *arg)
+{
+    stint_worker *sw = arg;
+    (void)why;
+    sw->spare.is_connected = connected;
+    worker_wake(&sw->w);
+}
+
+static struct script_caller *spare_set(int is_wanted, void *arg)
+{
+    stint_worker *sw = arg;
+    struct store *store = sw->spare.store;
+    struct stint_err err = {0}; /* Without memory, the next call tries again. */
+    if (is_wanted && store == NULL) {
+        sw->spare.store = store_async_open(
+            &sw->conf, sw->base, CALL_DEADLINE_MS, on_spare_state, sw, &err);
+        script_caller_init(&sw->spare.caller, sw->spare.store,
+                           sw->conf.name_space);
+        sw->spare.caller.no_functions = sw->caller.no_functions;
+    } else if (!is_wanted && store != NULL) {
+        sw->spare.store = NULL;
+        sw->spare.is_connected = 0;
+        store->ops->close(store);
+    }
+    return sw->spare.is_connected ? &sw->spare.caller : NULL;
+}
+
 /* ---- The connection for calls -------------------------------------------- */
 
 /* Tries to load the functions again on this connection: a new connection would
@@ -303,6 +333,7 @@ static void on_state(int connected, const struct stint_err *why, void *arg)
            log_event("disconnect"), log_text("error", why->text));
     worker_on_connected(&sw->w, 0);
     waits_disconnect(sw);
+    (void)spare_set(0, sw);
 }
 
 /* ---- All of them --------------------------------------------------------- */
@@ -321,6 +352,7 @@ int connections_open(stint_worker *sw, struct stint_err *err)
     sw->caller.meter = &w->redis.meter;
     w->redis.caller = &sw->caller;
     w->driver.open_wait = wait_open;
+    w->driver.spare = spare_set;
     return wakeups_make(w, sw->conf.n_nodes > 0, err);
 }
 
@@ -329,6 +361,7 @@ void connections_close(stint_worker *sw)
     /* Close it first, because its last replies may open other connections. */
     if (sw->store != NULL)
         sw->store->ops->close(sw->store);
+    (void)spare_set(0, sw);
     while (sw->waits != NULL) {
         struct wait_connection *c = sw->waits;
         sw->waits = c->next;

@@ -44,8 +44,10 @@ static void keys_tick(stint_worker *sw, int64_t now_ms)
         log_info(&sw->log, log_event("keys"), log_n("keys", (int64_t)keys.n),
                  log_n("encrypts", keys.at[0].id));
         wakeups_stop(w); /* The waits must use the names with the new keys. */
-        for (int i = 0; i < w->groups.n; i++)
+        for (int i = 0; i < w->groups.n; i++) {
             w->groups.at[i].is_hungry = 1;
+            w->groups.at[i].offer.has_functions = 0;
+        }
     }
     keyring_close(&keys);
 }

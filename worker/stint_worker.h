@@ -109,6 +109,11 @@ struct stint_worker {
     struct store *store; /* for calls */
     struct script_caller caller;
     struct wait_connection *waits; /* owned, a list */
+    struct {                       /* see calls/slow_link.c */
+        struct store *store;       /* NULL unless it is needed */
+        struct script_caller caller;
+        int is_connected;
+    } spare;
     /* This timer loads the Lua library again after a failure. */
     struct event *again;
     enum stint_code told; /* The last such failure that the log has shown. */

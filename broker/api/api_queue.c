@@ -14,6 +14,7 @@
 
 #include "api.h"
 #include "api_json.h"
+#include "http/http_limits.h"
 #include "task/public_json.h"
 
 enum {
@@ -21,8 +22,6 @@ enum {
     /* A chunk ends with the line that reaches this size. */
     CHUNK_BYTES = 1024 * 1024,
     CHUNK_TRIES = 8, /* With more bad lines, a chunk is queued task by task. */
-    /* The lines of one request, whose answer is held in memory. */
-    LINES_MAX = 100000,
     /* So many bad lines get all their errors. Later ones get only the first. */
     WRONG_TOLD_MAX = 1000
 };
@@ -487,7 +486,7 @@ static int bulk_run(struct bulk *b, struct stint_err *err)
 {
     bool lost = false;
     size_t lines = 0;
-    while (lines < LINES_MAX && chunk_take(b)) {
+    while (lines < BULK_LINES_MAX && chunk_take(b)) {
         if (!lost && chunk_queue(b)) {
             lost = true;
             *err = b->why;
@@ -502,8 +501,8 @@ static int bulk_run(struct bulk *b, struct stint_err *err)
     snprintf(text, sizeof text,
              "{\"id\":null,\"errors\":{\"task\":\"this and what follows is not "
              "looked at: over %d lines\"}}\n",
-             LINES_MAX);
-    if (lines >= LINES_MAX && call_line(b->c, &len))
+             BULK_LINES_MAX);
+    if (lines >= BULK_LINES_MAX && call_line(b->c, &len))
         answer_add(b, text);
     return 0;
 }

@@ -12,6 +12,8 @@
 #define HTTP_BODY_MAX     1048576  /* bytes of a JSON body: else 413 */
 #define HTTP_LINES_MAX    16777216 /* bytes of a body of lines: else 413;
                                       evhttp hands over whole bodies only */
+#define BULK_LINES_MAX    100000   /* lines of such a body: their answers are
+                                      held in memory */
 #define HTTP_HEAD_MAX     32768    /* bytes of a request's headers: else 431 */
 #define HTTP_TARGET_MAX   4000     /* bytes of path and query: else 414 */
 #define HTTP_JSON_DEPTH   65       /* levels of arrays and objects in a body:

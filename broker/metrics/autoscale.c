@@ -25,15 +25,19 @@ static int64_t workers_for(double slots, double concurrency)
     return n > WORKERS_MOST ? WORKERS_MOST : n > 0 ? (int64_t)n : 0;
 }
 
-/* Returns the slots for what arrives, and for starting `tasks` in time. While
- * tasks are held, no more slots can be used than the limits have given out. */
+/* Returns the slots for what arrives, and for starting `tasks` in time. A task
+ * needs at most one slot. So these are no more than the tasks that could run
+ * now, or that the arrivals of the last window keep busy. While tasks are held,
+ * only those count that the limits have let through. */
 static double slots_for(const struct scale_input *in, int64_t tasks)
 {
     double slots =
         (in->arrivals_per_s + (double)tasks / in->target_s) * in->run_mean_s;
-    double usable = fmax((double)in->due + (double)(in->running + in->assigned),
-                         in->started_per_s * in->run_mean_s);
-    return in->held > 0 ? fmin(slots, usable) : slots;
+    double per_s = in->held > 0 ? in->started_per_s : in->arrivals_per_s;
+    double busy_s =
+        in->window_s > 0 ? fmin(in->run_mean_s, in->window_s) : in->run_mean_s;
+    double present = (double)in->due + (double)(in->running + in->assigned);
+    return fmin(slots, fmax(present, per_s * busy_s));
 }
 
 /* Without the bounds on the workers. */
@@ -89,22 +93,25 @@ int64_t scale_recommend(const struct scale_input *in, const char **reason)
 
 /* ---- /api/v1/autoscale ------------------------------------------------------ */
 
-static double concurrency_of(const struct snapshot *s, const char *group)
+/* The mean of the group's live workers, or else that of its last worker. */
+static double concurrency_of(const struct snapshot *s,
+                             const struct snapshot_group *g)
 {
     double sum = 0;
     int n = 0;
     for (size_t i = 0; i < s->n_workers; i++) {
         const struct snapshot_worker *w = &s->workers[i];
-        if (strcmp(w->status, "DEAD") == 0 || !snapshot_lists(w->groups, group))
+        if (strcmp(w->status, "DEAD") == 0 ||
+            !snapshot_lists(w->groups, g->name))
             continue;
         sum += (double)w->is.concurrency;
         n++;
     }
-    return n > 0 ? sum / n : 0;
+    return n > 0 ? sum / n : (double)g->rate.worker_slots;
 }
 
-/* The mean of the last minute, or of all time if nothing ran in it. */
-static double run_mean_s(const struct snapshot_group *g)
+/* The mean of the last minute, or of all time if no run ended in it. */
+static double ended_mean_s(const struct snapshot_group *g)
 {
     int64_t n = 0;
     if (g->rate.run_time.count > 0)
@@ -114,13 +121,14 @@ static double run_mean_s(const struct snapshot_group *g)
     return n > 0 ? g->in_all.run_sum_s / (double)n : 0;
 }
 
-/* If nothing is due, tasks start at the rate at which they arrive, repeats and
- * retries included. */
-static double arrivals_per_s(const struct snapshot_group *g)
+/* A run counts with the time that it has taken so far. It will take longer
+ * than that, so it never lowers the mean. */
+static double run_mean_s(const struct snapshot_group *g)
 {
-    if (g->stats.due == 0 && g->rate.started_per_s > g->rate.queued_per_s)
-        return g->rate.started_per_s;
-    return g->rate.queued_per_s;
+    const struct stint_rate *r = &g->rate;
+    int64_t n = r->run_time.count + r->running;
+    return fmax(ended_mean_s(g),
+                n > 0 ? (r->run_time.sum_s + r->running_s) / (double)n : 0);
 }
 
 static struct scale_input input_of(const struct snapshot_group *g)
@@ -133,7 +141,8 @@ static struct scale_input input_of(const struct snapshot_group *g)
                                 .running = t->running,
                                 .assigned = t->assigned,
                                 .workers = t->workers,
-                                .arrivals_per_s = arrivals_per_s(g),
+                                .arrivals_per_s = g->rate.due_per_s,
+                                .window_s = g->rate.window_s,
                                 .run_mean_s = run_mean_s(g),
                                 .target_s = TARGET_S,
                                 .held = t->due_held + t->due - due,
@@ -146,7 +155,7 @@ int64_t scale_slots(const struct snapshot_group *g)
 {
     const struct scale_input in = input_of(g);
     int64_t taken = in.running + in.assigned;
-    if (in.run_mean_s <= 0)
+    if (ended_mean_s(g) <= 0)
         return taken + in.due;
     return at_least(at_least(taken, in.due > 0),
                     workers_for(slots_for(&in, in.due + in.behind), 1));
@@ -162,7 +171,7 @@ static json_t *group_json(const struct snapshot *s,
 {
     const char *reason;
     struct scale_input in = input_of(g);
-    in.concurrency = concurrency_of(s, g->name);
+    in.concurrency = concurrency_of(s, g);
     in.target_s = (double)asked->target_s;
     in.least = asked->least;
     in.most = asked->most;

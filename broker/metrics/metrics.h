@@ -16,9 +16,10 @@ int autoscale_get(stint *s, struct http_call *c, struct stint_err *err);
 struct scale_input {
     int64_t due, running, assigned;
     int64_t workers; /* live workers that take its tasks */
-    /* The concurrency of each worker, or 0 if there is no worker. */
+    /* The concurrency of each worker, or 0 if there never was one. */
     double concurrency;
     double arrivals_per_s; /* tasks that become due */
+    double window_s;       /* the time over which they were counted, or 0 */
     double run_mean_s;     /* 0 if it is not known */
     double target_s;       /* the longest queue time that is wanted */
     /* The bounds on the workers. A `most` of 0 means no limit. */

@@ -168,8 +168,10 @@ static void script_on_reply(const struct redisReply *reply,
     struct script_wait w = *(struct script_wait *)arg;
     struct stint_err err = {0};
     free(arg);
-    if (w.c->meter != NULL)
-        w.c->meter->us += w.c->meter->clock_us() - w.sent_us;
+    if (w.c->meter != NULL) {
+        w.c->meter->last_us = w.c->meter->clock_us() - w.sent_us;
+        w.c->meter->us += w.c->meter->last_us;
+    }
     if (reply == NULL) {
         w.fn(NULL, why, w.arg);
         return;

@@ -224,6 +224,7 @@ typedef void (*script_done_fn)(const struct redisReply *reply,
 struct script_meter {
     int64_t (*clock_us)(void);
     int64_t calls, us;
+    int64_t last_us; /* the time of the last call that has ended */
 };
 
 struct script_caller {

@@ -2,6 +2,7 @@
 -- `a`. This file also has take() and take_simple(), which give tasks to the calling worker.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
+local lists = require 'base.lists'
 local memo = require 'base.memo'
 local clock_texts = require('base.numbers').clock_texts
 local payloads = require 'base.payloads'
@@ -27,16 +28,31 @@ assignment.BYTES_MAX = 524288
 
 -- Parses the argument `room` of assign.
 local read_room = memo.of(function(text)
-    local n_run, suspect, rests, collects, copies = string.match(
-        text, '^(%d+) ?(s?)(r?)(o?) ?(%d*)$')
+    local n_run, suspect, rests, collects, confirms, copies = string.match(
+        text, '^(%d+) ?(s?)(r?)(o?)(l?) ?(%d*)$')
     return {n_run = tonumber(n_run),
             n_copies = rests == '' and (tonumber(copies) or bounds.COPIES_MAX) or 0,
-            has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= ''}
+            has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= '',
+            confirms = confirms ~= ''}
 end)
 
 -- A task whose stop_time is nearer than this could miss it while it waits in a worker.
 local STOP_SOON_MS = 2000
+-- A larger task may take long to reach its worker, and must not be blamed if it never does.
+local SLOW_BYTES = 65536
 local BANG = byte('!')
+
+-- Has `known` look up the names that the call does not mention in the worker's list of functions.
+local function know_list(known, base, list, argv)
+    for i = 8, #argv do
+        known[string.match(argv[i], '^!not:(.+)$') or ''] = false
+    end
+    setmetatable(known, {__index = function(_, name)
+        local is_known = byte(name) ~= BANG and lists.has(base, list, name)
+        known[name] = is_known
+        return is_known
+    end})
+end
 
 function assignment.new(base, argv, now, now_us)
     local w, worker, known = hooks.writer(base, 'assign'), argv[3], {}
@@ -46,6 +62,10 @@ function assignment.new(base, argv, now, now_us)
         known[argv[i]] = true
     end
     local last = argv[#argv]
+    local functions_list = argv[7] and byte(argv[7]) == BANG and string.match(argv[7], '^!list:(.+)$')
+    if functions_list then
+        know_list(known, base, functions_list, argv)
+    end
     local n_ready = byte(last) == BANG and tonumber(string.match(last, '^!ready:(%d+)$'))
     return {
         w = w, base = base, k = k, argv = argv, now = now, now_us = now_us, now_text = now_text,
@@ -55,10 +75,11 @@ function assignment.new(base, argv, now, now_us)
         holder = ' ' .. fence .. ' ' .. argv[4] .. ' ' .. worker .. ' ', -- as it stands in a record
         -- The names of the functions that the worker knows. Each name maps to true at first, and
         -- later to the function's tally: see tally_for().
-        known = known,
+        known = known, list = functions_list, -- see base/lists.lua
         n_run = room.n_run, n_wanted = room.n_run + n_prefetch, n_copies = room.n_copies,
         n_ready = n_ready, -- how many tasks can begin at once, if those are fewer than n_run
         has_suspect = room.has_suspect, rests = room.rests, collects = room.collects,
+        confirms = room.confirms,
 
         -- What the worker has got so far. `states`, `running` and `assigned` are lists of the
         -- writer, so the flush writes whatever is appended to them.
@@ -75,9 +96,11 @@ function assignment.new(base, argv, now, now_us)
     }
 end
 
+-- Redis forgets a worker's list with its lease. Either way, the worker has to begin anew.
 function assignment.has_lease(a)
     local lease = redis.call('ZSCORE', a.k.WORKERS, a.worker)
     return lease and lease + 0 >= a.now
+        and (not a.list or redis.call('HGET', a.k.OFFERS, a.worker) == a.list)
 end
 
 -- Returns nil if the worker cannot run the task, because it lacks the function, the key, the time
@@ -102,7 +125,7 @@ end
 -- task must not be RUNNING while it waits in the worker, only tasks that can begin at once become
 -- RUNNING from now on.
 local function keep_from_waiting(a, taken, fn, stop_time, line)
-    if a.known['!wait:' .. fn] or stop_time and stop_time - a.now < STOP_SOON_MS
+    if a.known['!wait:*'] or a.known['!wait:' .. fn] or stop_time and stop_time - a.now < STOP_SOON_MS
         or line and limits.has_rate(a.w, {limits = line}) then
         a.n_run, a.n_ready = math.min(a.n_run, math.max(a.n_ready, taken)), nil
     end
@@ -134,6 +157,10 @@ end
 function assignment.take(a, id, task, r, tally, is_copy)
     if a.n_ready and not is_copy then
         keep_from_waiting(a, a.taken, tally.fn, records.deadline(r), r.limits)
+    end
+    if a.confirms and #task > SLOW_BYTES and not is_copy then
+        a.n_run = math.min(a.n_run, a.taken)
+        a.assigned = list(a.w, 'SADD', a.base .. keys.ASSIGNED_OF .. a.worker)
     end
     local status = (is_copy or a.taken < a.n_run) and 'RUNNING' or 'ASSIGNED'
     local record = next_record(a, status, id, r, tally)
@@ -170,7 +197,7 @@ function assignment.take_simple(a, due, from)
     local first, first_tally, first_due = from, nil, nil
     while i <= last do
         local id, task, its_text = ids[i], tasks[i], texts[i]
-        if not task or expired[id] or due.line and not its_text then
+        if not task or #task > SLOW_BYTES or expired[id] or due.line and not its_text then
             break
         end
         -- A member of a batch may have no record. Its payload then ends with "batch":"NAME"}.

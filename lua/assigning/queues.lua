@@ -1,6 +1,7 @@
 -- The first phases of assign: they find the queues from which the worker may take tasks.
 -- task/priorities.lua explains levels and parked tasks.
 local keys = require 'base.keys'
+local lists = require 'base.lists'
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local priorities = require 'task.priorities'
@@ -82,6 +83,15 @@ local function leave_zoned_levels(a, levels)
     end
 end
 
+-- Returns the functions of the worker, and perhaps some other words.
+local function names_of(a)
+    local names = a.list and lists.names(a.base, a.list) or {}
+    for i = 7, #a.argv do
+        names[#names + 1] = a.argv[i]
+    end
+    return names
+end
+
 -- Sets a.queues to the sorted sets that the worker may take from, in the order in which the
 -- worker tries them. Each entry has the `key` of the set. It also has `level` and `priority` if
 -- the set is a level (task/priorities.lua), and the function `fn` if it holds parked tasks. Sets
@@ -92,7 +102,7 @@ function queues.put_in_order(a)
         a.queues = {main}
         return
     end
-    local levels, order = priorities.levels_of(a.base, a.argv, 7), {}
+    local levels, order = priorities.levels_of(a.base, names_of, a), {}
     namesakes.know_levels(a, levels)
     if a.known['!zone'] then
         leave_zoned_levels(a, levels)

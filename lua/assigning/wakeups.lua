@@ -1,27 +1,39 @@
 -- The last phase of assign: makes sure that idle workers wake up for the work that is left.
 --
--- Idle workers block on *markers*. A marker is a sorted set with one member, whose score says
--- when work is due (see wake in base/writer.lua). A marker wakes only one worker, and is used
--- up then. So every call of assign sets the markers again, each to the time when the first task
--- of its queues is due. That wakes the next worker, and so on.
+-- A marker (base/markers.lua) wakes only one worker, and is used up then. So every call of assign
+-- sets the markers of due tasks again. That wakes the next worker, and so on. Work that is due
+-- later is left to assigning/alarms.lua.
 local keys = require 'base.keys'
+local markers = require 'base.markers'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
 local line_fence = require 'task.line_fence'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
+local alarms = require 'assigning.alarms'
 local queues = require 'assigning.queues'
 
 local NONE = {}
 
 local wakeups = {}
 
--- Sets a marker to `time` (text), unless the marker already has an earlier time. The call has
--- written its tasks by now, so it must not fail. A marker of a wrong type makes queue_task and the
--- worker's wait fail, and fsck reports it.
-local function set_marker(key, time)
-    redis.pcall('ZADD', key, 'LT', time, 'w')
+-- Sets the marker `key` if `time` (text) has come, and otherwise notes it in a.later. `name` is the
+-- function whose workers watch the marker, if not all do.
+local function set_marker(a, key, time, name)
+    local ms = math.floor(time)
+    if ms <= a.now then
+        markers.set(a.base, key, time)
+        return
+    end
+    a.later = a.later or {}
+    local later = a.later[key] or {key = key, name = name, ms = math.huge}
+    if not a.later[key] then
+        a.later[key], a.later[#a.later + 1] = later, later
+    end
+    if ms < later.ms then
+        later.ms, later.text = ms, time
+    end
 end
 
 -- Returns the earlier of two times. The first may be nil.
@@ -43,9 +55,10 @@ local function wake_for_queues(a)
             local ms = time + 0
             a.has_more = a.has_more or a.n_wanted > 0 and ms <= a.now
             if queue.fn then
-                set_marker(priorities.marker_of(a.base, queue.fn), time)
+                set_marker(a, priorities.marker_of(a.base, queue.fn), time,
+                           string.match(queue.fn, '^(.+)@~') or queue.fn)
             else
-                set_marker(a.k.WAKE, time)
+                set_marker(a, a.k.WAKE, time)
                 next_due = earlier(next_due, ms)
             end
         end
@@ -58,7 +71,7 @@ end
 local function wake_for_skipped(a)
     local n = 0
     for fn, entry in pairs(a.skipped) do
-        set_marker(priorities.marker_of(a.base, fn), a.now_text)
+        set_marker(a, priorities.marker_of(a.base, fn), a.now_text)
         n = n + (redis.call('ZSCORE', a.base .. keys.READY, entry) and 1 or 0)
     end
     return n == redis.call('ZCARD', a.base .. keys.READY)
@@ -76,7 +89,7 @@ local function wake_for_lines(a, next_due)
         return next_due
     end
     a.has_more = a.has_more or a.n_wanted > 0 and time <= a.now
-    set_marker(a.k.WAKE, num(time))
+    set_marker(a, a.k.WAKE, num(time))
     return earlier(next_due, time)
 end
 
@@ -92,7 +105,7 @@ local function wake_for_duty(a, name, delay, next_due)
     -- If the time has already come, no marker is needed: the reply makes this worker call again
     -- at once. A worker that rests does not call again, so the marker has to wake another one.
     if time > a.now or a.rests then
-        set_marker(a.k.WAKE, num(time))
+        set_marker(a, a.k.WAKE, num(time))
     end
     return earlier(next_due, time)
 end
@@ -111,15 +124,15 @@ local function wake_for_copies(a, next_due)
     return next_due
 end
 
--- Sets all markers. Returns when the worker should call again, or nil if nothing is waiting.
+-- Sets all markers. Returns when the worker should call again, or nil if it need not.
 function wakeups.pass_on(a)
     for key, time in next, a.passed_on or NONE do
-        set_marker(key, time)
+        set_marker(a, key, time, string.sub(key, #a.base + #keys.WAKE_OF + 1))
     end
     local has_rare_tasks = queues.has_rare_tasks(a) -- The call itself may have added some.
     local suspect_due = has_rare_tasks and first_score(a.base .. keys.SUSPECTS)
     if suspect_due then
-        set_marker(a.base .. keys.WAKE_OF .. placement.SUSPECTS, suspect_due)
+        set_marker(a, a.base .. keys.WAKE_OF .. placement.SUSPECTS, suspect_due)
     end
     local next_due = wake_for_queues(a)
     if not a.is_plain then
@@ -132,6 +145,11 @@ function wakeups.pass_on(a)
     if a.has_lines or a.w.has_moved_lines then
         next_due = wake_for_lines(a, next_due)
     end
+    -- The reply has one time, so it cannot carry an alarm while something is due.
+    local is_due = next_due and next_due < a.now + 1
+    local alarm = (a.later or a.rests)
+        and alarms.share(a, not (is_due or a.rests or a.collects))
+    next_due = is_due and next_due or alarm or nil
     if has_rare_tasks then
         next_due = wake_for_copies(a, next_due)
     end

@@ -71,12 +71,15 @@ keys.QUARANTINE_OF = ':quarantine:' -- NAME:TIME: a whole key that a repair has 
 -- Workers
 keys.WORKERS = ':workers'           -- zset: worker -> the end of its lease; a hash in the fleet
 keys.RESTING = ':resting'           -- zset: like WORKERS, for workers that take no new tasks
-keys.WAKE = ':wake'                 -- zset: the marker that wakes an idle worker (base/writer.lua)
+keys.WAKE = ':wake'                 -- zset: the marker that wakes an idle worker (base/markers.lua)
 keys.WAKE_OF = ':wake:'             -- FUNCTION, zset: the marker for that function's parked tasks
+keys.ALARMS = ':alarms'             -- zset: worker -> when it will call assign by itself
 keys.SIGNAL_OF = ':signal:'         -- WORKER, zset: wakes one worker
 keys.STOPS_OF = ':stops:'           -- WORKER, zset: the tasks that the worker has to stop
 keys.IDLE = ':idle'                 -- zset: the workers that offer to run a task at once
-keys.OFFERS = ':offers'             -- hash: worker -> the functions that it offers to run
+keys.OFFERS = ':offers'             -- hash: worker -> the functions that it offers to run, or their list
+keys.LISTS = ':lists'               -- zset: a list of many functions -> how many workers use it
+keys.LIST_OF = ':list:'             -- LIST, zset: its functions (base/lists.lua)
 keys.MODULES = ':modules'           -- hash: worker -> the digest of its lineup
 keys.LINEUPS = ':lineups'           -- hash: digest -> the module of each function
 keys.NAMESAKES = ':namesakes'       -- hash: the functions that different modules offer

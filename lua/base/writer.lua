@@ -7,6 +7,7 @@
 -- A verb gets its writer from features/hooks.lua. This module calls the features only through
 -- w.hooks. The features add fields of their own to `w`, for their state during the call.
 local keys = require 'base.keys'
+local markers = require 'base.markers'
 local num = require('base.numbers').num
 
 local find, sub = string.find, string.sub
@@ -78,8 +79,7 @@ function writer.put(w, cmd, key, a, b)
     end
 end
 
--- Tells an idle worker that a task is due at the time `at`. Idle workers block on a marker. A
--- marker is a sorted set with one member, whose score is the earliest time when a task is due.
+-- Tells an idle worker that a task is due at the time `at`, by a marker (base/markers.lua).
 -- With `fn`, this sets the marker that only workers with that function watch.
 function writer.wake(w, at, fn)
     local key = fn and w.base .. keys.WAKE_OF .. fn or w.base .. keys.WAKE
@@ -233,7 +233,9 @@ function writer.flush(w, now)
         redis.call('HINCRBY', w.base .. keys.ENDED, status, num(n))
     end
     for key, at in next, w.wakes do
-        redis.call('ZADD', key, 'LT', num(at), 'w')
+        if key ~= keys.of(w.base).WAKE or not markers.has_alarms(w.base, at, now) then
+            markers.set(w.base, key, num(at))
+        end
     end
     hooks.after_flush(w, now)
 end

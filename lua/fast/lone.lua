@@ -10,6 +10,7 @@
 -- number of commands. Instead, if a write fails, the function undoes its earlier writes.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
+local has_alarms = require('base.markers').has_alarms
 local memo = require 'base.memo'
 local clock_texts = require('base.numbers').clock_texts
 local DAY = require('base.numbers').DAY
@@ -167,7 +168,7 @@ end
 -- Puts a task into the queue of its priority. `turn` is its turn in the main queue, and `tail`
 -- has the key=value pairs of its record. `at` is `due` as text, and `stop` its stop_time as text,
 -- or nil. Returns false if the id is in use or a key has a wrong type.
-local function enqueue(base, k, id, task, tail, priority, due, at, turn, stop)
+local function enqueue(base, k, id, task, tail, priority, due, at, turn, stop, now)
     local queue = k.QUEUED
     if priority ~= '0' then
         queue = base .. keys.QUEUED_OF .. priority
@@ -181,7 +182,8 @@ local function enqueue(base, k, id, task, tail, priority, due, at, turn, stop)
     if (not has_record or is_done(redis.pcall('HSET', k.STATE, id,
                                               'QUEUED 0 - - ' .. at .. ' 0 0' .. tail)))
         and (not stop or is_done(redis.pcall('ZADD', k.EXPIRY, stop, id)))
-        and is_done(redis.pcall('ZADD', k.WAKE, 'LT', wake_at, 'w'))
+        and (due > now and has_alarms(base, wake_at + 0, now)
+             or is_done(redis.pcall('ZADD', k.WAKE, 'LT', wake_at, 'w')))
         and is_done(redis.pcall('ZADD', queue, turn > 0 and turns.score_of(due, turn) or at, id))
         and (priority == '0' or is_done(redis.pcall('ZADD', k.LEVELS, priority, priority))) then
         return true
@@ -279,9 +281,9 @@ function lone.queue(base, argv, now, now_us, waiter)
             and lone_limited.enqueue(limited, k, id, task, tail, now, at)
     elseif key then
         is_stored = enqueue_unique(key, former, base, k, id, task, tail, priority, due, at, turn,
-                                   stop)
+                                   stop, now)
     elseif not worker then
-        is_stored = enqueue(base, k, id, task, tail, priority, due, at, turn, stop)
+        is_stored = enqueue(base, k, id, task, tail, priority, due, at, turn, stop, now)
     end
     if not is_stored then
         return nil

@@ -9,14 +9,16 @@
 --            negated if the worker runs nothing, and the lowest score is taken first. So idle
 --            workers come first, beginning with the one that offered last. Among busy workers, the
 --            oldest offer comes first
---   :offers  worker -> its functions, each with a blank before and after it
--- Both keys are only hints: without them, tasks wait for assign. So errors on them are ignored.
+--   :offers  worker -> its functions, each with a blank before and after it, or the name of their
+--            list (base/lists.lua)
+-- Without these keys, tasks wait for assign. So errors on them are ignored.
 --
 -- The rule that must not break: a worker runs a handed task only while it regards that offer as
 -- open. So a task that arrives twice or late runs at most once. The worker also closes its offer
 -- before it sends the list of its tasks in a heartbeat. So it never runs a task that Redis has
 -- taken back for being missing from that list.
 local keys = require 'base.keys'
+local lists = require 'base.lists'
 local num = require('base.numbers').num
 
 local find, match = string.find, string.match
@@ -32,10 +34,37 @@ function offers.open(base, worker, score)
     redis.pcall('ZADD', base .. keys.IDLE, score, worker)
 end
 
--- Deletes the offer and the functions of a worker that leaves or is lost.
+local function leave_list(base, worker)
+    local text = redis.pcall('HGET', base .. keys.OFFERS, worker)
+    if lists.is_list(text) then
+        lists.leave(base, text)
+    end
+end
+
+-- Stores the functions of a worker. Returns the name of their list, if they are in one.
+function offers.set_names(base, worker, names)
+    local text = ' ' .. table.concat(names, ' ') .. ' '
+    local list = lists.join(base, names, text)
+    leave_list(base, worker)
+    redis.pcall('HSET', base .. keys.OFFERS, worker, list or text)
+    return list
+end
+
+-- Returns true if the worker whose entry in :offers is `text` has that function.
+function offers.has_name(base, text, name)
+    if lists.is_list(text) then
+        return lists.has(base, text, name)
+    end
+    return type(text) == 'string' and find(text, ' ' .. name .. ' ', 1, true) ~= nil
+end
+
+-- Deletes the offer and the functions of a worker that connects, leaves or is lost. The fleet is
+-- changing then, so no alarm is relied on any longer (base/markers.lua).
 function offers.forget(base, worker)
+    leave_list(base, worker)
     redis.pcall('ZREM', base .. keys.IDLE, worker)
     redis.pcall('HDEL', base .. keys.OFFERS, worker)
+    redis.call('UNLINK', base .. keys.ALARMS)
 end
 
 -- Returns true if the worker is disabled or about to end, and so takes no tasks.
@@ -46,24 +75,32 @@ end
 -- Returns false if the worker has named its functions, and FUNCTION or FUNCTION@KEY is not among them.
 function offers.may_have(base, worker, fn)
     local names = redis.pcall('HGET', base .. keys.OFFERS, worker)
-    return type(names) ~= 'string' or find(names, ' ' .. fn .. ' ', 1, true) ~= nil
+    return type(names) ~= 'string' or offers.has_name(base, names, fn)
 end
 
 -- Returns a table from each function that live workers take to one of those workers. It also has
 -- FUNCTION@KEY for their encryption keys. A parked task of such a function only waits for a slot.
 function offers.functions_served(base, now)
-    local served, seen, bytes = {}, {}, 0
+    local served, seen, bytes, listed = {}, {}, 0, {}
     for _, worker in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf',
                                        'BYSCORE', 'LIMIT', '0', num(WORKERS_READ))) do
         local names = bytes < NAMES_BYTES and redis.pcall('HGET', base .. keys.OFFERS, worker)
         if type(names) == 'string' and not seen[names] and not offers.is_resting(base, worker) then
             seen[names], bytes = true, bytes + #names
+            listed[#listed + 1] = lists.is_list(names) and {list = names, worker = worker} or nil
             for name in string.gmatch(names, '%S+') do
                 served[name] = worker
             end
         end
     end
-    return served
+    return setmetatable(served, {__index = function(_, name)
+        for _, one in ipairs(name and listed or {}) do
+            if lists.has(base, one.list, name) then
+                served[name] = one.worker
+                return one.worker
+            end
+        end
+    end})
 end
 
 -- Takes the first offer of a live worker that knows the function. Returns the worker and its
@@ -79,7 +116,7 @@ function offers.take(base, fn, now, n_seen)
     local lease = redis.pcall('ZSCORE', k.WORKERS, worker)
     local functions = type(lease) == 'string' and lease + 0 >= now
         and redis.pcall('HGET', k.OFFERS, worker)
-    if type(functions) == 'string' and find(functions, ' ' .. fn .. ' ', 1, true) then
+    if offers.has_name(base, functions, fn) then
         return worker, score
     end
     local other, its_score

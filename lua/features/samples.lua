@@ -12,7 +12,9 @@
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
+local ranges = require 'base.ranges'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local census = require 'features.census'
 local measures = require 'features.measures'
 
@@ -20,6 +22,9 @@ local END_STATES = {'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'}
 local KINDS = {'q', 'C', 'F', 'T', 'S', 'H'} -- the waits, and then all kinds of durations
 
 local QUIET_MS = 120000 -- more than the time of a rate, and than the pause between two scrapes
+
+-- samples.load reads at most so many workers, runs of each, and runs in all.
+local WORKERS_READ, RUNS_OF_EACH, RUNS_READ = 200, 5, 100
 
 local samples = {}
 
@@ -85,6 +90,29 @@ function samples.take(base, now)
     add_counts(words, base, now)
     add_measures(words, base)
     return table.concat(words, ' ')
+end
+
+-- Returns two more words for a sample: a=MS, how long the present runs have taken so far on average,
+-- and s=N, the slots of the last worker that has joined. The workers are ordered by their last
+-- heartbeat, so the first ones are a fair sample.
+function samples.load(base, now)
+    local ids, n, sum = {}, 0, 0
+    for _, worker in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf', 'BYSCORE',
+                                       'LIMIT', '0', num(WORKERS_READ))) do
+        local own = #ids < RUNS_READ
+            and ranges.some_of(base .. keys.RUNNING_OF .. worker, '0', RUNS_OF_EACH) or {}
+        for i = 1, math.min(#own, RUNS_OF_EACH) do
+            ids[#ids + 1] = own[i]
+        end
+    end
+    for _, text in ipairs(reads.fetch(base .. keys.STATE, ids)) do
+        local start = text and tonumber(records.decode(text).start) or 0
+        if start > 0 then
+            n, sum = n + 1, sum + math.max(now - start, 0)
+        end
+    end
+    return string.format('a=%d s=%s', sum / math.max(n, 1),
+                         redis.call('HGET', base .. keys.ENDED, 'slots') or '0')
 end
 
 -- Returns true if nothing has happened in the group lately. A sample is stored only if it differs

@@ -14,7 +14,7 @@ known_keys.GROUP = {
     {keys.BROADCAST, 'zset'}, {keys.CASTING, 'zset'}, {keys.SUSPECTS, 'zset'},
 
     {keys.LEVELS, 'zset'}, {keys.WORKERS, 'zset'}, {keys.RESTING, 'zset'},
-    {keys.IDLE, 'zset'}, {keys.OFFERS, 'hash'},
+    {keys.IDLE, 'zset'}, {keys.OFFERS, 'hash'}, {keys.ALARMS, 'zset'}, {keys.LISTS, 'zset'},
     {keys.MODULES, 'hash'}, {keys.LINEUPS, 'hash'}, {keys.NAMESAKES, 'hash'}, {keys.PINNED, 'zset'},
     {keys.ENDINGS, 'zset'}, {keys.MESSAGES, 'zset'}, {keys.WAKE, 'zset'},
     {keys.ENDED, 'hash'}, {keys.LARGE, 'string'}, {keys.WRITTEN, 'string'},
@@ -46,7 +46,7 @@ known_keys.KINDS = {
     journal = {type = 'hash'}, called = {type = 'zset'}, after = {type = 'zset'},
     stream = {type = 'hash'},
     inbox = {type = 'zset'}, watchers = {type = 'zset'},
-    signal = {type = 'zset'}, wake = {type = 'zset'},
+    signal = {type = 'zset'}, wake = {type = 'zset'}, list = {type = 'zset'},
     history = {type = 'list'}, kept = {type = 'zset'}, absorbed = {type = 'string'},
     action = {type = 'hash'}, todo = {type = 'zset'}, hold = {type = 'string'},
 }

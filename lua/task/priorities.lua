@@ -9,6 +9,8 @@
 --
 -- The last two end with @~MODULE if the tasks are parked for a module (features/namesakes.lua).
 local keys = require 'base.keys'
+local lists = require 'base.lists'
+local markers_of_lists = require('base.markers').of_lists
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
 local line_fence = require 'task.line_fence'
@@ -27,14 +29,14 @@ function priorities.marker_of(base, name)
 end
 
 -- Appends to `out` the levels of one priority that hold parked tasks. Only the functions in the
--- list `functions`, from the index `first` on, are considered. `last_rank` is the rank of that
--- priority's last level in keys.LEVELS.
-local function add_parked(out, base, priority, last_rank, functions, first)
+-- list `functions` are considered. `last_rank` is the rank of that priority's last level in
+-- keys.LEVELS.
+local function add_parked(out, base, priority, last_rank, functions)
     -- Levels with a z, such as 5z:resize, sort after the others. So if the last level has no z,
     -- none has, and the loop below need not ask for them.
     local last = redis.call('ZRANGE', base .. keys.LEVELS, num(last_rank), num(last_rank))[1]
     local separators = find(last, '^[^:]*z:') and {':', 'z:'} or {':'}
-    for i = first, #functions do
+    for i = 1, #functions do
         for _, separator in ipairs(separators) do
             local level = priority .. separator .. functions[i]
             if redis.call('ZCARD', base .. keys.QUEUED_OF .. level) > 0 then
@@ -47,15 +49,14 @@ end
 -- Returns the levels as a flat list of level and priority, the lowest priority first. There can
 -- be very many levels, because each misspelt function gets one for its parked tasks. If there are
 -- more than LEVELS_READ levels, the result leaves out most levels of parked tasks. It keeps only
--- those of the functions in the list `functions`, from the index `first` on. `functions` may be
--- nil.
-function priorities.levels_of(base, functions, first)
+-- those of the functions in the list that `functions_of(arg)` returns. `functions_of` may be nil.
+function priorities.levels_of(base, functions_of, arg)
     local key = base .. keys.LEVELS
     local at = redis.call('ZRANGE', key, '0', num(LEVELS_READ), 'WITHSCORES')
     if #at <= 2 * LEVELS_READ then
         return at
     end
-    local out, rank = {}, 0
+    local out, rank, functions = {}, 0, functions_of and functions_of(arg)
     local pinned = functions and redis.call('ZRANGE', base .. keys.PINNED, '0', num(LEVELS_STEP - 1))
     while #at > 0 do -- Each round handles one priority, whose first level is at[1].
         if not find(at[1], ':', 1, true) then
@@ -64,8 +65,8 @@ function priorities.levels_of(base, functions, first)
         end
         local next_rank = redis.call('ZCOUNT', key, '-inf', at[2])
         if functions and next_rank > rank then
-            add_parked(out, base, at[2], next_rank - 1, functions, first or 1)
-            add_parked(out, base, at[2], next_rank - 1, pinned, 1)
+            add_parked(out, base, at[2], next_rank - 1, functions)
+            add_parked(out, base, at[2], next_rank - 1, pinned)
         end
         rank = next_rank
         at = redis.call('ZRANGE', key, num(rank), num(rank), 'WITHSCORES')
@@ -94,6 +95,19 @@ local function add_parked_markers(base, now, markers)
     end
 end
 
+-- Adds the markers that workers with many functions watch in place of those in `markers`.
+local function add_list_markers(base, markers)
+    local all, more = next(markers) and lists.all(base) or {}, {}
+    for key, time in pairs(all[1] and markers or {}) do
+        for _, other in ipairs(markers_of_lists(base, key, all)) do
+            more[other] = math.min(more[other] or time, time)
+        end
+    end
+    for key, time in pairs(more) do
+        markers[key] = time
+    end
+end
+
 -- Returns `time` or the first score of the set, whichever is earlier. Both may be missing.
 local function earlier(time, key)
     local score = tonumber(first_score(key) or nil)
@@ -101,7 +115,7 @@ local function earlier(time, key)
 end
 
 -- Works out which markers should be set. A marker is a key on which idle workers block (see
--- wake in base/writer.lua). Returns a table from each marker's key to the time when the first
+-- base/markers.lua). Returns a table from each marker's key to the time when the first
 -- task for that marker is due.
 function priorities.markers(base, now)
     local due = earlier(line_fence.next_work(base, now), base .. keys.QUEUED)
@@ -113,6 +127,7 @@ function priorities.markers(base, now)
     end
     local markers = {}
     add_parked_markers(base, now, markers)
+    add_list_markers(base, markers)
     markers[base .. keys.WAKE] = due
     markers[base .. keys.WAKE_OF .. placement.SUSPECTS] = earlier(nil, base .. keys.SUSPECTS)
     return markers

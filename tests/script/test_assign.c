@@ -273,6 +273,32 @@ TEST(test_next_and_more)
     REDIS("1000000000070", "ZSCORE {stint:main}:wake w");
 }
 
+/* Returns what a worker that finds nothing is told, and whether it leaves the
+ * marker for another. */
+static const char *look_in_vain(const char *worker, const char *room)
+{
+    rules_redis("DEL {stint:main}:wake");
+    const char *told =
+        rules_text("%s", ASK("assign", worker, "t", room, "0", "f"));
+    return rules_text("%s %s", told, rules_redis("EXISTS {stint:main}:wake"));
+}
+
+TEST(test_two_workers_get_an_alarm)
+{
+    ASK("heartbeat", "w3", "60000", "0");
+    rules_queue_at("a", "f", "+70", "", "");
+    assert_string_equal(look_in_vain("w1", "1"), "1000000000070 0 1");
+    assert_string_equal(look_in_vain("w2", "1"), "1000000000070 0 0");
+    assert_string_equal(look_in_vain("w3", "1"), "0 0 0");
+    rules_queue_at("later", "f", "+80", "", "");
+    REDIS("0", "EXISTS {stint:main}:wake");
+    /* A worker that rests gives its alarm up. */
+    assert_string_equal(look_in_vain("w1", "0 r"), "0 0 1");
+    assert_string_equal(look_in_vain("w3", "1"), "1000000000070 0 0");
+    rules_queue_at("sooner", "f", "+60", "", "");
+    REDIS("1000000000060", "ZSCORE {stint:main}:wake w");
+}
+
 /* 512 KiB of tasks a reply, but always one, and small ones are not counted
  * until there was a large one. */
 TEST(test_bytes)

@@ -26,6 +26,38 @@ TEST(test_one_task_takes_an_offer)
     assert_string_equal(queued_as("b", ""), "QUEUED");
 }
 
+/* Offers f and 32 more functions. Returns the word for their list. */
+static const char *offer_many(const char *worker)
+{
+    const char *reply =
+        rules_redis("FCALL stint_offer 1 " G
+                    " 1 %lld %s -7 f a b c d e g h i j k l m n o p "
+                    "q r s t u v w x y z A B C D E F G",
+                    (long long)rules_now, worker);
+    assert_non_null(strchr(reply, '!'));
+    return rules_text("!list:%s", strchr(reply, '!'));
+}
+
+TEST(test_a_list_stands_for_many_functions)
+{
+    const char *list = rules_text("%s", offer_many("w1"));
+    assert_string_equal(offer_many("w2"), list);
+    assert_string_equal(queued_as("a", ""), "RUNNING");
+    REDIS("1", "DEL " G ":idle");
+    rules_queue("b", "");
+    ASK("assign", "w1", "t", "1", "0", list, "!not:f");
+    assert_string_equal(rules_field("b", "parked"), "1");
+    REDIS("1", "EXISTS " G ":wake:%s", list + strlen("!list:"));
+    ASK("assign", "w1", "t", "1", "0", list);
+    assert_string_equal(rules_status("b"), "RUNNING");
+
+    ASK("heartbeat", "w2", "60000", "1"); /* Redis forgets its functions. */
+    assert_non_null(strstr(ASK("assign", "w2", "t", "1", "0", list), "LEASE"));
+    REDIS("1", "ZCARD " G ":lists");
+    EXPECT("", "offer", "w1", "0", "f");
+    REDIS("", "KEYS " G ":list*");
+}
+
 TEST(test_a_report_offers_again_and_counts_the_start)
 {
     EXPECT("", "offer", "w1", "-7", "f");

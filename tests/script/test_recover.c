@@ -80,7 +80,7 @@ TEST(test_third_time)
     }
     REDIS("3", "LLEN {stint:main}:run:a");
     REDIS("1", "HGET {stint:main}:ended FAILED");
-    assert_non_null(strstr(rules_redis("HGET {stint:main}:run a"), "w1"));
+    assert_string_equal(rules_field("a", "worker"), "w1");
 }
 
 TEST(test_limit)
@@ -217,19 +217,17 @@ TEST(test_evidence)
     static const struct {
         const char *seen, *run, *verdict;
     } rows[] = {
-        {"", "{\"error\":\"its worker w1 was lost\"}",
-         "{\"error\":\"its worker was lost 1 time (max_crashes); the last "
-         "time w1 was lost\"}"},
+        {"", "{\"error\":\"its worker was lost\"}",
+         "{\"error\":\"its worker was lost 1 time (max_crashes)\"}"},
         {"{\"how\":\"signal 9\",\"rss\":5}",
-         "{\"error\":\"its worker w1 was lost: signal 9\","
+         "{\"error\":\"its worker was lost: signal 9\","
          "\"worker_end\":{\"how\":\"signal 9\",\"rss\":5}}",
-         "{\"error\":\"its worker was lost 1 time (max_crashes); the last "
-         "time w1 was lost: signal 9\","
+         "{\"error\":\"its worker was lost 1 time (max_crashes): signal 9\","
          "\"worker_end\":{\"how\":\"signal 9\",\"rss\":5}}"},
         {"{\"rss\":5}",
-         "{\"error\":\"its worker w1 was lost\",\"worker_end\":{\"rss\":5}}",
+         "{\"error\":\"its worker was lost\",\"worker_end\":{\"rss\":5}}",
          NULL},
-        {"no JSON", "{\"error\":\"its worker w1 was lost\"}", NULL},
+        {"no JSON", "{\"error\":\"its worker was lost\"}", NULL},
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {

@@ -143,7 +143,8 @@ TEST(test_trials_take_turns_and_slow_down)
     for (int i = 0; i < 9; i++) {
         rules_now = RULES_START + at_s[i] * 1000 - 1;
         rules_redis("DEL {stint:main}:wake:f");
-        EXPECT("0 0", "assign", "w1", "t", "9", "0", "f");
+        EXPECT(rules_text("%lld 0", (long long)rules_now + 1), "assign", "w1",
+               "t", "9", "0", "f");
         REDIS(rules_text("%lld", (long long)++rules_now),
               "ZSCORE {stint:main}:wake:f w");
         TAKES(i % 2 ? "b" : "a");
@@ -273,7 +274,7 @@ TEST(test_encrypted_tasks_are_held_with_their_function)
     rules_queue("a", "seal=7");
     rules_queue("b", "seal=7");
     TAKES("");
-    EXPECT("0 0", "assign", "w1", "t", "9", "0", "f", "f@7");
+    EXPECT("1000000001000 0", "assign", "w1", "t", "9", "0", "f", "f@7");
     rules_now += 1000;
     TAKES("a");
     rules_redis("DEL {stint:main}:wake:f@7");

@@ -14,7 +14,7 @@ endif()
 
 add_executable(sim_fleet
   act_bulk.c act_change.c act_command.c act_group.c act_limit.c act_queue.c act_trim.c
-  busy_answers.c busy_fleet.c busy_ledger.c busy_load.c busy_turns.c
+  busy_answers.c busy_fleet.c busy_idle.c busy_ledger.c busy_load.c busy_turns.c
   act_flow.c flow_children.c flow_journal.c flow_run.c flow_waits.c
   sim.c sim_actions.c sim_batch.c sim_bounds.c sim_bulk.c sim_cast.c sim_check.c sim_client.c sim_draw.c sim_events.c
   sim_collect.c sim_declare.c sim_deploy.c sim_seal.c
@@ -57,6 +57,8 @@ sim_test(deployments_long --deployments --from 41 --seeds 400)
 
 # Fleets with more work than slots.
 sim_test(busy --busy --seeds 20)
+sim_test(idle --idle --seeds 20)
+sim_test(idle_long --idle --from 21 --seeds 200)
 sim_test(busy_more --busy --from 21 --seeds 80)
 sim_test(busy_long --busy --from 101 --seeds 900)
 # The prefetched tasks of one part go back again and again.

@@ -8,6 +8,7 @@
  *   busy_ledger.c   which tasks may start, and their places in the queue
  *   busy_turns.c    the bounds on waiting, shares, rates and useless calls
  *   busy_answers.c  what why and doctor say
+ *   busy_idle.c     with --idle: many workers, and single tasks without a backlog
  *
  * The ledger never reads a queue's scores, because they are what is tested. */
 #ifndef STINT_TESTS_BUSY_H
@@ -22,6 +23,8 @@
 #define BUSY_PER_MS    1000
 #define BUSY_WEIGHT    3
 #define BUSY_HOLD_MS   1500
+/* When a worker is replaced, two more get an alarm, and call once in vain. */
+#define BUSY_CALLS_OF_START 2
 
 /* BILLING always fails, and MAIL until it is fixed. No worker knows NOBODY. */
 enum busy_function { ALPHA, BETA, BILLING, MAIL, NOBODY, BUSY_FUNCTIONS };
@@ -79,10 +82,14 @@ struct busy_run;
 
 struct busy {
     const char *functions[BUSY_FUNCTIONS];
-    int parts;          /* of main */
-    int limited;        /* the group whose tasks name limits */
-    int is_reversed;    /* Workers name the groups in the opposite order. */
+    int parts;       /* of main */
+    int limited;     /* the group whose tasks name limits */
+    int is_reversed; /* Workers name the groups in the opposite order. */
+    int is_idle;     /* see busy_idle.c */
+    int n_vain; /* assigns of all workers since a task or the fleet last changed */
+    int n_excused;      /* further ones that the starts of workers explain */
     int has_breakers;   /* BILLING and MAIL have tasks. */
+    int64_t paused_ms;  /* until when a pause may last */
     int64_t fixed_ms;   /* when MAIL was fixed, or 0 */
     int64_t changed_ms; /* when a task last changed */
     int64_t rated_ms[BUSY_RATE]; /* the last starts of RATED, oldest first */
@@ -110,7 +117,7 @@ int busy_has_free_slot(const struct busy_worker *w);
 void busy_fleet_end(struct sim *s);
 
 /* busy_load.c */
-void busy_begin(struct sim *s);
+void busy_begin(struct sim *s, int is_idle);
 void busy_end(struct sim *s);
 
 /* busy_ledger.c */
@@ -134,6 +141,13 @@ int busy_check_call(struct sim *s, const struct sim_call_view *c,
                     const struct sim_look *look);
 void busy_check_start(struct sim *s, int slot, const struct busy_task *t);
 void busy_check_idle(struct sim *s); /* every BUSY_LOOK_MS */
+
+/* busy_idle.c */
+void busy_idle_draw(struct sim *s);
+/* Kills or fills workers that have an alarm, until the end. */
+void busy_idle_disturb(struct sim_client *c);
+void busy_idle_check_vain(struct sim *s);
+void busy_idle_check_start(struct sim *s, const struct busy_task *t);
 
 /* busy_answers.c */
 void busy_ask(struct sim_client *c); /* a client that asks until the end */

@@ -202,7 +202,9 @@ void busy_fill(struct sim_life *life)
     life->worker.times.shutdown_ms = 200;
     life->programs.base.ops = &busy_ops;
     w->begin_ms = life->sim->now_ms;
-    w->n_vain = 0;
+    w->n_vain = life->sim->busy->n_vain = 0;
+    if (life->sim->busy->n_tasks > 0)
+        life->sim->busy->n_excused += BUSY_CALLS_OF_START;
     w->shared_ms = 0;
     memset(w->n_live, 0, sizeof(w->n_live));
     for (int i = 0; i < life->sim->busy->n_tasks; i++)

@@ -299,6 +299,7 @@ static void by_crash(struct sim_client *c, struct busy_task *t)
 static void by_resuming(struct sim_client *c, struct busy_task *t)
 {
     struct stint_err err = {0};
+    c->sim->busy->paused_ms = c->sim->now_ms + 3500;
     must(c, stint_pause_new_group(&c->s, sim_groups[t->named], &err), &err);
     task_queue(c, t, OPTIONS);
     sim_client_sleep(c, 500, 3000);
@@ -337,7 +338,9 @@ static void act_single(struct sim_client *c)
     size_t i;
     do
         i = dice_random(&c->dice, sizeof(causes) / sizeof(*causes));
-    while ((int)dice_random(&c->dice, 8) >= causes[i].weight);
+    while ((int)dice_random(&c->dice, 8) >= causes[i].weight ||
+           /* A broadcast is for all workers. */
+           (c->sim->busy->is_idle && causes[i].make_due == by_broadcast));
     struct busy_task kind = kind_draw(c, 1, SMALL);
     kind.cause = causes[i].name;
     causes[i].make_due(c, task_new(c->sim, &kind));
@@ -402,6 +405,12 @@ static void act_begin(struct sim_client *c)
     groups_set_up(c);
     s->end_ms = s->now_ms + LENGTH_MS;
     sim_push(s, s->now_ms, busy_on_look, NULL);
+    if (s->busy->is_idle) {
+        for (int i = 0; i < 16; i++)
+            client_start(s, 3000 + i * 2500, act_single, 0);
+        client_start(s, 3000, busy_idle_disturb, 0);
+        return;
+    }
     if (s->busy->has_breakers) {
         client_start(s, 0, act_obstacle, BILLING);
         client_start(s, 0, act_obstacle, MAIL);
@@ -416,7 +425,7 @@ static void act_begin(struct sim_client *c)
     client_start(s, 3000, busy_ask, 0);
 }
 
-void busy_begin(struct sim *s)
+void busy_begin(struct sim *s, int is_idle)
 {
     struct busy *b = s->busy = calloc(1, sizeof(*b));
     check(b != NULL);
@@ -435,7 +444,10 @@ void busy_begin(struct sim *s)
     b->parts = sim_chance(s, 300) ? (int)sim_between(s, 2, SIM_PARTS_MAX) : 1;
     b->limited = b->parts > 1 || sim_chance(s, 500);
     b->has_breakers = sim_chance(s, 250);
-    busy_fleet_draw(s);
+    if (is_idle)
+        busy_idle_draw(s);
+    else
+        busy_fleet_draw(s);
     sim_seal_client(s, NULL);
     sim_redis_begin(s);
     sim_client_begin(s);

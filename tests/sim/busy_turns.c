@@ -121,6 +121,8 @@ static void share_count(struct sim *s, int slot, const struct busy_task *t)
 void busy_check_start(struct sim *s, int slot, const struct busy_task *started)
 {
     busy_note_ready(s);
+    if (s->busy->is_idle)
+        busy_idle_check_start(s, started);
     share_count(s, slot, started);
     for (int i = 0; i < s->busy->n_tasks; i++) {
         struct busy_task *t = &s->busy->tasks[i];
@@ -162,6 +164,8 @@ static void vain_count(struct sim *s, const char *name)
     const struct sim_life *life = sim_worker_find(s, name);
     struct busy_worker *w = &s->busy->workers[life->slot];
     int64_t quiet_ms = s->now_ms - s->busy->changed_ms;
+    if (s->busy->is_idle && s->now_ms > w->begin_ms + s->heartbeat_ms)
+        busy_idle_check_vain(s);
     if (++w->n_vain >
         (s->busy->parts + 1) * (8 + 3 * quiet_ms / s->heartbeat_ms))
         sim_fail(s, "calls: %s has asked %d times in vain in %" PRId64 " ms",
@@ -182,6 +186,7 @@ int busy_check_call(struct sim *s, const struct sim_call_view *c,
         busy_check_why(s, c);
     if (s->server->m->script.n_writes > 0 && busy_follow(s, c, look)) {
         s->busy->changed_ms = s->now_ms;
+        s->busy->n_vain = 0;
         for (int i = 0; i < s->n_workers; i++)
             s->busy->workers[i].n_vain = 0;
         return 1;

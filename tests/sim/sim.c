@@ -2,7 +2,7 @@
 /* sim_fleet [--seeds N] [--seed N] [--from N] [--faults LIST]
  *           [--features LIST] [--twice] [--trace] [--fsck-every N] [--redis]
  *           [--large] [--shrink] [--probes PERMILLE] [--strict]
- *           [--find LIST] [--workflows] [--deployments] [--busy]
+ *           [--find LIST] [--workflows] [--deployments] [--busy] [--idle]
  * Runs seeds until one fails or all are done. */
 #define _GNU_SOURCE /* sched_setaffinity */
 #include <getopt.h>
@@ -35,7 +35,7 @@ struct sim_options {
     int finds;
     const char *find_list;
     int is_twice, is_traced, fsck_every, is_real, is_large, is_to_shrink;
-    int probes, probe_fails, has_flows, has_deployments, is_busy;
+    int probes, probe_fails, has_flows, has_deployments, is_busy, is_idle;
 };
 
 struct sim_totals {
@@ -119,7 +119,7 @@ static void sim_begin(struct sim *s, const struct sim_options *o)
     s->groups = 3;
     if (s->is_large) {
         s->end_ms = s->begin_ms + sim_between(s, 10, 25) * s->heartbeat_ms;
-        s->n_workers = (int)sim_between(s, 1, SIM_WORKERS_MAX);
+        s->n_workers = (int)sim_between(s, 1, SIM_WORKERS_MOST);
     } else {
         s->end_ms = s->begin_ms + sim_between(s, 2, 6) * s->heartbeat_ms;
         s->n_workers = (int)sim_between(s, 1, 5) / 2;
@@ -184,7 +184,7 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->find_list = o->find_list;
     sim_set_clock(s->now_ms, seed);
     if (o->is_busy)
-        busy_begin(s);
+        busy_begin(s, o->is_idle);
     else
         sim_begin(s, o);
     while (!sim_is_over(s))
@@ -253,7 +253,7 @@ static int options_usage(void)
             "                 [--large] [--shrink] [--probes PERMILLE] "
             "[--strict]\n"
             "                 [--find LIST] [--workflows] [--deployments] "
-            "[--busy]\n");
+            "[--busy] [--idle]\n");
     options_show("faults (also: none, all; without the option by the seed):",
                  fault_words, SIM_FAULTS_N);
     options_show("features (the same; all leaves out parts, with which tasks "
@@ -281,6 +281,7 @@ static int options_read(struct sim_options *o, int argc, char **argv)
         {"workflows", no_argument, NULL, 'w'},
         {"deployments", no_argument, NULL, 'd'},
         {"busy", no_argument, NULL, 'y'},
+        {"idle", no_argument, NULL, 'I'},
         {"probes", required_argument, NULL, 'p'},
         {"strict", no_argument, NULL, 'i'},
         {"shrink", no_argument, NULL, 'k'},
@@ -321,6 +322,8 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->has_deployments = 1;
         else if (c == 'y')
             o->is_busy = 1;
+        else if (c == 'I')
+            o->is_busy = o->is_idle = 1;
         else if (c == 'k')
             o->is_to_shrink = 1;
         else

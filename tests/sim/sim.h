@@ -65,7 +65,8 @@
 #include "text/log.h"
 
 #define SIM_TASKS_MAX    96
-#define SIM_WORKERS_MAX  4
+#define SIM_WORKERS_MAX  16
+#define SIM_WORKERS_MOST 4 /* in all but idle fleets */
 #define SIM_GROUPS       4 /* the last ones are parts of the first */
 #define SIM_NAMED        2 /* that clients and workers name */
 #define SIM_PARTS_MAX    3 /* of main */

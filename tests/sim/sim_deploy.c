@@ -72,7 +72,7 @@ void sim_deploy_start(struct sim_life *life, int incarnation)
     if (!deploy_is_drawn(s))
         return;
     life->deploy.dice = s->seed * 0x9e3779b97f4a7c15u +
-                        (uint64_t)(incarnation * SIM_WORKERS_MAX + life->slot);
+                        (uint64_t)(incarnation * SIM_WORKERS_MOST + life->slot);
     sim_push(s, s->now_ms, deploy_on_load, life);
 }
 

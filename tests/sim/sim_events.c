@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "busy.h"
 #include "err.h"
-#include "sim.h"
 #include "time/clock.h"
 
 /* A worker's clock has no argument, so the time of the one seed under way has
@@ -233,9 +233,9 @@ _Noreturn void sim_fail(struct sim *s, const char *format, ...)
     fflush(stdout);
     if (s->busy != NULL)
         fprintf(stderr,
-                "%" PRId64 " ms; again: tests/sim/run --busy --seed %" PRIu64
+                "%" PRId64 " ms; again: tests/sim/run --%s --seed %" PRIu64
                 " --trace\n  ",
-                s->now_ms, s->seed);
+                s->now_ms, s->busy->is_idle ? "idle" : "busy", s->seed);
     else if (!s->is_quiet)
         fail_say(s);
     va_start(ap, format);

@@ -29,12 +29,21 @@ for n in 1 2 3; do
     equal "one worker had to do with it" 1 "$(callers)"
 done
 
+# Tasks that are due later have two workers wait for them, and not all.
+calls_begin
+for n in 1 2 3 4 5 6 7 8 9 10; do
+    echo "{\"function\":\"noop\",\"start_time\":\"+$((n / 10)).$((n % 10))s\"}"
+done | "$STINT" queue-task --file - >/dev/null || fail "queueing"
+until_true 10 "10 delayed tasks are done" completed 13
+calls_end
+[ "$(calls assign)" -le 50 ] || fail "$(calls assign) assigns for 10 delayed tasks"
+
 # A hundred at once: a call that brings tasks is followed by at most one that
 # finds none, by its own worker or by one it woke.
 calls_begin
 seq 100 | sed 's/.*/{"function":"noop"}/' >"$tmp/tasks"
 "$STINT" queue-task --file "$tmp/tasks" >"$tmp/ids" || fail "queueing"
-until_true 10 "100 tasks are done" completed 103
+until_true 10 "100 tasks are done" completed 113
 sleep 0.5
 calls_end
 echo "assign $(calls assign), report $(calls report)," \
@@ -74,7 +83,7 @@ calls_end
 equal "1,500 tasks of three groups: queue_task" 6 "$(calls queue_task)"
 ask_redis config resetstat >/dev/null
 worker busy --concurrency 64 --heartbeat 600
-until_true 60 "all are done" completed $((103 + n))
+until_true 60 "all are done" completed $((113 + n))
 sleep 0.5
 [ "$(scripts)" -le $((n / 20)) ] || fail "$(scripts) calls for $n tasks"
 ok "$(scripts) script calls for $n tasks, 0.05 a task at most"

@@ -12,7 +12,7 @@ calls_end
 cat "$tmp/calls"
 equal "30 idle workers, 3 s: no command" 0 "$(grep -c . "$tmp/calls")"
 
-# Its marker is popped by one worker, which keeps the time.
+# Two workers get an alarm for it, and call again at its time.
 calls_begin
 "$STINT" queue-task noop --start-time +2s >/dev/null || fail "queueing"
 sleep 1
@@ -24,10 +24,10 @@ until_true 10 "all wait again" blocked 60
 sleep 1
 calls_end
 equal "queue_task" 1 "$(calls queue_task)"
-equal "assign, at its time only" 1 "$(calls assign)"
+equal "assign, for each alarm and at its time" 4 "$(calls assign)"
 equal "report" 1 "$(calls report)"
-equal "one worker waits again, once" 1 "$(calls BZPOPMIN)"
+equal "two workers wait again, once" 2 "$(calls BZPOPMIN)"
 equal "no heartbeat" 0 "$(calls heartbeat)"
 equal "no look by the reaper" 0 "$(calls wake)"
-equal "one worker had to do with it" 1 "$(callers)"
+equal "two workers had to do with it" 2 "$(callers)"
 passed

@@ -258,7 +258,9 @@ pretend young ferry -600 600000 600000
 has 'gone.*worker_dead' || fail "an older worker, another group and a start do not end it"
 pretend young ferry 120 600000 600000
 lacks 'gone.*worker_dead' || fail "a new worker ends it"
-for name in gone elder stranger young; do pretend $name ferry 0 0 0; done
+for i in $(seq 30); do pretend "many$i" fleet 7200 1 1800000; done
+until_true 30 "doctor sums up many deaths" has 'and 25 more.*worker_dead'
+for name in gone elder stranger young $(seq -f many%g 30); do pretend "$name" ferry 0 0 0; done
 
 # ---- Redis restarts --------------------------------------------------------------------
 

@@ -211,6 +211,22 @@ TEST(workers_are_advised)
           .target_s = 30,
           .workers = 1},
          1},
+        /* A task needs at most one slot: 98 tasks beside 2 long runs. */
+        {{.due = 98,
+          .running = 2,
+          .run_mean_s = 120,
+          .concurrency = 2,
+          .target_s = 30,
+          .workers = 1},
+         50},
+        /* Neither does a burst of 8 long tasks count twice. */
+        {{.due = 8,
+          .arrivals_per_s = 0.8,
+          .window_s = 10,
+          .run_mean_s = 600,
+          .concurrency = 8,
+          .target_s = 30},
+         1},
         /* Absurd numbers are no overflow. */
         {{.arrivals_per_s = 1e18,
           .run_mean_s = 1e9,

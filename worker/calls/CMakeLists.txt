@@ -17,6 +17,7 @@ target_sources(stintworker PRIVATE
   offer.c
   parent_results.c
   record.c
+  slow_link.c
   state.c
   step_answer.c
   steps.c

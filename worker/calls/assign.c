@@ -15,12 +15,17 @@
 
 /* ---- The reply ----------------------------------------------------------- */
 
+/* An alarm is never put off, because Redis relies on it. */
 static void due_set(struct worker_group *g, int64_t due_ms)
 {
-    int64_t mono_ms = due_ms > 0 ? worker_group_mono_ms(g, due_ms) : INT64_MAX;
-    /* A marker that came after the call may name a sooner task. */
-    if (!g->has_marker || mono_ms < g->due_mono_ms)
-        g->due_mono_ms = mono_ms;
+    int is_later = due_ms > g->heard_us / 1000;
+    int64_t mono_ms = worker_group_mono_ms(g, due_ms);
+    g->due_mono_ms = due_ms > 0 && !is_later ? mono_ms : INT64_MAX;
+    if (is_later && (g->alarm.redis_ms == 0 || mono_ms < g->alarm.mono_ms)) {
+        g->alarm.is_shared &= due_ms == g->alarm.redis_ms;
+        g->alarm.redis_ms = due_ms;
+        g->alarm.mono_ms = mono_ms;
+    }
 }
 
 struct held_given assigned_read(const struct redisReply *reply, size_t i)
@@ -93,6 +98,7 @@ static void on_assign(const struct redisReply *reply,
     struct config *config = g->asks[0].config;
     struct gathering *gathering = g->asks[0].gathering;
     int casts = g->asks[0].casts, n_casts = 0;
+    int64_t took_ms = w->clock.mono_ms() - g->asks[0].sent_mono_ms;
     g->assigning--;
     config->n_uses--; /* Only the loop frees unused configurations. */
     w->held.casts -= casts;
@@ -108,6 +114,7 @@ static void on_assign(const struct redisReply *reply,
         return;
     }
     call_heard(w, g, reply);
+    slow_link_note(w, reply, took_ms);
     /* An assign for a gathering has not looked at all functions. */
     if (gathering == NULL) {
         due_set(g, reply_i64(reply, 1));
@@ -151,6 +158,48 @@ char *args_add_functions(struct args *a, const struct worker *w,
     return sealed;
 }
 
+/* Does what args_add_functions does, by the difference to our list in Redis. That
+ * has the functions that are not down. The caller frees the result. */
+static char *args_add_list(struct args *a, const struct worker *w,
+                           const char *list, int least)
+{
+    const struct config *c = w->config;
+    struct buf words;
+    int n = c->n_types, differs = 0;
+    for (int i = 0; i < n; i++)
+        differs |= (c->types[i].room >= least) != (c->types[i].room >= 0);
+    char *sealed = differs ? sealed_names(w, c->types, n) : NULL;
+    buf_init(&words, (size_t)FUNCTION_NAMES_MAX * 2 * STINT_NAME_LEN);
+    check(buf_printf(&words, "!list:%s ", list) == 0);
+    const char *name = sealed;
+    for (int at = 0; differs && (at < n || (name && *name)); at++) {
+        const struct task_type *t = &c->types[at % n];
+        if ((t->room >= least) != (t->room >= 0))
+            check(buf_printf(&words, "%s%s ", t->room >= 0 ? "!not:" : "",
+                             at < n ? t->name : name) == 0);
+        if (at >= n)
+            name += strlen(name) + 1;
+    }
+    for (const char *at = words.data; *at != '\0'; at += strcspn(at, " ") + 1)
+        args_add(a, at, strcspn(at, " "));
+    free(sealed);
+    return words.data;
+}
+
+/* Returns 1 if the assign names most of our functions. */
+static int names_most(const struct config *c, int least)
+{
+    int n = 0;
+    for (int i = 0; i < c->n_types; i++)
+        n += c->types[i].room >= least;
+    return 2 * n > c->n_types;
+}
+
+static int type_must_wait(const struct task_type *t, int n)
+{
+    return t->may_grow && t->ready < n;
+}
+
 /* If not all of the n tasks to run could begin at once, adds the words that say
  * how many could. Beyond these, Redis leaves a task ASSIGNED if it depends on the
  * moment of its start, or needs a further process. The caller frees the result. */
@@ -161,9 +210,11 @@ static char *args_add_ready(struct args *a, const struct worker *w, int n,
     int asked = worker_asked_slots(w) - n - n_prefetch; /* by earlier calls */
     int ready = c->concurrency - worker_used_slots(w) - worker_surplus(w);
     size_t cap = sizeof("!ready:2147483647");
+    int all_wait = 1;
     for (const struct task_type *t = c->types; t < c->types + c->n_types; t++) {
         if (t->room >= least && c->n_pools > 0)
             ready = MIN(ready, t->ready);
+        all_wait &= t->room < least || type_must_wait(t, n + asked);
         if (t->room >= least && t->may_grow)
             cap += sizeof("!wait:") + strlen(t->name);
     }
@@ -171,8 +222,10 @@ static char *args_add_ready(struct args *a, const struct worker *w, int n,
         return NULL;
     char *words = malloc(cap), *at = words;
     check(words != NULL);
+    if (all_wait)
+        args_add_str(a, "!wait:*");
     for (const struct task_type *t = c->types; t < c->types + c->n_types; t++)
-        if (t->room >= least && t->may_grow && t->ready - asked < n) {
+        if (!all_wait && t->room >= least && type_must_wait(t, n + asked)) {
             int len =
                 snprintf(at, cap - (size_t)(at - words), "!wait:%s", t->name);
             args_add_str(a, at);
@@ -200,22 +253,33 @@ static void assign_send(struct worker_group *g, const char *slots,
     args_add_str(&a, token);
     args_add_str(&a, slots);
     args_add_i64(&a, n_prefetch);
-    char *sealed = args_add_functions(&a, w, types, n_types, least);
+    int collects = g->asks[g->assigning - 1].gathering != NULL;
+    char *names = !collects && group_list(g) && names_most(w->config, least)
+                      ? args_add_list(&a, w, group_list(g), least)
+                      : args_add_functions(&a, w, types, n_types, least);
     if (zones_are_avoided(w))
         args_add_str(&a, "!zone");
-    char *ready = args_add_ready(
-        &a, w, g->asks[g->assigning - 1].n - n_prefetch, n_prefetch, least);
+    char *ready = NULL;
+    if (w->link.most > 0 && !collects) { /* No task runs before it is here. */
+        args_add_str(&a, "!wait:*");
+        args_add_str(&a, "!ready:0");
+    } else {
+        ready = args_add_ready(&a, w, g->asks[g->assigning - 1].n - n_prefetch,
+                               n_prefetch, least);
+    }
+    g->asks[g->assigning - 1].sent_mono_ms = w->clock.mono_ms();
     script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
     args_close(&a);
     free(ready);
-    free(sealed);
+    free(names);
 }
 
 void call_assign(struct worker *w, struct worker_group *g, int n_run,
                  int n_prefetch)
 {
     char slots[32];
-    int rests = worker_rests(w); /* Then it only passes its marker on. */
+    /* Then it only passes its marker on. */
+    int rests = worker_rests(w) || g->stay != GROUP_SERVED;
     int least = w->rooms.is_tight && !rests ? w->rooms.least : ROOM_DOWN;
     /* Redis skips a broadcast whose function is left out. That is right only
      * for a function that is down. */
@@ -225,7 +289,7 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
      * worker. */
     int may_be_suspect = w->held.suspects == 0 &&
                          !(g->assigning > 0 && g->asks[0].may_be_suspect);
-    snprintf(slots, sizeof(slots), "%d %s%s %d", n_run,
+    snprintf(slots, sizeof(slots), "%d %s%sl %d", n_run,
              may_be_suspect ? "" : "s", rests ? "r" : "", casts);
     check(g->assigning < ASSIGNING_MAX);
     g->asks[g->assigning].n = n_run + n_prefetch;

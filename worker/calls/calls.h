@@ -116,6 +116,8 @@ int offer_hear(struct worker_group *g, const char *text, size_t len);
 
 /* With `leave`, it is the last heartbeat to the fleet. */
 void call_fleet_heartbeat(struct worker *w, int leave);
+/* Sends one more on another connection, and ignores its reply. */
+void call_fleet_renew(struct worker *w, struct script_caller *caller);
 /* Call it with each answer to that heartbeat, and Redis's time in it.
  * `is_forgotten` says that Redis had no record of this worker. */
 void data_lost_check(struct worker *w, int is_forgotten, int64_t redis_ms);
@@ -186,6 +188,19 @@ int64_t wakeups_tick_signals(struct worker *w, int64_t now_ms);
 /* Stops waiting for work, because a blocking call could take the marker that we
  * are about to pass on. */
 void wakeups_stop(struct worker *w);
+
+/* Makes the group hungry if its alarm is due. Returns the next deadline. */
+int64_t wakeups_tick_alarm(struct worker_group *g, int64_t now_ms);
+
+/* ---- slow_link.c --------------------------------------------------------- */
+
+/* Call it with each reply to assign, and the time that it has taken. */
+void slow_link_note(struct worker *w, const struct redisReply *reply,
+                    int64_t took_ms);
+/* Returns how many more tasks the link can carry in time, or INT_MAX. */
+int slow_link_room(const struct worker *w);
+/* Renews the leases whose heartbeats are held up. Returns the next deadline. */
+int64_t slow_link_tick(struct worker *w, int64_t now_ms);
 
 /* ---- unwoken.c ----------------------------------------------------------- */
 

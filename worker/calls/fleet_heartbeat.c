@@ -109,10 +109,10 @@ static void on_fleet(const struct redisReply *reply,
     worker_wake(w);
 }
 
-void call_fleet_heartbeat(struct worker *w, int leave)
+static void fleet_send(struct worker *w, struct script_caller *caller,
+                       int leave, script_done_fn fn)
 {
     char lease[64], *text = record_write(w);
-    log_settle(w->log, leave);
     struct args a;
     args_init(&a);
     args_add_str(&a, w->name);
@@ -126,8 +126,25 @@ void call_fleet_heartbeat(struct worker *w, int leave)
         if (g->stay == GROUP_SERVED && g->head == g)
             args_add_str(&a, g->name);
     }
-    w->fleet.is_beating = 1;
-    script_call(w->redis.caller, SCRIPT_FLEET_HEARTBEAT, NULL, &a, on_fleet, w);
+    script_call(caller, SCRIPT_FLEET_HEARTBEAT, NULL, &a, fn, w);
     args_close(&a);
     free(text);
+}
+
+void call_fleet_heartbeat(struct worker *w, int leave)
+{
+    log_settle(w->log, leave);
+    w->fleet.is_beating = 1;
+    fleet_send(w, w->redis.caller, leave, on_fleet);
+}
+
+static void on_fleet_renewed(const struct redisReply *reply,
+                             const struct stint_err *err, void *arg)
+{
+    (void)reply, (void)err, (void)arg; /* The next heartbeat tells the same. */
+}
+
+void call_fleet_renew(struct worker *w, struct script_caller *caller)
+{
+    fleet_send(w, caller, 0, on_fleet_renewed);
 }

@@ -32,7 +32,8 @@ static void lease_renew(struct worker_group *g, int is_new, int was_listed)
     struct worker *w = g->worker;
     if (w->clock.mono_ms() - g->sent_mono_ms > w->times.lease_ms / 2)
         reaper_was_away(&w->reaper, w->clock.mono_ms()); /* Redis stood still */
-    g->leased_mono_ms = g->sent_mono_ms;
+    if (g->leased_mono_ms < g->sent_mono_ms) /* else see slow_link.c */
+        g->leased_mono_ms = g->sent_mono_ms;
     w->record.leases_lost += is_new && g->had_lease;
     g->had_lease = 1;
     g->functions.are_sent &= !is_new;

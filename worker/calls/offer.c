@@ -61,18 +61,46 @@ static void on_offer(const struct redisReply *reply,
     worker_wake(w);
 }
 
+/* A worker that waits for the marker of a list has missed those that were set
+ * while Redis lacked the list. */
+static void on_named(const struct redisReply *reply,
+                     const struct stint_err *err, void *arg)
+{
+    struct worker_group *g = arg;
+    struct worker_wait *wait = wakeups_find(g, 1);
+    size_t len;
+    const char *list = reply_str(reply, 1, &len);
+    g->offer.n_naming--;
+    if (wait != NULL && *g->offer.list && strcmp(g->offer.list, list) != 0)
+        wait_stop(wait);
+    snprintf(g->offer.list, sizeof(g->offer.list), "%s", list);
+    g->is_hungry |= len > 0;
+    on_offer(reply, err, arg);
+}
+
 static void offer_send(struct worker *w, struct worker_group *g, int64_t number)
 {
+    const struct config *c = w->config;
+    const char *list = group_list(g);
     struct args a;
+    char word[32], *sealed = NULL;
     call_offer_modules(w, g);
     args_init(&a);
     args_add_str(&a, w->name);
     args_add_i64(&a, number);
-    char *sealed =
-        args_add_functions(&a, w, w->config->types, w->config->n_types, 0);
+    if (list != NULL) {
+        snprintf(word, sizeof(word), "!list:%s", list);
+    } else {
+        sealed = args_add_functions(&a, w, c->types, c->n_types, 0);
+        snprintf(word, sizeof(word), "!slots:%d", c->concurrency);
+    }
+    if (list != NULL || !g->offer.has_functions)
+        args_add_str(&a, word);
     g->offer.has_functions = 1;
+    g->offer.n_naming += list == NULL;
     g->sending++;
-    script_call(w->redis.caller, SCRIPT_OFFER, g->name, &a, on_offer, g);
+    script_call(w->redis.caller, SCRIPT_OFFER, g->name, &a,
+                list != NULL ? on_offer : on_named, g);
     args_close(&a);
     free(sealed);
 }

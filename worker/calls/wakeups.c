@@ -5,7 +5,7 @@
  * Work: a group has one marker, which says when its earliest task is due. So a
  * new task wakes one worker. A worker that finds more than it takes puts the
  * marker back, which wakes the next. If a worker dies with a marker, the reaper
- * puts it back (wake.lua).
+ * puts it back (wake.lua). For work that is due later, two workers have an alarm.
  *
  * Signals: one may hold the task for an offer (offer.c). All others make the
  * worker send its heartbeat at once. That brings what there is to do, so a lost
@@ -23,7 +23,8 @@
 
 #include "err.h"
 
-#define KEY_CAP (3 * STINT_NAME_LEN + 32)
+#define KEY_CAP  (3 * STINT_NAME_LEN + 32)
+#define SUSPECTS "!lost"
 
 /* Rare heartbeats are meant to save calls, so waits are longer then, too. Load
  * balancers forget connections that are silent for four minutes. */
@@ -176,14 +177,42 @@ void wait_on_state(struct worker_wait *wait, int connected)
 
 /* ---- Replies ------------------------------------------------------------- */
 
-/* `name` is FUNCTION or FUNCTION@KEY, or stands for the suspects. */
+/* `name` is FUNCTION or FUNCTION@KEY, or stands for the suspects. NULL and the
+ * name of a list stand for all functions. */
 static void function_hear_marker(struct worker_group *g, const char *name)
 {
     struct config *c = g->worker->config;
-    const struct task_type *t = config_find(c, name, strcspn(name, "@"));
+    int is_all = name == NULL || (*name == '!' && strcmp(name, SUSPECTS) != 0);
+    const struct task_type *t =
+        is_all ? NULL : config_find(c, name, strcspn(name, "@"));
     g->has_function_marker = 1;
     for (int i = 0; i < c->n_types; i++)
-        c->types[i].has_marker |= t == &c->types[i];
+        c->types[i].has_marker |= is_all || t == &c->types[i];
+}
+
+int64_t wakeups_tick_alarm(struct worker_group *g, int64_t now_ms)
+{
+    if (g->alarm.redis_ms == 0 || g->stay == GROUP_GONE)
+        return INT64_MAX;
+    if (now_ms < g->alarm.mono_ms)
+        return g->alarm.mono_ms;
+    /* It counts as every marker, so we pass it on if we are full. */
+    g->alarm.redis_ms = g->has_passed_on = 0;
+    g->is_hungry = g->has_marker = 1;
+    function_hear_marker(g, NULL);
+    return INT64_MAX;
+}
+
+/* Returns 1 if a marker for a later time needs a call of assign, which decides
+ * who gets an alarm. Ours makes that needless, unless the marker was to find a
+ * second worker. Then we set it again, once, and are now the last in line. */
+static int marker_needs_call(struct worker_group *g, int64_t redis_ms)
+{
+    if (g->alarm.redis_ms == 0 || redis_ms < g->alarm.redis_ms)
+        return 1;
+    if (redis_ms > g->alarm.redis_ms || g->alarm.is_shared)
+        return 0;
+    return g->alarm.is_shared = 1;
 }
 
 /* We took the marker of a group: score says when its next task is due. */
@@ -204,10 +233,9 @@ static void wait_hear_marker(struct worker_wait *wait, const char *key,
         if (key[n] == ':')
             function_hear_marker(g, key + n + 1);
         g->has_passed_on = 0; /* for a group that we leave */
-        if (at <= w->clock.mono_ms() || g->redis_off_us == 0)
+        if (at <= w->clock.mono_ms() || g->redis_off_us == 0 ||
+            marker_needs_call(g, (int64_t)score))
             g->is_hungry = 1;
-        else if (at < g->due_mono_ms)
-            g->due_mono_ms = at;
     }
 }
 
@@ -270,6 +298,10 @@ static void wait_on_reply(const struct redisReply *reply,
         wait_failed(wait, reply, err);
     else
         wait->n_failed = 0;
+    /* The scripts of 0.3.0 do not set the markers of lists. */
+    for (int i = wait->first;
+         wait->has_lists && reply_n(reply) == 0 && i < wait_end(wait); i++)
+        w->groups.at[i].is_hungry = 1;
     if (reply_n(reply) == 3) {
         const char *key = reply_str(reply, 0, &len);
         if (wait->for_work)
@@ -329,21 +361,29 @@ static int keys_add_parked(struct keys *k, const struct worker_wait *wait,
 
 /* Redis pops the first key that has a marker, so the groups take turns at being
  * first. Returns 1 if markers were left out. */
-static int keys_add_work(struct keys *k, const struct worker_wait *wait)
+static int keys_add_work(struct keys *k, struct worker_wait *wait)
 {
     const struct worker *w = wait->worker;
     char *sealed = sealed_names(w, w->config->types, w->config->n_types);
     int n = wait_end(wait) - wait->first, is_partial = 0;
+    int has_all = !w->rooms.is_tight || w->rooms.n_full + w->rooms.n_down == 0;
+    wait->has_lists = 0;
     for (int i = 0; i < n; i++) {
         const struct worker_group *g =
             &w->groups.at[wait->first + (wait->turn + i) % n];
         if (g->stay != GROUP_SERVED)
             continue;
         if (w->held.suspects == 0)
-            keys_add_wake(k, wait, g->name, "!lost");
+            keys_add_wake(k, wait, g->name, SUSPECTS);
         keys_add_wake(k, wait, g->name, NULL);
-        if (!zones_are_avoided(w))
+        if (zones_are_avoided(w))
+            continue;
+        if (has_all && group_list(g) != NULL) {
+            keys_add_wake(k, wait, g->name, group_list(g));
+            wait->has_lists = 1;
+        } else {
             is_partial |= keys_add_parked(k, wait, g->name, sealed);
+        }
     }
     free(sealed);
     return is_partial;

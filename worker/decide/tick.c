@@ -3,6 +3,8 @@
  * reports and assigns (written together, so they travel in one packet), then
  * the wait for more work. Results gather while calls are under way: so chunks
  * grow with the load, and a lone task waits for nobody. */
+#include <sys/param.h>
+
 #include "decide/decide.h"
 
 #define SENDING_MAX    2 /* reports under way at once */
@@ -193,6 +195,7 @@ static int64_t groups_look(struct worker *w, int64_t now_ms)
             g->due_mono_ms = INT64_MAX;
             g->is_hungry = 1;
         }
+        next = sooner(next, wakeups_tick_alarm(g, now_ms));
         /* Its broadcasts wait for room, and there is some. */
         g->is_hungry |=
             g->has_casts && !w->is_disabled && worker_free_casts(w) > 0;
@@ -218,7 +221,11 @@ static void tick_assigns(struct worker *w)
     if ((free_slots == 0 && worker_offered_slots(w) > 0) ||
         rooms_are_asked_for(w))
         return; /* The offers are being closed, or a reply will come. */
-    free_slots = rooms_choose(w, free_slots);
+    int carried = slow_link_room(w);
+    if (carried == 0)
+        return; /* A reply will come. */
+    free_slots = MIN(rooms_choose(w, free_slots), carried);
+    prefetch = MIN(prefetch, carried - free_slots);
     const int all = free_slots, first = w->groups.cast_turn;
     const int least = all + worker_asked_slots(w);
     share_slots(w, free_slots, prefetch);
@@ -303,6 +310,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     /* This comes before a heartbeat lists what we hold. */
     offers_tick_close(w, now_ms);
     next = sooner(next, tick_heartbeats(w, now_ms));
+    next = sooner(next, slow_link_tick(w, now_ms));
     tick_reports(w);
     next = sooner(next, tick_parents(w, now_ms));
     next = sooner(next, tick_live_output(w, now_ms));

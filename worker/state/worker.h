@@ -31,7 +31,8 @@
 #define WORKER_NAME_LEN STINT_NAME_LEN
 /* How long Redis may need to notice that a wait has ended. */
 #define UNBLOCK_MS    20
-#define ASSIGNING_MAX 2   /* the most assigns of a group at once */
+#define ASSIGNING_MAX 2 /* the most assigns of a group at once */
+#define LIST_NAME_CAP 16
 #define FOLLOW_MIN    100 /* free slots that justify a second assign */
 /* What a task adds to share.used at the weight 1. Each weight up to 16 divides
  * it. */
@@ -233,10 +234,17 @@ struct worker_group {
     /* Redis has taken back a task that we had prefetched: see
      * assigned_lose. */
     int lost_prefetched;
-    /* When the next task is due, or INT64_MAX if we do not know. */
+    /* When the last assign's tasks were due, or INT64_MAX if it left none. */
     int64_t due_mono_ms;
+    /* Redis relies on us to call assign at this time: base/markers.lua. */
     struct {
-        int n;                 /* how many tasks it asks for */
+        int64_t redis_ms; /* 0 if there is no alarm */
+        int64_t mono_ms;
+        int is_shared; /* We have asked again for a second worker to get it. */
+    } alarm;
+    struct {
+        int n; /* how many tasks it asks for */
+        int64_t sent_mono_ms;
         int may_be_suspect;    /* It may bring a suspect. */
         int casts;             /* How many runs of broadcasts it may bring. */
         struct config *config; /* the one whose functions it names */
@@ -261,6 +269,9 @@ struct worker_group {
         int64_t mono_ms; /* when it began or ended */
         /* Redis knows the functions of our present configuration. */
         int has_functions;
+        int n_naming; /* calls under way that name them */
+        /* The list in which Redis last put them (base/lists.lua), or "". */
+        char list[LIST_NAME_CAP];
         int has_modules; /* It knows their modules, too. */
         int had_modules; /* We have ever named one. */
         int is_denied;   /* Our Redis user may not offer. */
@@ -276,7 +287,9 @@ struct worker_group {
     int has_lease;
     /* We have had a lease, so if Redis has none now, we have lost it. */
     int had_lease;
-    int is_beating; /* A heartbeat is under way. */
+    int is_beating;           /* A heartbeat is under way. */
+    int is_renewing;          /* One is, on the spare connection. */
+    int64_t renewing_mono_ms; /* when that one was sent */
     int is_nudged;  /* Redis has news for us, so a heartbeat is due at once. */
     int is_parting; /* The heartbeat under way is the last. */
     int must_list;  /* The next heartbeat lists what we hold. */
@@ -324,6 +337,15 @@ struct worker_redis {
     struct script_meter meter;
 };
 
+/* What the worker does about a slow link to Redis: calls/slow_link.c. */
+struct slow_link {
+    /* The most tasks that may be on their way to us, or 0 for any number. */
+    int most;
+    int64_t spare_mono_ms; /* until when the spare connection stays, or 0 */
+    int64_t again_mono_ms; /* After an error, it rests until then. */
+    int64_t fleet_mono_ms; /* when it may next carry a heartbeat to the fleet */
+};
+
 /* A connection that blocks until Redis has a marker or a signal for the worker.
  * It serves as many groups as one command can name. */
 struct worker_wait {
@@ -336,6 +358,7 @@ struct worker_wait {
     int is_waiting;  /* BZPOPMIN is under way. */
     int no_suspects; /* It does not wait for suspects. */
     int no_parked;   /* It does not wait for parked tasks: see held/zones.c. */
+    int has_lists;   /* It waits for the marker of a list of functions. */
     int is_dropped;  /* We have ended the call ourselves. */
     int turn;        /* which of its groups the next call names first */
     int64_t sent_mono_ms; /* when the call was sent */
@@ -530,6 +553,9 @@ struct worker_driver {
      * already. */
     int (*open_wait)(struct worker_wait *wait, void *arg,
                      struct stint_err *err);
+    /* Opens or closes the spare connection. Returns its caller if it is ready,
+     * and otherwise NULL. This is NULL if the driver has no such connection. */
+    struct script_caller *(*spare)(int is_wanted, void *arg);
     /* See guard_signalled_ms. This is NULL if the driver has no guard. */
     int64_t (*signalled_ms)(void *arg);
     void *arg;
@@ -553,6 +579,7 @@ struct worker {
     struct worker_clock clock;
     struct worker_times times;
     struct worker_redis redis;
+    struct slow_link link;
     struct wakeups wakeups;
     struct served_groups groups;
     struct worker_fleet fleet;
@@ -604,6 +631,14 @@ int64_t worker_redis_ms(const struct worker *w);
 /* Returns when, by our monotonic clock, the group's Redis reaches that time. It
  * rounds up, because a call that comes too early has to be repeated. */
 int64_t worker_group_mono_ms(const struct worker_group *g, int64_t redis_ms);
+
+/* Returns the name of the list in which Redis has our functions, or NULL. */
+static inline const char *group_list(const struct worker_group *g)
+{
+    return g->offer.has_functions && g->offer.n_naming == 0 && *g->offer.list
+               ? g->offer.list
+               : NULL;
+}
 
 /* Returns 1 if Redis has the options of our functions, so that we may take
  * tasks. */

@@ -14,7 +14,7 @@ const char cmd_doctor_usage[] =
     "  --durability N    Report a fault if Redis keeps less than this\n"
     "                    level, which is 1, 2 or 3.\n";
 
-enum { AFFECTED_SHOWN = 5 };
+enum { AFFECTED_SHOWN = 5, ALIKE_SHOWN = 5 };
 
 struct doctor_out {
     bool json;
@@ -88,6 +88,37 @@ static void finding_print(const json_t *finding)
                n - AFFECTED_SHOWN);
 }
 
+/* Returns how many of the findings from `from` to before `to` have this code. */
+static size_t code_count(const json_t *findings, size_t from, size_t to,
+                         const char *code)
+{
+    size_t n = 0;
+    for (size_t i = from; code && i < to; i++) {
+        const char *other = text_of(json_array_get(findings, i), "code");
+        n += other && !strcmp(other, code);
+    }
+    return n;
+}
+
+/* Of the findings with the same code, this prints only the first ones. */
+static void findings_print(const json_t *findings)
+{
+    size_t n = json_array_size(findings);
+    for (size_t i = 0; i < n; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        const char *code = text_of(finding, "code");
+        size_t before = code_count(findings, 0, i, code);
+        if (before < ALIKE_SHOWN) {
+            finding_print(finding);
+        } else if (before == ALIKE_SHOWN) {
+            cell_print(text_of(finding, "state"), 9);
+            cell_print(text_of(finding, "name"), 13);
+            printf("and %zu more, which --json lists [%s]\n",
+                   code_count(findings, i, n, code), code);
+        }
+    }
+}
+
 static int doctor_show(const struct common *common, int64_t durability)
 {
     int status = EXIT_DONE;
@@ -107,8 +138,8 @@ static int doctor_show(const struct common *common, int64_t durability)
         json_put(all, "faults", json_of_number((int64_t)faults));
         json_print(all);
     }
-    for (size_t i = 0; !o.json && i < json_array_size(o.findings); i++)
-        finding_print(json_array_get(o.findings, i));
+    if (!o.json)
+        findings_print(o.findings);
     json_decref(o.findings);
     if (rc)
         status = error_print(&err);

@@ -139,6 +139,13 @@ struct stint_rate {
     /* How long it takes at this rate to start all due tasks, if no more come.
      * That includes the `demand` behind limits. It is 0 if none is due, and -1 if none is being started. */
     double time_to_clear_s;
+    /* The tasks that became due in each second, repeats and retries included. */
+    double due_per_s;
+    /* How long the present runs have taken so far, all together. It is estimated
+     * from about 100 of them. */
+    double running_s;
+    /* The concurrency of the last worker that has joined the group, or 0. */
+    int64_t worker_slots;
 };
 
 /* Receives the rates of one group. Return non-zero to stop. */

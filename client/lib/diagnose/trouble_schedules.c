@@ -6,10 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bounds.h"
 #include "err.h"
 #include "fleet/outbox.h"
 #include "text/last_line.h"
 #include "trouble.h"
+
+_Static_assert(OWNED_SCHEDULES_MAX == STINT_SYNC_MAX,
+               "the manual has the former");
 
 struct watched {
     struct trouble_look *look;

@@ -44,6 +44,8 @@ struct sample {
     int64_t oldest_ms;
     int64_t count[COUNT_N];
     struct durations queue, run;
+    /* Only the present sample of a rate has these: see samples.load. */
+    int64_t run_age_ms, worker_slots;
 };
 
 /* Reads the count of one bucket: qI=n for queue times, or rI=n for run
@@ -59,6 +61,22 @@ static int sample_bucket(struct sample *s, const char *text, const char **rest)
         return -1;
     (text[0] == 'q' ? &s->queue : &s->run)->bucket[i] = n;
     return 0;
+}
+
+/* Reads a word of the form LETTER=n. */
+static int sample_named(int64_t *n, const char *text, const char **rest)
+{
+    *n = measure_number(text + 2, ' ', rest);
+    return *n < 0 ? -1 : 0;
+}
+
+static int sample_word(struct sample *s, const char *text, const char **rest)
+{
+    if (strncmp(text, "a=", 2) == 0)
+        return sample_named(&s->run_age_ms, text, rest);
+    if (strncmp(text, "s=", 2) == 0)
+        return sample_named(&s->worker_slots, text, rest);
+    return sample_bucket(s, text, rest);
 }
 
 /* Reads a time, followed by the words that sample_of in
@@ -85,7 +103,7 @@ static int sample_read(struct sample *s, const char *text)
             return -1;
     }
     while (*text != '\0')
-        if (sample_bucket(s, text, &text))
+        if (sample_word(s, text, &text))
             return -1;
     return 0;
 }
@@ -128,7 +146,7 @@ static void sample_less(struct sample *s, const struct sample *before)
 
 static struct redisReply *history_call(stint *s, const char *group, int part,
                                        enum stint_span span, int n,
-                                       struct stint_err *err)
+                                       int with_load, struct stint_err *err)
 {
     group_name base;
     struct args a;
@@ -136,6 +154,8 @@ static struct redisReply *history_call(stint *s, const char *group, int part,
     args_init(&a);
     args_add_str(&a, spans[span].name);
     args_add_i64(&a, n);
+    if (with_load)
+        args_add_str(&a, "load");
     struct redisReply *r = client_call(s, SCRIPT_HISTORY, base, &a, err);
     args_close(&a);
     return r;
@@ -225,7 +245,7 @@ static int steps_part(stint *s, const char *group, int part,
 {
     struct sample now;
     struct redisReply *r =
-        history_call(s, group, part, span, spans[span].n, err);
+        history_call(s, group, part, span, spans[span].n, 0, err);
     if (r == NULL)
         return -1;
     int rc = t->sum == NULL ? steps_open(t, r, span, err) : 0;
@@ -303,7 +323,7 @@ static int rate_part(stint *s, const char *group, int part, struct sample *sum,
 {
     struct sample now, before = {0};
     struct redisReply *r =
-        history_call(s, group, part, STINT_HOUR, RATE_SAMPLES, err);
+        history_call(s, group, part, STINT_HOUR, RATE_SAMPLES, 1, err);
     if (r == NULL)
         return -1;
     int rc = history_sample(r, 0, &now);
@@ -332,11 +352,19 @@ static int rate_part(stint *s, const char *group, int part, struct sample *sum,
         durations_tell(&now.queue, &started);
         durations_tell(&now.run, &reported);
         rate->queued_per_s += (double)now.count[COUNT_QUEUED] / window_s;
+        /* A task that became due has started since, or is still due. */
+        int64_t n_due =
+            started.count + now.gauge[GAUGE_DUE] - before.gauge[GAUGE_DUE];
+        rate->due_per_s += n_due > 0 ? (double)n_due / window_s : 0;
         rate->started_per_s += (double)started.count / window_s;
         rate->reported_per_s += (double)reported.count / window_s;
     } else {
         now.queue = now.run = (struct durations){0};
     }
+    rate->running_s +=
+        (double)now.run_age_ms * (double)now.gauge[GAUGE_RUNNING] / 1000;
+    if (now.worker_slots > rate->worker_slots)
+        rate->worker_slots = now.worker_slots;
     if (window_s > rate->window_s)
         rate->window_s = window_s;
     if (now.at_ms > sum->at_ms)

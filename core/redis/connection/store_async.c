@@ -69,6 +69,7 @@ struct store_async {
     uint64_t queued; /* bytes ever given to c */
     /* How many of them were unsent when the timer last looked. */
     size_t unsent;
+    int64_t read_ms; /* when bytes last came, by the monotonic clock */
 
     struct pending_list calls; /* in the order of their replies */
     /* failed calls whose callbacks are still to run */
@@ -369,6 +370,7 @@ static int async_read_bytes(struct store_async *s)
     struct reply_limit *limit = reply_arena_limit(s->arena);
     int rc = net_read(s->c, s->tls) != REDIS_OK;
 
+    s->read_ms = clock_mono_ms();
     if (!rc && reply_limit_look(limit, s->c->reader) == 0)
         return 0;
     async_drop_text(
@@ -682,8 +684,10 @@ static void async_deadline(struct store_async *s)
     if (gen != s->gen || s->closing || s->calls.n == 0 || !s->deadline_ms)
         return;
     int64_t half = s->deadline_ms / 2 + 1;
-    int64_t left =
-        pending_peek(&s->calls, 0)->sent_ms + s->deadline_ms - clock_mono_ms();
+    /* A reply that is still arriving is not late, nor are those behind it. */
+    int64_t sent_ms = pending_peek(&s->calls, 0)->sent_ms;
+    int64_t left = (sent_ms > s->read_ms ? sent_ms : s->read_ms) +
+                   s->deadline_ms - clock_mono_ms();
     if (async_is_moving(s) || left > half)
         timer_set(s, half);
     else if (left > 0)

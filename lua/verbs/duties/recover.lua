@@ -71,9 +71,10 @@ local function blame_for(r, lost)
     return ms >= 0 and ms < SOON_MS and 'maybe'
 end
 
--- Returns the outcome of a lost run. Its error begins with `opening`, and names the worker.
-local function outcome_of(lost, opening)
-    return format('{"error":"%s %s was lost%s"%s}', opening, lost.name,
+-- Returns the outcome of a lost run. The error leaves out the worker's name, which the run has, so
+-- that the deaths of many workers count as one error.
+local function outcome_of(lost, how_often)
+    return format('{"error":"its worker was lost%s%s"%s}', how_often or '',
                   lost.how and format(': %s', lost.how) or '',
                   find(lost.death, '^{.+}$') and format(',"worker_end":%s', lost.death) or '')
 end
@@ -81,10 +82,10 @@ end
 -- Counts the lost run of a RUNNING task, and queues the task again or fails it.
 local function lose_run(w, id, r, task, lost, now)
     r.stop = now
-    moves.add_to_history(w, id, r, 'LOST', now, outcome_of(lost, 'its worker'))
+    moves.add_to_history(w, id, r, 'LOST', now, outcome_of(lost))
     local is_too_often = series.lose_run(r, blame_for(r, lost), now)
-    local verdict = is_too_often and outcome_of(lost, format(
-        'its worker was lost %s (max_crashes); the last time', series.times_lost(r)))
+    local verdict = is_too_often
+        and outcome_of(lost, format(' %s (max_crashes)', series.times_lost(r)))
     if cut_off.is_final(r) then
         cut_off.give_up(w, id, r, now, verdict)
     elseif is_too_often and r.max_crashes ~= '1' then
@@ -108,7 +109,7 @@ local function recover_task(w, id, r, task, lost, now)
     end
     if r.copy_of then
         r.blame = r.status == 'RUNNING' and blame_for(r, lost)
-        moves.finish(w, id, r, 'LOST', now, outcome_of(lost, 'its worker'))
+        moves.finish(w, id, r, 'LOST', now, outcome_of(lost))
     elseif r.status == 'RUNNING' then
         lose_run(w, id, r, task, lost, now)
     else

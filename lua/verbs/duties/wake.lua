@@ -2,7 +2,7 @@
 -- worker or broker that is elected to do the timed work, such as expiring tasks.
 --
 -- The verb also sets the group's markers again. A marker is a key on which idle workers block
--- until a task is due (base/writer.lua), and it is lost if a worker takes it and then dies.
+-- until a task is due (base/markers.lua), and it is lost if a worker takes it and then dies.
 -- Finally, the verb removes the circuit breakers that hold back no task.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
@@ -27,6 +27,7 @@
 --             with those of part 0.
 -- end generated: call
 local keys = require 'base.keys'
+local has_alarms = require('base.markers').has_alarms
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local ranges = require 'base.ranges'
@@ -106,7 +107,9 @@ return function(KEYS, ARGV)
     local next_broadcast
     if not reads.paused_since(base) then -- In a paused group, a marker would wake workers in vain.
         for key, score in pairs(priorities.markers(base, now)) do
-            redis.call('ZADD', key, 'LT', num(score), 'w')
+            if key ~= base .. keys.WAKE or not has_alarms(base, score, now) then
+                redis.call('ZADD', key, 'LT', num(score), 'w')
+            end
         end
         breaker.tidy(hooks.writer(base, 'wake'), now)
         next_broadcast = ranges.first_score(base .. keys.BROADCAST)

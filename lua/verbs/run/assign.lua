@@ -16,7 +16,7 @@
 --   ARGV[3] worker    The name of a worker.
 --   ARGV[4] token     A word that is new for each call. It becomes the TOKEN in each task's
 --                     ticket, `FENCE TOKEN`. FENCE is the time of the assignment.
---   ARGV[5] room      `TASKS[ [s][r][o][ COPIES]]`:
+--   ARGV[5] room      `TASKS[ [s][r][o][l][ COPIES]]`:
 --                     - TASKS is how many tasks the worker can start.
 --                     - `s` says that the worker already holds a suspect, which is a task that
 --                       may have killed a worker.
@@ -24,6 +24,8 @@
 --                       broadcasts.
 --                     - `o` says that the worker collects tasks for one call of its first
 --                       function, and so takes no tasks of other functions.
+--                     - `l` says that tasks become ASSIGNED from the first one of over 64 KiB on.
+--                       The worker calls `start` when they have arrived.
 --                     - COPIES is how many copies of broadcasts the worker has room for. The
 --                       default is all of them.
 --   ARGV[6] prefetch  How many more tasks the worker wants to prefetch.
@@ -32,9 +34,12 @@
 --                     parked because a worker lacked the task's time zone. The last word may be
 --                     `!ready:N` if only N tasks can begin at once. From the first task beyond
 --                     these that has a rate or a near `stop_time`, or whose function is named by
---                     a word `!wait:FUNCTION`, tasks become ASSIGNED.
+--                     a word `!wait:FUNCTION` or `!wait:*`, tasks become ASSIGNED. The first word
+--                     may be `!list:LIST`, which stands for the functions that `offer` has put
+--                     into that list, except those named by `!not:FUNCTION`.
 -- Reply: <now_us> <next_due> <more:0|1> [<id> <record> <task>]...
---   next_due  When the next task is due, in ms since the epoch. 0 means that there is none.
+--   next_due  When the worker must call again, in ms since the epoch, even if it is full by then.
+--             It is 0 if no task waits, or if two other workers will call in time.
 --   more      1 if there may be more to do, so that the caller should call again; otherwise 0.
 --   id        The id of a task.
 --   record    A task's state record. It is empty if the task has none, because it has no rules
