@@ -61,7 +61,7 @@ include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
 list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
   "sim/.*_more" "torture/(busy_day|outbox|short_campaign|workflows)"
-  "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|golden.*|guard|init)"
+  "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|go|golden.*|guard|init)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
   "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"
@@ -99,7 +99,7 @@ set(first_tests "torture/busy_day.*" install/build "lint/(python|shell|tidy)" mo
   "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|doctor|drain|evalsha|golden|guides)"
-  system/test_packages
+  system/test_packages system/test_go
   "node/(application|child|overlap|workflow_worker)")
 set(first_properties COST 100)
 
@@ -119,5 +119,5 @@ set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
 # These compile all of Stint, or compute for minutes, while other tests run.
 set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing "browser/.*"
-  system/test_python_apps)
+  system/test_python_apps system/test_go)
 set(slow_properties TIMEOUT 2400)

@@ -7,7 +7,7 @@ from typing import NamedTuple, Optional
 import report
 from report import Measure
 
-OURS = {"Python": "stint-python", "Node.js": "stint-node"}
+OURS = {"Python": "stint-python", "Node.js": "stint-node", "Go": "stint-go"}
 RESULT, DAY_CPU = report.RESULT[0], report.DAY[0]
 AHEAD_IN = {"drain": report.SPEED[1], "queue in bulk": report.SPEED[0],
             "queue one after the other": report.CALLS[0],
@@ -61,7 +61,10 @@ class Run:
     def goals(self) -> Iterator[Goal]:
         yield from self.beside("Node.js", "an ordinary day, Redis's CPU",
                                DAY_CPU, "bullmq", 0.5)
-        for language in OURS:
+        yield from self.beside("Go", "drain", AHEAD_IN["drain"], "asynq", 2)
+        yield from self.beside("Go", "queue from 32 goroutines",
+                               AHEAD_IN["queue in bulk"], "asynq", 1)
+        for language in "Python", "Node.js":
             for what, measure in AHEAD_IN.items():
                 yield from self.beside(language, what, measure,
                                        self.best(language, measure), 1)

@@ -221,8 +221,6 @@ def client(name):
 def go(name: str, may_install: bool) -> None:
     """Builds the Go module in the folder NAME."""
     folder, path = os.path.join(HERE, name), client_path(name)
-    if is_current(path, [file.path for file in os.scandir(folder)]):
-        return
     env = dict(os.environ, CGO_ENABLED="0",
                GOCACHE=os.path.join(cache_directory(), "go-build"),
                GOMODCACHE=os.path.join(cache_directory(), "go-modules"))

@@ -159,6 +159,12 @@ def own_table(build: str) -> list[Peer]:
             settings="stint_queue_tasks of 10,000; a C function on threads, "
             "concurrency 64; stint_queue_and_wait"),
         Peer(
+            key="stint-go", title="Stint", remark="in Go", role="variant",
+            server="redis", counts=Counts(30000, 30000), left=queued,
+            go="stint.invalid/stint", program=stint,
+            argv=["env", f"STINT={stint}", install.client_path("stint-go")],
+            settings="32 goroutines queue; concurrency 32"),
+        Peer(
             key="bare-c", title="bare calls", role="bare", language="C",
             server="redis", counts=Counts(), more_rows=("pickup",),
             argv=[ceiling], program=ceiling, turn=CeilingTurn,

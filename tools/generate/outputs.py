@@ -18,6 +18,7 @@ import docs_options
 import docs_python
 import docs_verbs
 import filters
+import go_package
 import http_actions
 import lua_actions
 import lua_fields
@@ -60,6 +61,7 @@ OUTPUTS: list[Output] = [
     Output('client/node/index.d.cts', node_options.task_options, 'options'),
     Output('client/node/index.d.cts', node_options.task_status, 'status'),
     Output('client/node/index.d.cts', node_options.run_status, 'run'),
+    Output('client/go/generated.go', go_package.write),
     Output('broker/web/queue.js', web_options.kinds, 'kinds'),
     Output('broker/web/task.js', web_options.seconds, 'seconds'),
     Output('docs/reference/options.md', docs_options.options_page),

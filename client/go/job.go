@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: MIT
+
+package stint
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"iter"
+	"strconv"
+	"time"
+)
+
+// A Job is a task that is queued, and whose function returns an R.
+type Job[R any] struct {
+	ID, Group string
+	// IsDuplicate says that another task owned the unique key. The job is then that task.
+	IsDuplicate bool
+
+	client *Client
+}
+
+// Job returns the task with this id, without asking Redis. The empty group stands for main.
+func (c *Client) Job(group, id string) *Job[json.RawMessage] {
+	return &Job[json.RawMessage]{ID: id, Group: cmp.Or(group, "main"), client: c}
+}
+
+// Wait returns the result when the task has completed, or a [*TaskError] when it has ended otherwise.
+// It goes on while Redis is away. If the context ends first, the task goes on.
+func (j *Job[R]) Wait(ctx context.Context) (result R, err error) {
+	var a struct {
+		Status, Reason string
+		Ended          bool
+		Outcome        struct {
+			Result        json.RawMessage
+			Sealed, Error string
+			Class         string `json:"error_class"`
+		}
+	}
+	c, key := j.client, j.client.key(j.Group)
+	err = c.inbox.await(ctx, j.ID, &key, func() (bool, error) {
+		err := c.callAt(ctx, "result", &key, &a, j.ID, c.inbox.name)
+		return a.Ended, err
+	})
+	if err == nil {
+		err = c.keys.open(a.Outcome.Sealed, &a.Outcome)
+	}
+	if err != nil {
+		return result, err
+	} else if a.Status != "COMPLETED" {
+		return result, &TaskError{j.ID, a.Status, cmp.Or(a.Outcome.Error, a.Reason), a.Outcome.Class}
+	}
+	return unmarshal[R](a.Outcome.Result)
+}
+
+// An Entry is a value of a task's stream, or news about the stream.
+type Entry[V any] struct {
+	ID    int64 // Pass it to Follow to go on after this entry.
+	Value V
+	Step  string // the step of a workflow that it is about, if any
+	// Restart says that a retry begins anew. The earlier values of Step are void then.
+	// Without a Step, those with an id above Keep are.
+	Restart bool
+	Keep    int64
+	Missed  int64 // So many values were dropped before they could be read.
+}
+
+// HasValue is false for news.
+func (e Entry[V]) HasValue() bool { return !e.Restart && e.Missed == 0 }
+
+// Follow yields what a task emits after the entry with the id `after`, or from the start with 0. It ends
+// when the task has ended in any way, or with an error. [Job.Wait] then says how the task has ended.
+func Follow[V, R any](ctx context.Context, j *Job[R], after int64) iter.Seq2[Entry[V], error] {
+	return func(yield func(Entry[V], error) bool) {
+		c, key, last := j.client, j.client.key(j.Group), after
+		err := c.inbox.await(ctx, j.ID, &key, func() (bool, error) {
+			for {
+				var a struct {
+					Next    string
+					Entries []struct {
+						Entry[json.RawMessage]
+						Sealed string
+					}
+				}
+				if err := c.callAt(ctx, "follow", &key, &a, j.ID, strconv.FormatInt(last, 10), c.inbox.name); err != nil {
+					return false, err
+				}
+				for _, e := range a.Entries {
+					if err := c.keys.open(e.Sealed, &e.Entry); err != nil {
+						return false, err
+					}
+					value, err := unmarshal[V](e.Value)
+					if last = e.ID; err != nil || !yield(Entry[V]{e.ID, value, e.Step, e.Restart, e.Keep, e.Missed}, nil) {
+						return true, err
+					}
+				}
+				if a.Next != "call" {
+					return a.Next == "end", nil
+				}
+			}
+		})
+		if err != nil {
+			yield(Entry[V]{}, err)
+		}
+	}
+}
+
+// A Status is what Redis knows about a task. docs/reference/status.md explains the fields.
+type Status struct {
+	ID, Function, Status, Worker string
+	Reason, Error, Output        string
+	Locked                       string // why an encrypted task has no arguments and no error here
+	Args, Vars, Result           json.RawMessage
+	Tags                         []string
+	Progress                     struct {
+		Percent float64
+		Text    string
+	}
+	Group       string    `json:"group_name"`
+	TimesRun    int       `json:"times_run"`
+	TimesFailed int       `json:"times_failed"`
+	QueuedTime  time.Time `json:"queued_time"`
+	NextRunTime time.Time `json:"next_run_time"`
+	LastRunTime time.Time `json:"last_run_time"`
+}
+
+// Status returns the status of the task, with what its last run has left.
+func (j *Job[R]) Status(ctx context.Context) (s Status, err error) {
+	key := j.client.key(j.Group)
+	err = j.client.callAt(ctx, "show", &key, &s, j.ID)
+	return s, err
+}
+
+// Act does an action to the task, such as [Stop] or [Requeue].
+func (j *Job[R]) Act(ctx context.Context, action Action) error {
+	_, err := j.client.act(ctx, j.Group, actRequest{Action: action, ID: j.ID})
+	return err
+}
+
+// Signal sends data to a workflow, which takes it with [WaitFor]. Nil data stands for true.
+func (j *Job[R]) Signal(ctx context.Context, name string, data any) error {
+	text, err := marshal(data, signalBytesMax)
+	if err != nil {
+		return err
+	} else if string(text) == "null" {
+		text = []byte("true")
+	}
+	keys, err := j.client.keys.load()
+	if err != nil {
+		return err
+	}
+	request := actRequest{Action: Action{Name: "signal"}, ID: j.ID, Name: name, Key: rand.Text()}
+	_, err = j.client.act(ctx, j.Group, request, keys.seal("", j.ID, []byte(`{"signal":`+string(text)+"}")))
+	return err
+}
