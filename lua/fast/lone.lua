@@ -117,8 +117,13 @@ local function survey(base, k, id, fn, due, now, is_limited)
     elseif not is_done(n_keys) then
         return nil
     end
-    if n_keys == 1 and is_limited and redis.call('EXISTS', k.READY) == 1 then
-        return '1', 0, 0, false
+    if is_limited and redis.call('EXISTS', k.READY) == 1 then -- Other lines come first.
+        if n_keys == 1 then
+            return '1', 0, 0, false
+        end
+        local events_kept, hours = kept_ids.read_settings(base, now)
+        return not kept_ids.find_kept(base, hours, id) and (redis.call('GET', k.PARTS) or '1') or nil,
+            events_kept, 0, false
     end
     local turn, has_earlier = look_at_end(k.QUEUED, due, id)
     if not turn then

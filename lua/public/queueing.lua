@@ -46,7 +46,7 @@ local form_of = memo.of(function(text)
         task.unique = nil
     end
     form.rules, form.arguments, form.members = encode.rules(task), encode.arguments(task), encode.members(task, given)
-    form.limit = match(' ' .. form.rules, ' limit=(%S+)')
+    form.limit = match(format(' %s', form.rules), ' limit=(%S+)')
     form.level, form.replicas = durability.read(task.durability)
     form.parents = task.depends_on and task.depends_on[1] and task.depends_on
     form.is_tied = form.parents or task.batch or task.after_batch

@@ -2,7 +2,8 @@
 // The tasks of test_limits_in_parts.sh. With the argument `client`, it is the client.
 // parted_tasks.py does the same in Python.
 import assert from 'node:assert/strict';
-import {defaultClient, idFor, limit, task} from 'stint';
+import {existsSync, mkdirSync} from 'node:fs';
+import {Client, StintError, defaultClient, idFor, limit, task} from 'stint';
 
 limit('tenant', {running: 1});
 limit('provider/openai', {running: 2});
@@ -16,7 +17,7 @@ const digest = task('jsDigest', async (run, customers) => {
     const results = [];
     for (const [i, one] of customers.entries())
         results.push(await run.map(`each${i}`, echo.options({limits: [`tenant/${one}`]}), [1, 2, 3]));
-    return [...results, await run.map('named', 'jsAsk', [4, 5]),
+    return [...results, await run.map('named', 'jsAsk', ['four']),
             await run.call('unique', echo.options({limits: ['tenant/acme'], unique: true}), 6)];
 });
 
@@ -73,7 +74,19 @@ if (process.argv[2] === 'client') {
     await checkUniqueKeys(client);
     await checkSettings(client);
     assert.deepEqual(await (await digest.delay(CUSTOMERS)).result(),
-                     [...CUSTOMERS.map(() => [1, 2, 3]), [4, 5], 6]);
+                     [...CUSTOMERS.map(() => [1, 2, 3]), ['four'], 6]);
+    const asked = (await client.list({function: 'jsAsk'})).map(({args}) => args[0]);
+    assert.deepEqual([existsSync('js-lost'), asked.filter((one) => one === 'four')], [true, ['four']]);
     console.log(idFor('order-1', 'acme'));
     await client.close();
+} else { // Lets the workflow queue its children for jsAsk a second time.
+    const {queueTasks} = Client.prototype;
+    Client.prototype.queueTasks = async function (tasks) {
+        const ids = await queueTasks.call(this, tasks);
+        if (tasks[0]?.function === 'jsAsk' && !existsSync('js-lost')) {
+            mkdirSync('js-lost');
+            throw new StintError('UNREACHABLE', 'the answer is lost');
+        }
+        return ids;
+    };
 }

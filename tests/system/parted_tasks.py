@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The tasks of test_limits_in_parts.sh. Run as a program, it is the client.
 parted_tasks.mjs does the same in Node.js."""
+import os
 import sys
 
 import stint
@@ -25,8 +26,17 @@ def digest(customers):
     run = stint.current_run()
     results = [run.map("each%d" % i, echo.options(limits=["tenant/" + one]),
                        [1, 2, 3]) for i, one in enumerate(customers)]
-    return results + [run.map("named", "ask", [4, 5]), run.call(
+    return results + [run.map("named", "ask", ["four"]), run.call(
         "unique", echo.options(limits=["tenant/acme"], unique=True), 6)]
+
+
+def lose_an_answer(self, tasks, queue=stint.Client.queue_tasks):
+    """Lets the workflow queue its children for `ask` a second time."""
+    ids = queue(self, tasks)
+    if tasks and tasks[0]["function"] == "ask" and not os.path.exists("lost"):
+        os.mkdir("lost")
+        raise stint.Unreachable("the answer is lost")
+    return ids
 
 
 def refusal(**options):
@@ -91,5 +101,10 @@ if __name__ == "__main__":
     check_unique_keys()
     check_settings()
     results = digest.delay(CUSTOMERS).get(timeout=60)
-    assert results == [[1, 2, 3]] * len(CUSTOMERS) + [[4, 5], 6], results
+    assert results == [[1, 2, 3]] * len(CUSTOMERS) + [["four"], 6], results
+    assert os.path.exists("lost")
+    assert [task["args"] for task in client.list(function="ask")
+            ].count(["four"]) == 1
     sys.stdout.write(stint.id_for("order-1", "acme"))
+else:
+    stint.Client.queue_tasks = lose_an_answer

@@ -145,5 +145,15 @@ if have node; then
     equal "has the same ids" order-1-2ru3 "$out"
     equal "and pauses all parts" paused=1 "$(copies js)"
 fi
+
+exits "a group of two parts" 0 stint group two --parts 2
+long=$(printf 'x%.0s' {1..120})
+for n in {1..50}; do
+    stint limit "$long$n" --group two --running 1000000 --rate 1000000000/2678400 \
+        --burst 1000000000 --waiting 1000000000 --weight 1000 --hold 60 >/dev/null || fail "limit $n"
+done
+exits "takes 50 names of any size, and no more" 1 stint limit more --group two --running 1
+contains "and says so" "at most 50 names" "$errout"
+equal "its second part has them all" 50 "$(test_redis HLEN '{stint:two~1}:limits')"
 fsck_clean
 passed

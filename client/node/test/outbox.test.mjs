@@ -279,6 +279,16 @@ describe('the outbox', () => {
         assert.equal(job.id, owner.id);
     });
 
+    it('sends a row to the part of its customer', async () => {
+        await begin();
+        await server.stint('group', 'main', '--parts', '4');
+        const job = await ship.options({limits: ['api/acme'], unique: true}).delayIn(pool, 1), {id} = job;
+        await relay();
+        await relay(10);
+        assert.deepEqual(await errors(), []);
+        assert.equal((await job.status()).id, id);
+    });
+
     it('takes a task that has outlived its receipt for sent', async () => {
         await begin();
         await insert({id: 'a', args: [1]}, {args: [2]});

@@ -736,6 +736,17 @@ class Rules(Table, WithServer):
         self.assertEqual([job.status()["args"][0] for job in jobs], [*range(8)])
         self.assertEqual(self.errors(), [])
 
+    def test_a_row_goes_to_the_part_of_its_customer(self):
+        self.server.stint("group", "main", "--parts", "4")
+        jobs = [self.commit(ship.options(limits=["api/%d" % i], unique=True), i)
+                for i in range(8)]
+        self.insert(*[{"limits": ["api/%d" % i]} for i in range(8)])
+        self.relay()
+        self.relay(10)
+        self.assertEqual([job.status()["args"][0] for job in jobs], [*range(8)])
+        self.assertEqual(len([*self.client.list()]), 16)
+        self.assertEqual(self.errors(), [None] * 8)
+
     def test_a_full_limit_holds_no_row(self):
         self.client.set_limit("one", running=1, waiting=1)
         self.insert(*[{"limits": ["one"]}] * 6)
