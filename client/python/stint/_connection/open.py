@@ -147,14 +147,20 @@ class Cluster:
         with self._lock:
             if self._redis is None:
                 self._redis = self._make()
+            redis = self._redis
         at = KEY_AT.get(args[0])
         if at is None:
-            return self._redis.execute_command(*args)
+            return redis.execute_command(*args)
         try:
-            return self._redis.execute_command(
-                *args, target_nodes=self._redis.get_node_from_key(args[at]))
+            return redis.execute_command(
+                *args, target_nodes=redis.get_node_from_key(args[at]))
         except AttributeError as why:  # redis-py 4 without any node
             raise ConnectionError("no node answers") from why
+        except IndexError as why:
+            # redis-py 4 keeps the old roles of nodes. After failovers and moves
+            # it may so know no primary, until it is made anew.
+            self._redis = None
+            raise ConnectionError("the nodes have other roles") from why
 
     def close(self) -> None:
         if self._redis is not None:
