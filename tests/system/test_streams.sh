@@ -11,7 +11,7 @@ END
 emit() { # ID MS VALUE N [FUNCTION]
     "$STINT" queue-task "${5:-emit_thread}" --id "$1" --args "[$2, $4, $3]" --timeout 600 >/dev/null
 }
-reader=reader-reader-reader-1
+reader='reader-reader-reader-1'
 (umask 077 && echo "$reader read" >tokens)
 emit first 0 1 0
 worker w
@@ -65,7 +65,7 @@ contains "the end has the status" '{"status":"STOPPED"}' "$(<events)"
 follow barred >events2 &
 follower=$!
 until_true 30 "another client follows" test -s events2
-old=$reader reader=reader-reader-reader-2
+old=$reader reader='reader-reader-reader-2'
 echo "$reader read" >tokens
 kill -HUP "$broker_pid"
 is_new() { [ "$(status first)" = 200 ]; }

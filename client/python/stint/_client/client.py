@@ -598,14 +598,8 @@ class Client:
         id, link = _id(id), self._link
         until = time.monotonic() + (float("inf") if timeout is None
                                     else timeout)
-
-        def find() -> str:
-            part = self._locate(group, id)
-            if link.call("task_status", part, "there", id)[2] != "+":
-                raise _not_found(id)
-            return part
-
-        follower = Follower(link, self._looking(group, find), id, after or 0)
+        follower: Follower = self._looking(group, lambda: Follower(
+            link, self._locate(group, id), id, after or 0))
         if testing_switch.active:
             with contextlib.suppress(WaitTimeout):
                 testing_switch.active._wait(self, [id], group, timeout)

@@ -15,6 +15,9 @@ from .open import KEY_AT, SENTINEL_S
 from .scripts import Failed, text_of
 from .url import Url
 
+# Many followers call at once, so they do not wait for each other's replies.
+_OF_FOLLOWERS = "stint_read_stream", "stint_watch_stream"
+
 
 class FiberDeadline(Deadline):
     """Each fiber has its own, although fibers may share a thread."""
@@ -98,6 +101,9 @@ class Wire:
         if call is not None and commands[0][0] in ("FCALL", "EVALSHA"):
             return [self.deadline.wait(
                 self.send_in_order(to, commands[0], seconds, call.sent))]
+        if commands[0][0] == "FCALL" and commands[0][1] in _OF_FOLLOWERS:
+            return [self.deadline.wait(
+                self.send_in_order(to, commands[0], seconds, lambda: None))]
         return self.deadline.wait(
             self._send(to, commands, seconds + self.deadline.block_s))
 

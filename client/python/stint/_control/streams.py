@@ -21,7 +21,8 @@ class Follower:
         self._after = after
         self._watch = Watch(link)
         self._texts: list[str] = []
-        self._next = ""  # before the first call, which only reads
+        self._next = "call"
+        self._read("")  # It raises NotFound, and works without writes.
 
     def _read(self, waiter: str) -> bool:
         """Returns True if there is nothing new."""
@@ -34,12 +35,8 @@ class Follower:
 
     def entries(self, until: float) -> Iterator[Entry]:
         """Yields entries until the task has ended. Raises WaitTimeout."""
-        while self._next != "end":
-            is_late = time.monotonic() >= until
-            if is_late or not self._next:
-                self._read("")
-            else:
-                self._watch.sleep_after(self._part, self._id, until, self._read)
+        is_late = False
+        while True:
             for text in self._texts:
                 entry = _object(text)
                 if "locked" in entry:
@@ -48,6 +45,12 @@ class Follower:
                 entry.pop("sealed", None)
                 self._after = entry["id"]
                 yield entry
+            if self._next == "end":
+                return
             if is_late and self._next == "wait":
                 raise WaitTimeout("task %s has not ended" % self._id,
                                   [self._id])
+            if is_late := time.monotonic() >= until:
+                self._read("")
+            else:
+                self._watch.sleep_after(self._part, self._id, until, self._read)
