@@ -123,7 +123,7 @@ local function look(a, line, at, rank, room)
     local ids, scores, later = read_line(a, line, most)
     local head = {line = line, id = ids[1], score = scores[1] and scores[1] + 0, at = at,
                   rank = rank}
-    local n, blocked_until, is_for_others = 0, nil, nil
+    local n, blocked_until = 0, nil
     a.n_looks = a.n_looks + #line
     if head.id then
         local name, reason, room_at = obstacles.find(w, head, now)
@@ -138,6 +138,7 @@ local function look(a, line, at, rank, room)
         elseif is_passed_over(a, head.id) then
             return 'later', 0
         end
+        local is_for_others
         n, blocked_until, is_for_others = hand_out_first(
             a, line, ids, scores, obstacles.count_together(w, line, min(most, #ids)))
         if n == 0 and is_for_others and at == line.pool then
