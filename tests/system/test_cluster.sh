@@ -269,11 +269,11 @@ answers=$(followed explain)
 contains "stint_explain says what it lacks" '"missing":"the list of workers"' "$answers"
 equal "and then says what why says" "$("$STINT" why kid --group new2 --json)" "$(tail -n 1 <<<"$answers")"
 contains "which names the parent" 'wide/held (QUEUED)' "$answers"
-queue() {
+queue_tied() {
     node 0 -c FCALL stint_queue 1 "$1" "{\"register\":true${2:+,\"cursor\":\"$2\"}}" \
         '{"function":"sleep_ms","id":"tied","depends_on":["held"],"batch":"b"}' '' '{"args":[0]}' ''
 }
-contains "stint_queue finds a parent and a batch on other nodes" '"ids":["tied"]' "$(followed queue)"
+contains "stint_queue finds a parent and a batch on other nodes" '"ids":["tied"]' "$(followed queue_tied)"
 "$STINT" stop-task wide/held >/dev/null
 exits "whose end reaches the task" 1 "$STINT" wait new2/tied
 contains "as a failure" 'wide/held' "$(node 0 -c FCALL stint_result 1 '{stint:new2}' tied)"
