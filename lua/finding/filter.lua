@@ -3,6 +3,7 @@
 -- Three filters need plain text, and what they look at may be encrypted or large: text, error and
 -- error_digest. For these, this module leaves out only the tasks that certainly do not fit. The
 -- others are *doubtful*, and the client decrypts and tests them.
+local letters = require 'base.letters'
 local payloads = require 'base.payloads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
@@ -45,8 +46,8 @@ local function read_time(text, now)
     return ms and math.max(sign == '' and ms + 0 or now + (sign == '-' and -ms or ms), 0)
 end
 
-local function read_lower(text)
-    return #text <= WANTED_MAX and lower(text) or nil
+local function read_wanted(text)
+    return #text <= WANTED_MAX and letters.wanted(text) or nil
 end
 
 local function read_flag(text)
@@ -55,7 +56,7 @@ end
 
 -- A name that no task can have is no fault: the filter then finds nothing.
 local NAME = {function(text) return text end}
-local TEXT = {read_lower, 'a string of up to 200 bytes'}
+local TEXT = {read_wanted, 'a string of up to 200 bytes'}
 
 -- For each filter: its reader, which returns nil for a wrong value, and what the value must be.
 local READERS = {
@@ -203,14 +204,14 @@ function filter.fits_payload(f, record, task)
         and (not f['function'] or f['function'] == payloads.function_of(task))
         and (not f.batch or record or payloads.batch_of(task) == f.batch)
         and (not f.tag or members.has_tag(task, f.tag))
-        and (not f.task_name or find(lower(members.label(task)), f.task_name, 1, true))
+        and (not f.task_name or letters.has(members.label(task), f.task_name))
 end
 
 -- Returns false only if the stored `bytes` certainly do not contain `text`. `json_at` is the
 -- position at which the JSON begins in `bytes`, if not at the start.
 local function may_contain(bytes, text, json_at)
     return #bytes > TEXT_MAX or find(bytes, '\\', 1, true) or payloads.seal_of(bytes, json_at)
-        or find(lower(bytes), text, 1, true)
+        or letters.may_have(bytes, text)
 end
 
 -- Takes a row of finding/candidates.lua. Returns false if it certainly lacks what the filters text
@@ -219,9 +220,9 @@ function filter.may_fit_texts(f, row)
     local text, record = f.text, row.record or ''
     return (not f.error or may_contain(row.outcome, f.error))
         and (not text or may_contain(row.task, text, #payloads.function_of(row.task) + 2)
-             or may_contain(row.outcome, text) or find(lower(row.id), text, 1, true)
+             or may_contain(row.outcome, text) or letters.may_have(row.id, text)
              or find(record, ' unique=', 1, true)
-                and find(lower(texts.unique_shown(records.decode(record).unique or '')), text, 1, true))
+                and letters.may_have(texts.unique_shown(records.decode(record).unique or ''), text))
 end
 
 return filter

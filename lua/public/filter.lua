@@ -1,5 +1,6 @@
 -- What a client does with filters, for the verbs find and act: it turns them into the words of
 -- finding/filter.lua, and tests the doubtful rows.
+local letters = require 'base.letters'
 local payloads = require 'base.payloads'
 local records = require 'base.records'
 local texts = require 'base.texts'
@@ -8,10 +9,11 @@ local error_digest = require 'public.error_digest'
 local syntax = require 'public.syntax'
 local values = require 'public.values'
 
-local find, lower = string.find, string.lower
+local find = string.find
 
 local TEXT_MAX = 65536 -- A script needs too long to search more bytes of one task.
 local DIGEST_MAX = 4096 -- the same for the digest of an error
+local WANTED_MAX = 200 -- finding/filter.lua refuses to look for more bytes.
 local BYTES_PER_MARK, BYTES_PER_DIGEST_MARK = 32, 2 -- what takes as long as one mark of a budget
 local KNOWN = ' status kind group_name function id id_prefix task_name tag batch error text from until '
     .. 'scheduled limit_key waits_for error_digest '
@@ -50,11 +52,13 @@ function filter.words(given, names)
         end
         words[#words + 1], words[#words + 2], words[name] = name == 'group_name' and 'group' or name, word, word
     end
+    words.wanted_text = words.text and letters.wanted(string.sub(words.text, 1, WANTED_MAX))
+    words.wanted_error = words.error and letters.wanted(string.sub(words.error, 1, WANTED_MAX))
     return words
 end
 
 local function has(text, wanted)
-    return text and find(lower(text), wanted, 1, true)
+    return text and letters.has(text, wanted)
 end
 
 -- Returns a true value if a name or a value within the JSON contains the text.
@@ -73,11 +77,11 @@ local function json_has(json, wanted, budget)
 end
 
 local function fits_json(f, row, task, failure, budget)
-    local text, unique = f.text and lower(f.text), records.decode(row[3]).unique
+    local text, unique = f.wanted_text, records.decode(row[3]).unique
     if f.error_digest then
         budget.spent = budget.spent + (#failure > DIGEST_MAX and math.huge or #failure / BYTES_PER_DIGEST_MARK)
     end
-    return (not f.error or has(failure, lower(f.error)))
+    return (not f.error or has(failure, f.wanted_error))
         and (not f.error_digest or syntax.is_spent(budget) or f.error_digest == error_digest.of(failure))
         and (not text or has(row[2], text) or has(payloads.function_of(row[4]), text)
              or has(members.label(row[4]), text) or has(failure, text)

@@ -86,6 +86,10 @@ TEST(test_filters)
     FINDS("b1", .from = "+30m", .until = "+90m");
     FINDS("a", .text = "du\"");
     FINDS("a", .text = "gRüße");
+    FINDS("a", .text = "GRÜßE");
+    FINDS("b1", .text = "GRÖß");
+    FINDS("", .text = "GRÄß");
+    FINDS("a", .task_name = "BÜRO");
     FINDS("a", .text = "42");
     FINDS("a", .text = "1.5");
     FINDS("b1", .text = "größe");

@@ -487,6 +487,27 @@ def statuses(group):
 class Find(unittest.TestCase):
     maxDiff = None
 
+    def test_case_is_ignored(self):
+        capitals = [chr(n) for n in (
+            *range(0xC0, 0x130), *range(0x132, 0x17F), *range(0x218, 0x21C),
+            *range(0x386, 0x3AC), *range(0x400, 0x430), 0x490)
+            if chr(n).lower() != chr(n)]
+        for at in range(0, len(capitals), 60):
+            big = "".join(capitals[at:at + 60]) + "\u03a3"
+            small = "".join(c.lower() for c in big[:-1]) + "\u03c2"
+            group = f"case{at}"
+            add(group, id="big", task_name=big)
+            add(group, id="small", task_name=small)
+            add(group, id="other", task_name=big[0] + big[2:])
+            for name, value in (("text", big), ("text", small),
+                                ("task_name", big)):
+                listed = stint("list", "--group", group, "--json",
+                               "--" + name.replace("_", "-"), value)
+                for found in (find(group, **{name: value}),
+                              map(json.loads, listed.splitlines())):
+                    self.assertEqual(sorted(t["id"] for t in found),
+                                     ["big", "small"])
+
     def test_it_finds_what_list_finds(self):
         stint("limit", "one", "--running", "1", "--group", "l")
         for i, error in enumerate(["No Route to db.example.com", 'a "b" 17']):

@@ -541,7 +541,7 @@ STINT_API STINT_CHECKED int stint_list(stint *s,
 
 /* The filters of a search. Initialize it with STINT_SEARCH_OPTIONS_INIT. A
  * filter that is NULL or 0 fits every task. The filters task_name, error and
- * text ignore the case of A to Z. */
+ * text ignore the case of Europe's Latin, Greek and Cyrillic letters. */
 struct stint_search_options {
     size_t size;
     /* One or more statuses, with commas between them. */

@@ -85,9 +85,40 @@ int search_filter_add(json_t *request, const struct stint_search_options *o,
 
 /* ---- Testing ------------------------------------------------------------------ */
 
-static char lower(char c)
+/* The capitals beyond A to Z whose case is ignored: see lua/base/letters.lua. */
+static const struct {
+    int first, last, step, to_small;
+} capitals[] = {
+    {0xC0, 0xD6, 1, 32},     {0xD8, 0xDE, 1, 32},   {0x100, 0x12E, 2, 1},
+    {0x132, 0x136, 2, 1},    {0x139, 0x147, 2, 1},  {0x14A, 0x176, 2, 1},
+    {0x178, 0x178, 1, -121}, {0x179, 0x17D, 2, 1},  {0x218, 0x21A, 2, 1},
+    {0x386, 0x386, 1, 38},   {0x388, 0x38A, 1, 37}, {0x38C, 0x38C, 1, 64},
+    {0x38E, 0x38F, 1, 63},   {0x391, 0x3A1, 1, 32}, {0x3A3, 0x3AB, 1, 32},
+    {0x3C2, 0x3C2, 1, 1},    {0x400, 0x40F, 1, 80}, {0x410, 0x42F, 1, 32},
+    {0x490, 0x490, 1, 1}};
+
+static int small_of(int code)
 {
-    return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
+    for (size_t i = 0; i < sizeof(capitals) / sizeof(*capitals); i++)
+        if (code >= capitals[i].first && code <= capitals[i].last &&
+            (code - capitals[i].first) % capitals[i].step == 0)
+            return code + capitals[i].to_small;
+    return code;
+}
+
+/* Writes the text in lower case, which has as many bytes. */
+static void lower(char *to, const char *text, size_t len)
+{
+    const unsigned char *at = (const unsigned char *)text;
+    for (size_t i = 0; i < len; i++) {
+        if (at[i] >> 5 == 6 && i + 1 < len && at[i + 1] >> 6 == 2) {
+            int code = small_of((at[i] & 31) << 6 | (at[i + 1] & 63));
+            to[i++] = (char)(0xC0 | code >> 6);
+            to[i] = (char)(0x80 | (code & 63));
+        } else {
+            to[i] = (char)(at[i] >= 'A' && at[i] <= 'Z' ? at[i] + 32 : at[i]);
+        }
+    }
 }
 
 /* Returns 1 if those bytes contain `text`, which is in lower case, and -1
@@ -101,8 +132,7 @@ static int bytes_have(const char *bytes, size_t len, const char *text)
     char *low = len <= sizeof(small) ? small : malloc(len);
     if (low == NULL)
         return -1;
-    for (size_t i = 0; i < len; i++)
-        low[i] = lower(bytes[i]);
+    lower(low, bytes, len);
     int has = memmem(low, len, text, n) != NULL;
     if (low != small)
         free(low);
@@ -202,10 +232,9 @@ static int text_fits(const char *text, const struct stint_status *t)
 static const char *lower_copy(char to[static SEARCH_TEXT_MAX + 1],
                               const char *text)
 {
-    size_t i = 0;
-    for (; i < SEARCH_TEXT_MAX && text[i] != '\0'; i++)
-        to[i] = lower(text[i]);
-    to[i] = '\0';
+    size_t len = strnlen(text, SEARCH_TEXT_MAX);
+    lower(to, text, len);
+    to[len] = '\0';
     return to;
 }
 

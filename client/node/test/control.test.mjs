@@ -94,7 +94,9 @@ test('search', async () => {
     for (const filter of [{}, {id: 'a'}, {id: 'w'}, {tag: 'Red'}, {text: 'NEEDLE'},
         {scheduled: true}, {status: 'FAILED'}, {error: '1'}, {from: '-1h', until: 'now'}])
         await same(await all(client.search(filter)), ['list'], filter);
-    for (const id of ['s0', 's1', 's2', 's3'])
+    await client.queueTasks([{id: 's4', function: 'f', args: ['Müller ŁΣЯ']}]);
+    assert.deepEqual((await all(client.search({text: 'MÜLLER łςя'}))).map((t) => t.id), ['s4']);
+    for (const id of ['s0', 's1', 's2', 's3', 's4'])
         await client.deleteTask(id);
 });
 

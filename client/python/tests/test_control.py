@@ -144,7 +144,8 @@ class Control(WithServer):
         self.server.stint("group", "g", "--parts", "3")
         c.keep_events(100)
         c.keep_events(100, group="g")
-        c.queue_task("f", [{"K": "Ü\n"}], id="a", tags=["t"], start_time="+1h")
+        c.queue_task("f", [{"K": "Ü\n"}, "ŁΣЯ"], id="a", tags=["t"],
+                     start_time="+1h")
         c.queue_task("f", id="ab", depends_on=["a"], disabled=True, repeats=2)
         c.queue_tasks({"function": "h", "id": "g%d" % n, "group": "g",
                        "batch": "B"} for n in range(9))
@@ -159,6 +160,8 @@ class Control(WithServer):
                            ("status", "stopped"), ("batch", "B"),
                            ("id", "g"), ("until", "+5m")):
             self.alike(c.search(**{key: value}), "list", "--" + key, value)
+        for text in "ü", "łςя":
+            self.assertEqual([t["id"] for t in c.search(text=text)], ["a"])
         self.alike(c.search(scheduled=True), "list", "--scheduled")
         self.assertRaises(stint.Refused, list, c.search(tga="t"))
         self.alike(c.stats(group="g"), "stats", "--group", "g")

@@ -39,9 +39,10 @@ async function requestOf(groups, filter, names) {
     return {part: parts[0] ?? '', words: ['parts', parts.join(' '), ...words]};
 }
 
-/** Only ASCII, as in Lua.
+/** Changes the same letters as lua/base/letters.lua.
  * @param {string} text */
-const lower = (text) => text.replace(/[A-Z]+/g, (s) => s.toLowerCase());
+const lower = (text) => text.replace(/[A-Z\xc0-\u012f\u0132-\u017e\u0218-\u021b\u0386-\u03ab\u0400-\u042f\u0490]/g,
+    (letter) => letter.toLowerCase()).replaceAll('\u03c2', '\u03c3');
 
 /** Is the text in a string, a name or a number of the value?
  * @param {any} value @param {string} text @returns {boolean} */

@@ -17,6 +17,12 @@ from .error_digest import error_digest
 from .status import State, _outcome, status_dict
 
 _PLACES = ("id", "function", "task_name", "error", "args", "vars", "unique")
+# The letters beyond A to Z whose case is ignored, as in lua/base/letters.lua.
+_SMALL = {0x3C2: "\u03c3", **{
+    code: chr(code).lower()
+    for first, last in ((0xC0, 0x12F), (0x132, 0x17E), (0x218, 0x21B),
+                        (0x386, 0x3AB), (0x400, 0x42F), (0x490, 0x490))
+    for code in range(first, last + 1)}}
 
 
 class Filter(TypedDict, total=False):
@@ -83,7 +89,8 @@ def carry(link: Link, verb: Verb, part: str, words: list[str],
 
 
 def _lower(text: str) -> bytes:
-    return text.encode("utf-8", "replace").lower()  # ASCII only, as in Lua
+    small = text if text.isascii() else text.translate(_SMALL)
+    return small.encode("utf-8", "replace").lower()
 
 
 def _has(v: Any, text: bytes) -> bool:
