@@ -144,6 +144,10 @@ API_HANDLER(task_timeline);
 API_HANDLER(task_steps);
 /* api_copy.c */
 API_HANDLER(task_copy);
+/* Puts the task's values into `changes` where those have JSON_HIDDEN. Returns 1,
+ * 0 after it has answered with a problem, or -1 and err. */
+int api_edit_restore(stint *s, struct http_call *c, json_t *changes,
+                     struct stint_err *err);
 /* api_queue.c. Queues or declares the task `o`, and answers as a handler does. */
 int api_queue_object(stint *s, struct http_call *c, const json_t *o,
                      bool declares, struct stint_err *err);

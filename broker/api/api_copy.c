@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Queues a copy of a task. The broker makes the copy, because some values may
- * be hidden from the client. */
+ * be hidden from the client. It also puts those values back into an edit. */
 #include <string.h>
 #include <time.h>
 
@@ -11,25 +11,38 @@
 #include "task/public_json.h"
 #include "task/unique_key.h"
 
+static bool is_hidden(const json_t *v)
+{
+    return json_is_string(v) && !strcmp(json_string_value(v), JSON_HIDDEN);
+}
+
 /* Returns `given` with the values of `old` wherever `given` has JSON_HIDDEN.
  * The arguments and the result are borrowed. It sets *lost if `old` has no
- * value in such a place. */
-static json_t *hidden_restore(json_t *given, json_t *old, bool *lost)
+ * value in such a place, or if that may be another value than the client means.
+ * `shown` is what the client has seen of `old`, if `hides`. */
+static json_t *hidden_restore(json_t *given, json_t *old, const json_t *shown,
+                              bool hides, bool *lost)
 {
-    const char *key, *text = json_string_value(given);
+    const char *key;
     json_t *v;
     size_t i;
-    if (text && !strcmp(text, JSON_HIDDEN)) {
-        *lost |= !old;
+    if (is_hidden(given)) {
+        *lost |= !old || (hides && !is_hidden(shown));
         return old ? old : given;
     }
     json_object_foreach (given, key, v)
-        json_put(
-            given, key,
-            json_incref(hidden_restore(v, json_object_get(old, key), lost)));
+        json_put(given, key,
+                 json_incref(hidden_restore(v, json_object_get(old, key),
+                                            json_object_get(shown, key), hides,
+                                            lost)));
+    /* In an array that has got shorter, the items may have moved. */
+    bool is_shorter = hides && json_array_size(given) < json_array_size(old);
     json_array_foreach (given, i, v)
-        json_array_set(given, i,
-                       hidden_restore(v, json_array_get(old, i), lost));
+        json_array_set(
+            given, i,
+            hidden_restore(v, json_array_get(old, i),
+                           is_shorter ? NULL : json_array_get(shown, i), hides,
+                           lost));
     return given;
 }
 
@@ -114,39 +127,74 @@ static bool only_timing_changes(const json_t *body)
     return n == json_object_size(body);
 }
 
-static bool copy_is_allowed(struct http_call *c, const struct stint_status *t)
+/* Returns the original as the client sees it. Sets *hides if that differs in
+ * the arguments. */
+static json_t *shown_read(struct http_call *c, const struct stint_status *t,
+                          const json_t *all, bool *hides)
 {
-    if (call_role(c) == ROLE_ADMIN || only_timing_changes(call_body(c)))
-        return true;
-    json_t *shown = api_status(t, 0), *all = original_read(t);
+    json_t *shown = api_status(t, 0);
     call_hide(c, shown);
-    bool sees_all = json_equal(json_object_get(shown, "args"),
-                               json_object_get(all, "args")) &&
-                    json_equal(json_object_get(shown, "vars"),
-                               json_object_get(all, "vars"));
-    json_decref(shown);
-    json_decref(all);
-    return sees_all;
+    *hides = !json_equal(json_object_get(shown, "args"),
+                         json_object_get(all, "args")) ||
+             !json_equal(json_object_get(shown, "vars"),
+                         json_object_get(all, "vars"));
+    return shown;
+}
+
+static void lost_refuse(struct http_call *c)
+{
+    input_refuse(c, "task",
+                 "has " JSON_HIDDEN " in another place than the original. "
+                 "Pass the real value there");
 }
 
 static int copy_queue(stint *s, struct http_call *c,
                       const struct stint_status *t, struct stint_err *err)
 {
+    bool hides, lost = false;
     json_t *o = original_read(t), *given = json_deep_copy(call_body(c));
-    bool lost = false;
-    int rc = json_object_update(o, hidden_restore(given, o, &lost));
+    json_t *shown = shown_read(c, t, o, &hides);
+    int rc =
+        json_object_update(o, hidden_restore(given, o, shown, hides, &lost));
     if (rc) {
         err->code = STINT_NOMEM;
+    } else if (hides && call_role(c) != ROLE_ADMIN &&
+               !only_timing_changes(call_body(c))) {
+        call_problem(c, 403, "forbidden",
+                     "the task has hidden values: only the role admin may "
+                     "change more than times, priority and retries",
+                     NULL);
     } else if (lost) {
-        input_refuse(c, "task",
-                     "has " JSON_HIDDEN " where the original has no value");
+        lost_refuse(c);
     } else {
         unset_drop(o);
         rc = api_queue_object(s, c, o, false, err);
     }
+    json_decref(shown);
     json_decref(given);
     json_decref(o);
     return rc;
+}
+
+int api_edit_restore(stint *s, struct http_call *c, json_t *changes,
+                     struct stint_err *err)
+{
+    if (!json_object_get(changes, "args") && !json_object_get(changes, "vars"))
+        return 1;
+    struct stint_status *t = stint_task_status(s, call_query(c, "group_name"),
+                                               call_segment(c, "id"), 0, err);
+    if (!t)
+        return -1;
+    bool hides, lost = false;
+    json_t *o = original_read(t), *shown = shown_read(c, t, o, &hides);
+    if (hides)
+        (void)hidden_restore(changes, o, shown, hides, &lost);
+    if (lost)
+        lost_refuse(c);
+    json_decref(shown);
+    json_decref(o);
+    stint_status_free(t);
+    return !lost;
 }
 
 int api_task_copy(stint *s, struct http_call *c, struct stint_err *err)
@@ -158,11 +206,6 @@ int api_task_copy(stint *s, struct http_call *c, struct stint_err *err)
         return -1;
     if (t->locked)
         call_problem(c, 409, "state", t->locked, NULL);
-    else if (!copy_is_allowed(c, t))
-        call_problem(c, 403, "forbidden",
-                     "the task has hidden values: only the role admin may "
-                     "change more than times, priority and retries",
-                     NULL);
     else
         rc = copy_queue(s, c, t, err);
     stint_status_free(t);

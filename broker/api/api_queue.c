@@ -228,12 +228,18 @@ int api_edit(stint *s, struct http_call *c, struct stint_err *err)
     struct stint_errors errors = {0};
     if (!times_check(c, call_body(c)))
         return 0;
-    char *json = json_dumps(call_body(c), JSON_COMPACT);
+    /* The audit log reads the body, so hidden values go into a copy. */
+    json_t *changes = json_deep_copy(call_body(c));
+    int rc = api_edit_restore(s, c, changes, err);
+    char *json = rc > 0 ? json_dumps(changes, JSON_COMPACT) : NULL;
+    json_decref(changes);
+    if (rc <= 0)
+        return rc;
     if (!json) {
         err->code = STINT_NOMEM;
         return -1;
     }
-    int rc =
+    rc =
         stint_edit_task(s, call_query(c, "group_name"), id, json, &errors, err);
     free(json);
     if (rc < 0 && !errors.n)
