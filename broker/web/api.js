@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Calls of /api/v1. Every failure is a Problem with a sentence that can be
  * shown. The token against forged requests comes with the session. */
+import {readAnswer} from './values.js';
 
 export class Problem extends Error {
     constructor(status, type, detail, errors = {}) {
@@ -42,15 +43,6 @@ export function query(fields) {
     return text ? `?${text}` : '';
 }
 
-/* Numbers that a double cannot hold keep their digits, where the browser can. */
-function exact(key, value, context) {
-    if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER
-        || !context?.source || !JSON.rawJSON) return value;
-    return JSON.rawJSON(context.source);
-}
-
-export const parse = (text) => JSON.parse(text, exact);
-
 async function problemOf(answer) {
     let told = {};
     try {
@@ -78,6 +70,8 @@ addEventListener('hashchange', () => { acted = performance.now(); });
 
 /* An answer that the broker had kept → its age in seconds. */
 export const ages = new WeakMap();
+/* The answers with the status 201: the call has made something new. */
+export const created = new WeakSet();
 /* When an answer that has just come was looked up, by Date.now(). */
 export const madeAt = (told) => Date.now() - 1000 * (ages.get(told) ?? 0);
 
@@ -109,6 +103,7 @@ async function send(method, path, body, signal) {
 /* The answer's JSON. options: {query, body, signal} */
 export async function call(method, path, options = {}) {
     const full = path + query(options.query);
+    const asker = session;
     let answer = await send(method, full, options.body, options.signal);
     if (answer.status === 403 && method !== 'GET') {
         /* A login in another tab has made another token. */
@@ -119,7 +114,7 @@ export async function call(method, path, options = {}) {
     }
     if (!answer.ok) {
         const problem = await problemOf(answer);
-        if (answer.status === 401 && path.startsWith('/api/')) {
+        if (answer.status === 401 && path.startsWith('/api/') && session === asker) {
             wantsToken = 'token' in problem.errors;
             announce('stint:unauthorized');
         }
@@ -128,7 +123,8 @@ export async function call(method, path, options = {}) {
     const text = await answer.text();
     if (!text) return {};
     try {
-        const told = parse(text);
+        const told = readAnswer(text);
+        if (answer.status === 201) created.add(told);
         if (answer.headers.has('Age')) ages.set(told, Number(answer.headers.get('Age')));
         return told;
     } catch {

@@ -3,7 +3,8 @@
  * #/page/part?filter, so that every view can be sent to somebody. */
 import {fill, h, icon, say, toast} from './dom.js';
 import {call, forget, overview as fleet, session, whoAmI} from './api.js';
-import {brief} from './format.js';
+import {dueTotal, missedWorkers} from './counts.js';
+import {brief, short} from './format.js';
 import {updateAges} from './parts.js';
 import {arrive, scrollBack} from './place.js';
 import {refresh} from './stale.js';
@@ -25,7 +26,7 @@ import {page as schedules} from './schedules.js';
 import {page as events} from './events.js';
 import {page as queue} from './queue.js';
 import {page as audit} from './audit.js';
-import {page as login} from './login.js';
+import {logInAgain, page as login} from './login.js';
 
 /* One row for each page in the navigation: the key comes after g. */
 const PAGES = [
@@ -61,8 +62,10 @@ const ROUTES = {
 };
 
 const main = document.getElementById('main');
+const lacks = h('p', {class: 'notice warn lacks', role: 'status', hidden: true});
 let shown = null;    /* {key, update, leave: AbortController} */
 let wanted = '#/';   /* where to go after the login */
+let isAsking = false; /* for a new login, above the page */
 let shift = '';      /* the g that was typed before */
 let shiftEnd = null; /* the timer that forgets it */
 
@@ -98,6 +101,7 @@ function markCurrent(name) {
 function context(route, leave, first) {
     const notice = h('p', {class: 'notice bad', role: 'alert', hidden: true});
     const root = h('div');
+    let failed = null; /* the fn of every() whose error the notice shows */
     return {
         ...route, root, signal: leave.signal,
         /* The page's heading, and what stands beside it. */
@@ -112,7 +116,8 @@ function context(route, leave, first) {
             }
             return heading;
         },
-        fail(e) {
+        fail(e, fn = null) {
+            failed = fn;
             notice.hidden = false;
             notice.textContent = e.message;
         },
@@ -120,18 +125,23 @@ function context(route, leave, first) {
         every(ms, fn) {
             return refresh(ms, leave.signal, async () => {
                 const told = await fn();
-                notice.hidden = true;
+                if (!failed || failed === fn) notice.hidden = true;
                 return told;
-            }, (e) => this.fail(e));
+            }, (e) => this.fail(e, fn));
         },
     };
 }
 
 function show(first = false) {
-    if (!session && !location.hash.startsWith('#/login')) return;
+    if (!session && !location.hash.startsWith('#/login')) {
+        wanted = location.hash || '#/';
+        location.replace('#/login');
+        return;
+    }
     const route = parse(location.hash);
     const key = [route.name, ...route.params].join('/');
     arrive();
+    if (!lacks.hidden || route.query.has('group_name')) lookAround().catch(() => {});
     if (shown?.key === key && shown.update) {
         shown.update(route.query);
         scrollBack();
@@ -141,7 +151,7 @@ function show(first = false) {
     const leave = new AbortController();
     shown = {key, leave, update: null};
     const ctx = context(route, leave, first);
-    fill(main, ctx.root);
+    fill(main, lacks, ctx.root);
     markCurrent(route.name);
     const page = ROUTES[`${route.name}/${route.params.length}`] ?? missing;
     shown.update = page(ctx) ?? null;
@@ -163,13 +173,28 @@ function number(page, text, words, bad) {
         text && h('span', {class: 'unseen'}, `, ${words}`));
 }
 
-/* The numbers beside the pages' names. */
-async function numbers() {
-    if (!session) return;
+/* Says why the page may be emptier than expected: a shard is away, or its group does not exist. */
+function drawLacks({groups: known, missing: away}) {
+    const {name, query} = parse(location.hash);
+    const asked = name !== 'queue' && query.get('group_name');
+    const isUnknown = asked && !known.some((g) => g.group_name === asked);
+    const words = away ? `Counts and lists are not complete: ${away}`
+        : isUnknown ? `There is no group ${short(asked, 100)}.` : '';
+    lacks.hidden = !words;
+    if (lacks.textContent !== words) lacks.textContent = words;
+}
+
+/* Brings the frame up to date, with the numbers beside the pages' names. */
+async function lookAround() {
+    if (!session) {
+        lacks.hidden = true;
+        return;
+    }
     const told = await fleet(4000);
-    const {live, dead} = told.workers;
-    const due = told.totals.due ?? 0;
+    drawLacks(told);
+    const due = dueTotal(told.totals);
     number('tasks', due ? brief(due) : '', `${due} due`, false);
+    const [{live}, dead] = [told.workers, await missedWorkers(told)];
     number('workers', dead ? `${dead} dead` : String(live),
         `${live} live, ${dead} dead`, dead > 0);
 }
@@ -312,9 +337,24 @@ function key(e) {
 
 /* ---- Start ------------------------------------------------------------------ */
 
+/* The page stays if the same user logs in again. */
+async function sessionLost() {
+    if (!session || isAsking || location.hash.startsWith('#/login')) return;
+    const {user, role} = session;
+    isAsking = true;
+    const isBack = await logInAgain();
+    isAsking = false;
+    if (isBack && session.user === user && session.role === role) return;
+    if (!isBack) forget();
+    drawWho();
+    shown.update = null;
+    show();
+}
+
 function listen() {
     window.addEventListener('hashchange', () => {
-        document.querySelector('dialog[open]')?.close(); /* It asks about the page before. */
+        /* They ask about the page before. */
+        for (const dialog of document.querySelectorAll('dialog[open]')) dialog.close();
         show();
     });
     document.addEventListener('keydown', key);
@@ -323,17 +363,10 @@ function listen() {
         e.preventDefault();
         main.focus();
     });
-    document.addEventListener('stint:unauthorized', () => {
-        if (location.hash.startsWith('#/login')) return;
-        wanted = location.hash || '#/';
-        forget();
+    document.addEventListener('stint:unauthorized', sessionLost);
+    document.addEventListener('stint:login', () => {
         drawWho();
-        location.hash = '#/login';
-    });
-    document.addEventListener('stint:login', async () => {
-        await whoAmI();
-        drawWho();
-        location.hash = wanted;
+        location.replace(wanted);
     });
 }
 
@@ -352,7 +385,7 @@ async function start() {
     drawWho();
     show(true);
     setInterval(updateAges, 5000);
-    refresh(5000, forever, numbers, () => {});
+    refresh(5000, forever, lookAround, () => {});
 }
 
 start();

@@ -34,12 +34,24 @@ function joined(entries) {
     for (const e of entries) {
         const key = JSON.stringify([e.user, e.path, e.details, e.status]);
         let row = open.get(key);
-        if (row) Object.assign(row, {at: e.at, tasks: row.tasks + e.tasks});
+        if (row) Object.assign(row, {id: e.id, at: e.at, tasks: row.tasks + e.tasks});
         else rows.push(row = {...e});
         if (e.continues && e.tasks !== null) open.set(key, row);
         else open.delete(key);
     }
     return rows;
+}
+
+/* Returns a page of entries. It ends with a whole change. */
+async function entriesFrom(from, signal) {
+    const entries = [];
+    let cursor = from;
+    do {
+        const told = await get('/audit', {cursor}, signal);
+        entries.push(...told.entries);
+        cursor = told.cursor;
+    } while (cursor && entries.at(-1)?.continues);
+    return {entries, cursor};
 }
 
 export function page(ctx) {
@@ -48,8 +60,8 @@ export function page(ctx) {
         ctx.root.append(h('p', {class: 'empty'}, 'Only administrators may read the audit log.'));
         return;
     }
-    const entries = [];
-    let cursor = null;
+    let entries = []; /* newest first */
+    let cursor = null; /* of those before them */
     const table = new Table('Changes by administrators', [
         {label: 'When', head: true, class: 'nowrap', cell: (e) => time(e.at)},
         {label: 'Who', class: 'user', cell: (e) => text(e.user || 'this host')},
@@ -60,18 +72,28 @@ export function page(ctx) {
         {label: 'Tasks', class: 'num', cell: (e) => (e.tasks === null ? '–' : count(e.tasks))},
     ], {key: (e) => e.id});
     const empty = h('p', {class: 'empty', hidden: true}, 'Nobody has changed anything yet.');
-    const look = async () => {
-        do {
-            const told = await get('/audit', {cursor}, ctx.signal);
-            entries.push(...told.entries);
-            cursor = told.cursor;
-        } while (cursor && entries.at(-1)?.continues);
-        table.show(joined(entries));
+    const show = (anew) => {
+        table.show(joined(entries), {anew});
         empty.hidden = entries.length > 0;
         older.hidden = !cursor;
-        return false;
     };
-    const older = h('p', {hidden: true}, button('Show older changes', 'admin', look));
+    const look = async () => {
+        const newest = await entriesFrom(null, ctx.signal);
+        const at = entries.findIndex((e) => e.id === newest.entries.at(-1)?.id);
+        /* The older entries stay, unless that would leave a gap. */
+        if (at < 0 || !newest.cursor) ({entries, cursor} = newest);
+        else entries = [...newest.entries, ...entries.slice(at + 1)];
+        show(false);
+    };
+    const lookBack = async () => {
+        const from = cursor;
+        const told = await entriesFrom(from, ctx.signal);
+        if (from !== cursor) return;
+        entries.push(...told.entries);
+        cursor = told.cursor;
+        show(true);
+    };
+    const older = h('p', {hidden: true}, button('Show older changes', 'admin', lookBack));
     ctx.root.append(h('div', {class: 'card flush'}, table.node, empty), older);
     ctx.every(2000, look);
 }

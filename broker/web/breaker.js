@@ -2,28 +2,27 @@
 /* The circuit breaker of a group: the functions that it holds, and its setting. */
 import {h, toast} from './dom.js';
 import {get, post, seg} from './api.js';
-import {confirm} from './dialog.js';
+import {formDialog, input, valuesOf} from './form.js';
 import {count} from './format.js';
 import {button, field, taskLink, text, when} from './parts.js';
 import {Table} from './table.js';
+import {readNumber} from './values.js';
 
 const pathOf = (group) => `/groups/${seg(group)}/breaker`;
 
 export function breakerButton(group) {
     return button('Breaker…', 'admin', async () => {
         const set = await get(pathOf(group));
-        const failures = h('input', {name: 'failures', type: 'number', min: 0, max: 1000,
-            required: true, value: String(set.failures)});
-        const seconds = h('input', {name: 'window', type: 'number', min: 0.001, max: 86400,
-            step: 'any', required: true, value: String(set.window || 60)});
-        const go = await confirm('Circuit breaker',
-            'It holds the tasks of a function that keeps failing with the same error.',
-            'Set', {more: h('div', null, field('Failures that open it (0: never)', failures),
-                field('Within, in seconds', seconds))});
-        if (!go) return;
-        await post(pathOf(group),
-            {failures: failures.valueAsNumber, window: seconds.valueAsNumber});
-        toast(failures.valueAsNumber ? 'The breaker is set.' : 'The breaker is off.');
+        const failures = input('failures', {value: String(set.failures)});
+        const seconds = input('window', {value: String(set.window || 60)});
+        await formDialog('Circuit breaker', 'Set', [
+            h('p', null, 'It holds the tasks of a function that keeps failing with the same error.'),
+            field('Failures that open it (0: never)', failures), field('Within, in seconds', seconds),
+        ], async () => {
+            const body = valuesOf([failures, seconds], (one) => readNumber(one.value.trim()));
+            await post(pathOf(group), body);
+            toast(body.failures ? 'The breaker is set.' : 'The breaker is off.');
+        });
     });
 }
 

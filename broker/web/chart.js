@@ -218,7 +218,7 @@ export class Chart {
         this.at = i >= 0 && i < this.points.length ? i : -1;
         const point = this.points[this.at < 0 ? this.points.length - 1 : this.at];
         this.readout.textContent = point
-            ? `${this.at < 0 ? 'latest' : time(point.at).slice(5)} · ${this.words(point)}`
+            ? `${time(point.at).slice(this.at < 0 ? 11 : 5)} · ${this.words(point)}`
             : '';
         if (point) {
             this.plot.setAttribute('aria-valuenow',

@@ -14,7 +14,7 @@ const sum = (g, ...names) => names.reduce((n, name) => n + (g[name] ?? 0), 0);
 export const failedTotal = (g) => sum(g, 'failed', 'timeout');
 export const queuedTotal = (g) => sum(g, 'queued', 'unknown', 'waiting', 'disabled');
 /* Also those that a limit or a breaker holds, or that no worker can run. */
-const dueTotal = (g) => sum(g, 'due', 'due_held', 'unknown');
+export const dueTotal = (g) => sum(g, 'due', 'due_held', 'unknown');
 
 /* g: a group, or the totals of all. */
 export const listLink = (g, status, label, props) =>
@@ -63,6 +63,13 @@ export function failedLink(g) {
     const n = failedTotal(g.kept);
     return listLink(g, 'FAILED,TIMEOUT', `${g.kept.complete ? '' : '≈'}${count(n)}`,
         {class: n ? 'bad-text' : ''});
+}
+
+/* Returns how many of the dead workers in an answer of /overview are still a problem. */
+export async function missedWorkers(told, signal) {
+    if (!told.workers.dead) return 0;
+    const {troubles} = await get('/troubles', null, signal);
+    return troubles.filter((t) => t.code === 'worker_dead').length;
 }
 
 /* A list by time also holds disabled tasks and those that wait for others. */

@@ -54,11 +54,16 @@ export function confirm(title, sentence, verb, {danger, typed, more} = {}) {
 export function number(title, label, value, least, most, verb) {
     return open(title, (close) => {
         const id = fresh('n');
-        const input = h('input', {id, type: 'number', min: least, max: most,
-            step: 1, required: true, value: String(value)});
+        /* A field of the type "number" would drop the letters of "2k". */
+        const input = h('input', {id, required: true, autocomplete: 'off', value: String(value),
+            on: {input: () => {
+                const n = /^\s*-?\d+\s*$/.test(input.value) ? Number(input.value) : NaN;
+                input.setCustomValidity(n >= least && n <= most ? ''
+                    : `Type a whole number from ${least} to ${most}.`);
+            }}});
         return [h('form', {method: 'dialog', on: {submit: (e) => {
             e.preventDefault();
-            close(input.valueAsNumber);
+            close(Number(input.value));
         }}}, h('div', {class: 'field'}, h('label', {for: id}, label), input),
         h('div', {class: 'row end'},
             h('button', {type: 'button', on: {click: () => close(null)}}, 'Cancel'),

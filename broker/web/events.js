@@ -53,8 +53,7 @@ export function page(ctx) {
     const rows = table();
     let events = []; /* newest first */
     const state = h('span', {class: 'badge', role: 'status'}, 'waiting');
-    const note = h('p', {class: 'empty'}, 'There are no events. A group keeps them only after '
-        + 'you turn them on, on its page.');
+    const note = h('p', {class: 'empty'}, 'Loading…');
     const groupInput = h('input', {name: 'group_name', value: group,
         autocomplete: 'off', spellcheck: 'false'});
     const wanted = h('input', {name: 'text', type: 'search', autocomplete: 'off',
@@ -63,15 +62,16 @@ export function page(ctx) {
         const on = stop.getAttribute('aria-pressed') !== 'true';
         stop.setAttribute('aria-pressed', String(on));
         stop.textContent = on ? 'Resume' : 'Pause';
-        draw();
     }}}, 'Pause');
     const total = h('span', {class: 'muted'});
 
     const draw = (anew = false) => {
-        if (stop.getAttribute('aria-pressed') === 'true') return;
         const list = events.filter((e) => fits(e, wanted.value));
         rows.show(list, {anew});
         note.hidden = list.length > 0;
+        note.textContent = events.length > 0
+            ? `None of the newest ${count(events.length)} events contains this text.`
+            : 'There are no events. A group keeps them only after you turn them on, on its page.';
     };
     const setState = (word) => {
         state.classList.toggle('live', word === 'live');
@@ -84,10 +84,11 @@ export function page(ctx) {
             setState('waiting');
             throw e;
         });
+        setState('live');
+        if (stop.getAttribute('aria-pressed') === 'true') return;
         events = told.events.reverse();
         if (events.length === ROWS_MAX && !known.has(keyOf(events.at(-1))))
             total.textContent = `Skipped to the newest ${count(ROWS_MAX)}`;
-        setState('live');
         draw();
     };
 

@@ -3,6 +3,7 @@
  * server takes it. The names are the server's. */
 import {fill, h} from './dom.js';
 import {now, seg} from './api.js';
+import {input} from './form.js';
 import {short} from './format.js';
 import {STATES, field, select} from './parts.js';
 import {suggestions} from './suggestions.js';
@@ -43,9 +44,6 @@ export function address(filter, cursor, page = 'tasks') {
         .map(([k, v]) => `${k}=${seg(v).replaceAll('%2C', ',').replaceAll('%3A', ':')}`);
     return `#/${page}${all.length ? `?${all.join('&')}` : ''}`;
 }
-
-const input = (name, props) => h('input', {name, autocomplete: 'off',
-    spellcheck: 'false', ...props});
 
 /* A field that completes the name of a group, function, tag or limit. */
 export function nameField(label, name, value) {
@@ -88,7 +86,9 @@ export function filterForm(change) {
         e.preventDefault();
         take();
     }, change: (e) => {
-        if (e.target !== text) take();
+        /* A time that is half typed has no value, and its filter would be dropped. */
+        if (e.target === text || e.target.validity.badInput) return;
+        if (form.reportValidity()) take();
     }}}, h('div', {class: 'row'}, h('div', {class: 'searchbar'}, text,
         h('button', {type: 'submit', class: 'main'}, 'Search')), days,
     h('button', {type: 'button', class: 'quiet', on: {click: () => change({})}},
@@ -135,6 +135,9 @@ export function filterForm(change) {
                 if (control.tagName === 'SELECT'
                     && ![...control.options].some((o) => o.value === value))
                     control.append(h('option', {value}, value));
+                /* An address may have a time such as -1m, which only a text field can hold. */
+                if (['from', 'until'].includes(control.name))
+                    control.type = /^(\d{4}-|$)/.test(value) ? 'datetime-local' : 'text';
                 control.value = control.type === 'datetime-local'
                     ? toWall(value).slice(0, 19) : value;
             }

@@ -135,24 +135,34 @@ export function page(ctx) {
     const limit = limits(ctx, name);
     let shown = '';
 
+    /* A misspelt name must not look like an empty group. */
+    const showKnown = (isKnown) => {
+        for (const node of [body, ...controls]) node.hidden = !isKnown;
+    };
     const past = async () => plots.show(await history([name], span, ctx.signal));
     const look = async () => {
-        const g = await get(`/groups/${seg(name)}`, null, ctx.signal);
+        const g = await get(`/groups/${seg(name)}`, null, ctx.signal).catch((e) => {
+            if (e.status === 404) showKnown(false);
+            throw e;
+        });
+        showKnown(true);
         await countKept([g], ctx.signal);
         redraw(row, tiles(g));
         fill(state, g.paused ? badge('paused') : null);
         const now = JSON.stringify([g.paused, g.events, g.parts]);
         if (now !== shown && redraw(places, tools(g, look))) shown = now;
     };
-    ctx.head(visible(name), state, limit.add, places, spanChoice(span, (value) => {
+    const controls = [limit.add, places, spanChoice(span, (value) => {
         span = value;
         past().catch((e) => ctx.fail(e));
-    }));
-    ctx.root.append(row, breakerCard(name, ctx), h('div', {class: 'tabs'},
+    })];
+    const body = h('div', null, row, breakerCard(name, ctx), h('div', {class: 'tabs'},
         h('a', {href: `#/tasks?group_name=${seg(name)}`}, 'Its tasks'),
         h('a', {href: `#/events?group_name=${seg(name)}`}, 'Its events'),
         h('a', {href: `#/queue?group_name=${seg(name)}`}, 'Queue a task into it')),
     plots.node, limit.card, h('div', {class: 'card flush'}, functions.node, none));
+    ctx.head(visible(name), state, controls);
+    ctx.root.append(body);
     ctx.every(2000, look);
     ctx.every(10000, past);
     ctx.every(5000, async () => {

@@ -58,7 +58,8 @@ export function charts() {
             {label: 'queued', class: 's2', get: per('queued_total')}],
         {format: rate}),
         new Chart('Queue length', [
-            {label: 'due', class: 's1', get: (p) => p.due, area: true},
+            /* Samples lack the due tasks that are held back, which the tile Due counts. */
+            {label: 'free to start', class: 's1', get: (p) => p.due, area: true},
             {label: 'running', class: 's4', get: (p) => p.running},
             {label: 'queued', class: 's5', get: (p) => p.queued}]),
         latencies('Wait before a run', 'queue_time'),

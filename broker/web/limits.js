@@ -3,11 +3,13 @@
 import {h, toast} from './dom.js';
 import {call, get, remove, seg} from './api.js';
 import {countNote, isKey, lateLink} from './backlog.js';
-import {confirm, open} from './dialog.js';
+import {confirm} from './dialog.js';
+import {formDialog, input, valuesOf} from './form.js';
 import {count, duration} from './format.js';
-import {badge, button, field, fieldErrors, text} from './parts.js';
+import {badge, button, field, text} from './parts.js';
 import {limitButton} from './remedies.js';
 import {Table} from './table.js';
+import {readNumber} from './values.js';
 
 const VALUES = {running: 'May run at once', rate: 'May start', per: 'Within, s',
     burst: 'May start at once', waiting: 'May wait', weight: 'Weight', hold: 'Hold for, s'};
@@ -17,43 +19,36 @@ const setting = (value) => (value === 'none' ? value : count(value));
 
 /* Resolves when the limit is set, or the form was left. */
 function edit(path, was) {
-    return open('Set a limit', (close) => {
-        const wrong = h('p', {class: 'notice bad', role: 'alert', hidden: true});
-        const limit = h('input', {name: 'limit', required: true, autocomplete: 'off',
-            spellcheck: 'false', value: was.limit});
-        const inputs = Object.keys(VALUES).map((name) => h('input', {name,
-            inputmode: 'text', autocomplete: 'off', pattern: '[0-9.]+|none',
-            value: String(was[name] ?? '')}));
-        const submit = async (e) => {
-            e.preventDefault();
-            const given = inputs.filter((input) => input.value !== '')
-                .map((input) => [input.name, input.value === 'none' ? 'none' : Number(input.value)]);
-            try {
-                if (given.length === 0) throw new Error('Fill in at least one value.');
-                await call('PUT', `/api/v1${path}`,
-                    {body: {limit: limit.value.trim(), ...Object.fromEntries(given)}});
-                toast('The limit is set.');
-                close(true);
-            } catch (problem) {
-                fieldErrors(limit.form, problem.errors ?? {});
-                wrong.hidden = false;
-                wrong.textContent = problem.message;
-            }
-        };
-        return [h('form', {method: 'dialog', on: {submit}}, wrong,
-            h('p', null, 'An empty field keeps its value. 0 allows nothing, and the word none lifts a restriction.'),
-            h('div', {class: 'fields'}, field('Name', limit, {hint: 'NAME or NAME/KEY'}),
-                inputs.map((input) => field(VALUES[input.name], input))),
-            h('div', {class: 'row end'},
-                h('button', {type: 'button', on: {click: () => close(null)}}, 'Cancel'),
-                h('button', {type: 'submit', class: 'main'}, 'Set')))];
+    const isNew = !was.limit;
+    const limit = input('limit', {required: true, readonly: !isNew, value: was.limit});
+    const inputs = Object.keys(VALUES).map((name) => input(name, {value: String(was[name] ?? '')}));
+    const read = ({name, value}) => {
+        const typed = value.trim();
+        if (typed !== '') return typed === 'none' ? typed : readNumber(typed);
+        if (String(was[name] ?? '') === '') return undefined;
+        throw new Error('An empty field would keep its value. Type a value, or none.');
+    };
+    return formDialog(isNew ? 'Set a limit' : 'Change a limit', 'Set', [
+        h('p', null, '0 allows nothing, and the word none lifts a restriction. ', isNew
+            ? 'If the limit exists, an empty field keeps its value.'
+            : 'For another name, add a new limit and delete this one.'),
+        h('div', {class: 'fields'}, field('Name', limit, {hint: isNew && 'NAME or NAME/KEY'}),
+            inputs.map((one) => field(VALUES[one.name], one))),
+    ], async () => {
+        const given = valuesOf(inputs, read);
+        if (Object.keys(given).length === 0) throw new Error('Fill in at least one value.');
+        await call('PUT', `/api/v1${path}`, {body: {limit: limit.value.trim(), ...given}});
+        toast('The limit is set.');
     });
 }
 
 async function forget(path, {limit}) {
-    if (await confirm(`Delete the limit ${limit}?`,
-        'Tasks that wait for it may start at once.', 'Delete', {danger: true}))
-        await remove(path, {limit});
+    const [{paused, held}] = (await get(path, {limit})).limits;
+    const lifted = [paused && 'its pause', held > 0 && 'its hold'].filter(Boolean).join(' and ');
+    if (!await confirm(`Delete the limit ${limit}?`, `${lifted && `This also lifts ${lifted}. `
+    }Tasks that wait for it may start at once.`, 'Delete', {danger: true})) return;
+    await remove(path, {limit});
+    toast(`The limit is deleted${lifted && `, with ${lifted}`}.`);
 }
 
 /* Returns the limit with `inForce`: its settings, and those of its name that it does not override. */

@@ -3,57 +3,68 @@
  * that scripts cannot read comes back. */
 import {h} from './dom.js';
 import {call, wantsToken, whoAmI} from './api.js';
+import {open} from './dialog.js';
 import {field, fieldErrors} from './parts.js';
 
-/* Shows a form whose last field is the secret, and returns it. */
-function formShow(ctx, fields, wrong) {
-    const inputs = Object.values(fields), secret = inputs.at(-1);
+/* Returns a form whose last field is the secret. It calls done() after the login. */
+function loginForm(fields, wrong, done) {
+    const secret = Object.values(fields).at(-1);
     const form = h('form', {class: 'card login', on: {submit: async (e) => {
         e.preventDefault();
         fieldErrors(form, {});
         try {
             await call('POST', '/login', {body: Object.fromEntries(new FormData(form))});
-            document.dispatchEvent(new CustomEvent('stint:login'));
+            await whoAmI();
+            done();
         } catch (problem) {
             secret.value = '';
             fieldErrors(form, {[secret.name]: problem.status === 401 ? wrong : problem.message});
         }
     }}}, Object.entries(fields).map(([label, input]) => field(label, input)),
     h('button', {type: 'submit', class: 'main'}, 'Log in'));
-    ctx.root.append(form);
-    inputs[0].focus();
     return form;
 }
 
-function passwordAsk(ctx) {
-    formShow(ctx, {
+function passwordForm(done) {
+    return loginForm({
         Name: h('input', {name: 'user', autocomplete: 'username', required: true,
             autocapitalize: 'none', spellcheck: 'false'}),
         Password: h('input', {name: 'password', type: 'password',
             autocomplete: 'current-password', required: true}),
-    }, 'The name or the password is not right.');
+    }, 'The name or the password is not right.', done);
 }
 
-function tokenAsk(ctx) {
-    const form = formShow(ctx, {Token: h('input', {name: 'token', type: 'password',
-        autocomplete: 'off', required: true})}, 'The token is not right.');
+function tokenForm(done) {
+    const form = loginForm({Token: h('input', {name: 'token', type: 'password',
+        autocomplete: 'off', required: true})}, 'The token is not right.', done);
     form.prepend(h('p', null, 'Open the address that the broker has printed. Or paste the token '
         + 'from the file that its log names, usually ~/.local/state/stint/broker-token.'));
     return form;
 }
 
+const fittingForm = (done) => (wantsToken ? tokenForm : passwordForm)(done);
+
+/* Asks above the page, which so keeps what was typed into it. Resolves true after the login. */
+export const logInAgain = () => open('Log in again', (close) => [
+    h('p', null, 'Your session has ended. What you have typed stays.'), fittingForm(() => close(true))]);
+
 export function page(ctx) {
     ctx.head('Log in');
     const token = ctx.query.get('token');
-    const ask = () => (wantsToken ? tokenAsk : passwordAsk)(ctx);
+    const ask = (make) => {
+        const form = make(() => document.dispatchEvent(new CustomEvent('stint:login')));
+        ctx.root.append(form);
+        form.querySelector('input').focus();
+        return form;
+    };
     if (token) {
         history.replaceState(history.state, '', '#/login');
-        const form = tokenAsk(ctx);
+        const form = ask(tokenForm);
         form.elements.token.value = token;
         form.requestSubmit();
     } else if (wantsToken === null) {
-        whoAmI(ctx.signal).then(ask, ask);
+        whoAmI(ctx.signal).catch(() => {}).then(() => ask(fittingForm));
     } else {
-        ask();
+        ask(fittingForm);
     }
 }

@@ -3,7 +3,8 @@
 import {fresh, h, redraw} from './dom.js';
 import {get, overview} from './api.js';
 import {brief, bytes, count, duration, rate} from './format.js';
-import {countKept, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
+import {countKept, dueTile, failedAge, failedLink, failedTotal, listLink, missedWorkers}
+    from './counts.js';
 import {charts, history, spanChoice} from './history.js';
 import {groupsTable} from './groups.js';
 import {bar, select, spark, tile} from './parts.js';
@@ -68,8 +69,8 @@ function tiles(told) {
             {href: '#/tasks?status=RUNNING'}),
         tile('Longest wait', duration(oldest), clear > 0 ? `backlog clears in ${duration(clear)}`
             : oldest > 0 ? 'of the tasks that are due' : 'no task is due', {href: '#/backlog'}),
-        tile('Workers', brief(w.live), w.dead ? `${count(w.dead)} dead`
-            : w.live ? 'all alive' : 'none is running', {href: '#/workers', bad: w.dead > 0}),
+        tile('Workers', brief(w.live), w.missed ? `${count(w.missed)} dead`
+            : w.live ? 'none is missing' : 'none is running', {href: '#/workers', bad: w.missed > 0}),
     ];
 }
 
@@ -120,6 +121,7 @@ export function page(ctx) {
     ctx.every(2000, async () => {
         const told = await overview(0, ctx.signal);
         await countKept(told.groups, ctx.signal, told.totals);
+        told.workers.missed = await missedWorkers(told, ctx.signal);
         const first = !last;
         last = told;
         measure(told);

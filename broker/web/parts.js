@@ -12,15 +12,19 @@ export const ENDED = STATES.slice(3);
 /* Is a run of it to come? Only then its next_run_time says when. */
 export const waits = (task) => task.status === 'QUEUED' || task.status === 'ASSIGNED';
 
+export const isSchedule = (task) => Boolean(task.cronline) || task.repeats !== 1;
+
 /* A state: colour, shape and word. */
 export function badge(state) {
     const known = /^[A-Za-z]+$/.test(state ?? '');
     return h('span', {class: `badge ${known ? state : ''}`}, visible(state || '–'));
 }
 
-/* Text of a task: its direction does not reach what stands around it. */
+/* Text of a task: its direction does not reach what stands around it. Only a text with a long
+ * word may be broken within words to make a column narrower. */
 export function text(value, most = 200) {
-    return h('bdi', null, short(value, most));
+    const shown = short(value, most);
+    return h('bdi', {class: /\S{25}/.test(shown) ? 'long' : null}, shown);
 }
 
 export function taskPath(task) {

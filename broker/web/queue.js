@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* A form that queues a task. The server judges every field and says what is
  * wrong at the field itself; nothing is decided twice here. */
-import {h, toast} from './dom.js';
-import {get, may, parse, post, session} from './api.js';
-import {field, fieldErrors, select, taskPath} from './parts.js';
+import {h} from './dom.js';
+import {get, may, session} from './api.js';
+import {input, refusal, sendingForm, valuesOf} from './form.js';
+import {queuer} from './once.js';
+import {field, select} from './parts.js';
+import {readJson, readNumber} from './values.js';
 
-const input = (name, props) => h('input', {name, autocomplete: 'off',
-    spellcheck: 'false', ...props});
-const num = (name, props) => input(name, {type: 'number', step: 'any', ...props});
 const box = (name, label) => h('label', {class: 'check'},
     h('input', {type: 'checkbox', name}), label);
 
@@ -23,19 +23,14 @@ const KINDS = {
     // end generated: kinds
 };
 
-export function valueOf(control, errors) {
+/* Returns undefined for an empty field. Throws a sentence for a wrong one. */
+export function valueOf(control) {
     if (control.type === 'checkbox') return control.checked || undefined;
     const text = control.value.trim();
     if (text === '') return undefined;
     switch (KINDS[control.name]) {
-    case 'json':
-        try {
-            return parse(text);
-        } catch (e) {
-            errors[control.name] = `This is no JSON: ${e.message}`;
-            return undefined;
-        }
-    case 'number': return Number(text);
+    case 'json': return readJson(text);
+    case 'number': return readNumber(text);
     case 'words': return text.split(/[\s,]+/).filter((w) => w !== '');
     default: return text;
     }
@@ -43,7 +38,7 @@ export function valueOf(control, errors) {
 
 function basics() {
     return h('fieldset', null, h('legend', null, 'What'), h('div', {class: 'fields'},
-        field('Function', input('function', {required: true, list: 'functions'})),
+        field('Function', input('function', {'aria-required': 'true', list: 'functions'})),
         field('Group', input('group_name', {placeholder: 'main', list: 'groups'})),
         field('Label', input('task_name'), {hint: 'default: the function'}),
         field('Id', input('id'), {hint: 'a second task with it is refused'}),
@@ -67,11 +62,10 @@ function times() {
         field('Time zone', input('timezone', {placeholder: 'UTC'})),
         field('Make up for missed runs', select('missed',
             [['', 'one'], ['all', 'all'], ['none', 'none']], '')),
-        field('Repeats', num('repeats', {min: 0, step: 1, placeholder: '1'}),
+        field('Repeats', input('repeats', {placeholder: '1'}),
             {hint: 'successful runs; 0: without end'}),
-        field('Period, s', num('period', {min: 0, placeholder: '60'})),
-        field('Priority', num('priority', {min: -100, max: 100, step: 1,
-            placeholder: '0'}), {hint: 'higher goes first'}),
+        field('Period, s', input('period', {placeholder: '60'})),
+        field('Priority', input('priority', {placeholder: '0'}), {hint: 'higher goes first'}),
         field('Depends on', input('depends_on'), {hint: 'ids, with commas'})),
     h('p', {class: 'row'}, box('immediate', 'Ahead of all of its priority'),
         box('disabled', 'Disabled until it is enabled'),
@@ -80,56 +74,30 @@ function times() {
 
 function rest() {
     return h('fieldset', null, h('legend', null, 'How'), h('div', {class: 'fields'},
-        field('Timeout of a run, s', num('timeout', {min: 0, placeholder: '60'})),
-        field('Tries after a failure', num('retry_failed', {min: -1, step: 1,
-            placeholder: '0'}), {hint: '-1: without end'}),
-        field('Delay of a try, s', num('retry_delay', {min: 0})),
-        field('Factor of the delay', num('retry_backoff', {min: 1, placeholder: '1'})),
-        field('Publish output every, s', num('sync_output', {min: 0,
-            placeholder: '0'}), {hint: '0: at the end'}),
+        field('Timeout of a run, s', input('timeout', {placeholder: '60'})),
+        field('Tries after a failure', input('retry_failed', {placeholder: '0'}), {hint: '-1: without end'}),
+        field('Delay of a try, s', input('retry_delay')),
+        field('Factor of the delay', input('retry_backoff', {placeholder: '1'})),
+        field('Publish output every, s', input('sync_output', {placeholder: '0'}), {hint: '0: at the end'}),
         field('Limits', input('limits'), {hint: 'NAME or NAME/KEY, with commas'}),
         field('Costs', input('costs'), {hint: 'JSON, such as {"llm": 1800}'}),
         field('Unique key', input('unique')),
-        field('Unique for, s', num('unique_for', {min: 0}),
+        field('Unique for, s', input('unique_for'),
             {hint: 'default: until it has ended'}),
         field('If a task has the key', select('on_duplicate', [['', 'keep that task'],
             ['refuse', 'refuse this one'], ['replace', 'replace that task']], '')),
-        field('Keep the result, s', num('result_ttl', {min: 0,
-            placeholder: '86400'})),
-        field('Keep a failure, s', num('failed_ttl', {min: 0,
-            placeholder: '1209600'}))));
+        field('Keep the result, s', input('result_ttl', {placeholder: '86400'})),
+        field('Keep a failure, s', input('failed_ttl', {placeholder: '1209600'}))));
 }
 
 export function page(ctx) {
-    const wrong = h('p', {class: 'notice bad', role: 'alert', hidden: true});
+    const queue = queuer('/tasks');
     const send = h('button', {type: 'submit', class: 'main'}, 'Queue it');
-    const form = h('form', {novalidate: true, on: {submit: async (e) => {
-        e.preventDefault();
-        const errors = {};
-        const task = {};
-        for (const control of form.querySelectorAll('[name]')) {
-            const value = valueOf(control, errors);
-            if (value !== undefined) task[control.name] = value;
-        }
-        if (!task.function) errors.function = 'Which function?';
-        if (Object.keys(errors).length) {
-            fieldErrors(form, errors);
-            return;
-        }
-        send.disabled = true;
-        try {
-            const told = await post('/tasks', task);
-            toast(told.duplicate ? `Task ${told.id} has the key, and was ${told.duplicate}.`
-                : `Queued as ${told.id}.`);
-            location.hash = taskPath({id: told.id, group_name: task.group_name ?? 'main'});
-        } catch (problem) {
-            const others = fieldErrors(form, problem.errors ?? {});
-            wrong.hidden = false;
-            wrong.textContent = others.length ? others.join('; ') : problem.message;
-        } finally {
-            send.disabled = false;
-        }
-    }}}, wrong, basics(), times(), rest(), h('div', {class: 'row'}, send));
+    const form = sendingForm([basics(), times(), rest()], h('div', {class: 'row'}, send), () => {
+        const task = valuesOf(form.querySelectorAll('[name]'), valueOf);
+        if (!task.function) throw refusal({function: 'Which function?'});
+        return queue(task, task.group_name ?? 'main');
+    });
     ctx.head('Queue a task');
     if (!may('queue')) {
         ctx.root.append(h('p', {class: 'notice warn'}, 'This needs the role queue; you '

@@ -3,13 +3,16 @@
 import {fill, h, toast} from './dom.js';
 import {ageNote, get, madeAt, now} from './api.js';
 import {act} from './actions.js';
-import {duration, time} from './format.js';
+import {confirm} from './dialog.js';
+import {duration, short, time} from './format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
     from './parts.js';
 import {Table} from './table.js';
 import {lastLine} from './traceback.js';
+import {mayRunNow, waitingSteps} from './waits.js';
 import {zone as shownZone} from './zone.js';
 
+const TIMES = 10;
 const ROWS = 500;       /* shown before the reader asks for more */
 const ROWS_MAX = 10000; /* the broker lists no more */
 const MOVES = {
@@ -30,7 +33,7 @@ export function rhythm(task) {
 }
 
 async function times(expression, timezone, signal, from) {
-    const told = await get('/cron/next', {expression, timezone, from, count: 10},
+    const told = await get('/cron/next', {expression, timezone, from, count: TIMES},
         signal);
     return told.times;
 }
@@ -40,19 +43,41 @@ function ol(list) {
         h('span', {class: 'muted'}, '('), when(at), h('span', {class: 'muted'}, ')'))));
 }
 
+/* Returns the times in ms at which the runs after the one at `last` are due. */
+async function timesAfter(task, last, signal) {
+    const start = Date.parse(task.start_time) || 0;
+    const from = Math.max(last + 1, now(), start);
+    if (task.cronline)
+        return (await times(task.cronline, zoneOf(task), signal, new Date(from).toJSON())).map(Date.parse);
+    const period = Number(task.period) * 1000;
+    const first = task.prevent_drift && period > 0
+        ? start + Math.ceil((from - start) / period) * period : Math.max(last + period, now());
+    return Array.from({length: TIMES}, (_, i) => first + i * period);
+}
+
+/* Returns the times of the next runs, if all succeed, and why no more follow. */
+async function coming(task, signal) {
+    if (task.disabled) return {list: [], end: 'It does not run until it is enabled.'};
+    const hasBegun = !waits(task) || (await waitingSteps(task)).length > 0;
+    const next = Math.max(Date.parse(task.next_run_time), now());
+    const all = hasBegun ? await timesAfter(task, Date.parse(task.last_run_time), signal)
+        : [next, ...await timesAfter(task, next, signal)];
+    const left = task.repeats ? Math.max(task.repeats - task.times_run, 1) - Number(hasBegun) : Infinity;
+    const stop = Date.parse(task.stop_time) || Infinity;
+    const list = all.filter((at) => at <= stop).slice(0, Math.min(left, TIMES));
+    const end = list.length === left ? 'Then it has used up its repeats.'
+        : list.length < TIMES && stop < Infinity && `It stops at ${time(stop)}.`;
+    return {list: list.map((at) => new Date(at).toJSON()), end};
+}
+
 /* Its next ten times, when they are asked for. */
 function nextTen(task, signal) {
     const place = h('div');
-    const look = async () => {
-        if (task.cronline) return times(task.cronline, zoneOf(task), signal);
-        const first = Math.max(Date.parse(task.next_run_time), now());
-        return Array.from({length: 10}, (_, i) =>
-            new Date(first + i * Number(task.period) * 1000).toISOString());
-    };
     return h('details', {'data-id': task.id, on: {toggle: async (e) => {
         if (!e.target.open) return;
         try {
-            fill(place, ol(await look()));
+            const {list, end} = await coming(task, signal);
+            fill(place, ol(list), end && h('span', {class: 'sub'}, end));
         } catch (problem) {
             fill(place, h('span', {class: 'error'}, problem.message));
         }
@@ -89,9 +114,13 @@ function lastRun(one) {
             when(one.last_success_time, 'never'))];
 }
 
+const mayStop = (task) => confirm(`Stop the schedule ${short(task.id, 60)}?`, 'A run that is under way '
+    + 'is ended. No run follows until you resume it, and none is made up for.', 'Stop', {danger: true});
+
 function buttons(task, look) {
-    const one = (action, label, told) => button([label, h('span', {class: 'unseen'},
+    const one = (action, label, told, ask) => button([label, h('span', {class: 'unseen'},
         ` ${task.id}`)], 'admin', async () => {
+        if (ask && !await ask(task)) return;
         await act(action, task);
         toast(told);
         await look();
@@ -101,9 +130,10 @@ function buttons(task, look) {
     return h('div', {class: 'row'},
         task.status === 'RUNNING'
             ? one('stop-run', 'Stop this run', 'This run is being stopped. The schedule goes on.')
-            : !task.disabled && one('run-now', 'Run now', 'It is due now.'),
+            : !task.disabled && one('run-now', 'Run now', 'It is due now.', mayRunNow),
         task.disabled ? one('enable', 'Enable', 'It is enabled.')
-            : one('disable', 'Disable', 'It stays queued until it is enabled.'));
+            : one('disable', 'Disable', 'It stays queued until it is enabled.'),
+        one('stop', 'Stop', 'It is stopped until you resume it.', mayStop));
 }
 
 /* Tries an expression before it is used. */
@@ -164,7 +194,7 @@ export function page(ctx) {
         {label: 'Last run', cell: lastRun},
         {label: 'Next run', cell: (t) => (ENDED.includes(t.status) ? '–'
             : [waits(t) && when(t.next_run_time), nextTen(t, ctx.signal)])},
-        {say: 'Actions', cell: (t) => buttons(t, look)},
+        {say: 'Actions', class: 'two-buttons', cell: (t) => buttons(t, look)},
     ], {key: keyOf});
     ctx.head('Schedules');
     ctx.root.append(h('div', {class: 'card flush'}, rows.node, note, more), trial(ctx), age);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends a signal to a task. */
-import {h, fresh, toast} from './dom.js';
-import {get, parse, seg} from './api.js';
+import {h, toast} from './dom.js';
+import {get, seg} from './api.js';
 import {act} from './actions.js';
-import {confirm} from './dialog.js';
+import {formDialog, input, valuesOf} from './form.js';
 import {short} from './format.js';
+import {newId} from './once.js';
 import {field} from './parts.js';
+import {readJson} from './values.js';
 
 /* Returns the signals for which a workflow waits, unless it stands at another step than
  * `step`. The name of a wait need not be that of its signals, so only `why` knows them. */
@@ -19,28 +21,21 @@ async function signalsOf(task, step) {
  * was sent. */
 export async function signalOne(task, step) {
     const names = await signalsOf(task, step);
-    const id = fresh('data');
-    const read = () => parse(input.value.trim() || 'true');
-    const input = h('textarea', {id, spellcheck: 'false', on: {input: () => {
-        try {
-            read();
-            input.setCustomValidity('');
-        } catch (e) {
-            input.setCustomValidity(`This is no JSON: ${e.message}`);
-        }
-    }}});
+    const key = newId(); /* Signals with the same key count once. */
+    const data = h('textarea', {name: 'data', spellcheck: 'false'});
     const named = names.length > 1
-        ? h('select', {required: true}, ['', ...names].map((value) => h('option', {value}, value)))
-        : h('input', {value: names[0] ?? '', required: Boolean(step), autocomplete: 'off',
-            spellcheck: 'false'});
-    const more = [field('Name, if a workflow waits for one', named),
-        h('div', {class: 'field'}, h('label', {for: id}, 'Data as JSON, if any'), input)];
-    if (!await confirm('Signal this task?', 'Its next step gets the data.', 'Signal',
-        {more})) return false;
-    const told = await act('signal', task, {name: named.value || undefined, data: read()});
-    if (told.waits_for)
-        toast(`The task keeps the signal, but waits for ${short(told.waits_for)}.`, true);
-    else if (told.signal === 'KEPT') toast('The task keeps the signal for its next wait.');
-    else toast('The task has the signal.');
-    return true;
+        ? h('select', {name: 'name', required: true},
+            ['', ...names].map((value) => h('option', {value}, value)))
+        : input('name', {value: names[0] ?? '', required: Boolean(step)});
+    return formDialog('Signal this task?', 'Signal', [h('p', null, 'Its next step gets the data.'),
+        field('Name, if a workflow waits for one', named), field('Data as JSON, if any', data),
+    ], async () => {
+        const told = await act('signal', task, {key, name: named.value || undefined,
+            ...valuesOf([data], () => readJson(data.value.trim() || 'true'))});
+        if (told.signal === 'AGAIN') toast('The task has the signal of your earlier try, and gets no second one.');
+        else if (told.waits_for)
+            toast(`The task keeps the signal, but waits for ${short(told.waits_for)}.`, true);
+        else if (told.signal === 'KEPT') toast('The task keeps the signal for its next wait.');
+        else toast('The task has the signal.');
+    });
 }

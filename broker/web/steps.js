@@ -159,13 +159,6 @@ export class Steps {
             && make('Send signal', 'queue', () => signalOne(this.task, step));
     }
 
-    /* Asks first if the workflow waits for a signal, because it would go on without one. */
-    async mayEndWait() {
-        return !this.steps.some((step) => step.kind === 'signal' && step.status === 'WAITING')
-            || confirm('Go on without the signal?', 'The wait ends as if it had timed out. To '
-                + 'approve something, send its signal instead.', 'Run now', {danger: true});
-    }
-
     draw(anew = false) {
         const {length} = this.steps;
         const {rows, first, whole} = rowsOf(this.steps.slice(-this.most), this.children,

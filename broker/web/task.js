@@ -8,13 +8,14 @@ import {copy, edit} from './edit.js';
 import {happened} from './events.js';
 import {count, duration, pretty, short, tasks as some, time, visible} from './format.js';
 import {graph} from './graph.js';
-import {ENDED, badge, button, facts, groupLink, limitLinks, moment, text, waits, when}
-    from './parts.js';
+import {ENDED, badge, button, facts, groupLink, isSchedule, limitLinks, moment, text, waits,
+    when} from './parts.js';
 import {signalOne} from './signal.js';
 import {Steps, refLink} from './steps.js';
 import {Table} from './table.js';
 import {lastList} from './tasks.js';
 import {apart, lastLine, traceback} from './traceback.js';
+import {mayRunNow} from './waits.js';
 
 const TEXT_MAX = 400000; /* characters of output that are shown */
 
@@ -47,7 +48,7 @@ function copyButton(id) {
 /* Which actions make sense for it as it is now. */
 function fitting(task) {
     return Object.keys(ACTIONS).filter((name) => fits(name, task.status)
-        && (!['stop-run', 'resume'].includes(name) || task.cronline || task.repeats !== 1)
+        && (!['stop-run', 'resume'].includes(name) || isSchedule(task))
         && !Object.entries(ACTIONS[name].skips).some(([key, value]) => task[key] === value));
 }
 
@@ -220,10 +221,8 @@ class View {
         this.task = task;
         this.group = task.group_name;
         const title = short(task.function, 60);
-        if (this.heading.textContent !== title) {
-            this.heading.textContent = title;
-            document.title = `${title} · ${task.status} · Stint`;
-        }
+        if (this.heading.textContent !== title) this.heading.textContent = title;
+        document.title = `${title} · ${task.status} · Stint`;
         this.put('state', task.status, () => badge(task.status));
         this.put('tools', [task.status, task.disabled], () => this.buttons(task));
         this.put('progress', task.progress, () => progressOf(task));
@@ -259,7 +258,7 @@ class View {
     buttons(task) {
         return [...fitting(task).map((name) => button(ACTIONS[name].label, 'admin',
             async () => {
-                if (name === 'run-now' && !await this.steps.mayEndWait()) return;
+                if (name === 'run-now' && !await mayRunNow(task)) return;
                 if (!await actOnOne(name, task)) return;
                 if (name === 'delete') location.hash = lastList;
                 else await this.look();

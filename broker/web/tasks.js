@@ -31,6 +31,9 @@ function payload(task) {
     if (task.args?.length) parts.push(JSON.stringify(task.args));
     if (task.vars && Object.keys(task.vars).length)
         parts.push(JSON.stringify(task.vars));
+    /* This comes first, because the line is cut. */
+    if (task.cut?.includes('vars')) parts.unshift('(large named arguments)');
+    if (task.cut?.includes('args')) parts.unshift('(large arguments)');
     return parts.join(' ');
 }
 
@@ -214,7 +217,9 @@ class List {
     async countStates() {
         const totals = {group: this.filter.group_name};
         if (!this.mayShow(totals)) return;
-        const {groups} = await overview(4000, this.ctx.signal);
+        const {groups, missing} = await overview(4000, this.ctx.signal);
+        /* A group whose shard is away is not empty. */
+        if (missing && totals.group && !groups.some((g) => g.group_name === totals.group)) return;
         await countKept(groups.filter((g) => !totals.group || g.group_name === totals.group),
             this.ctx.signal, totals);
         if (totals.group !== this.filter.group_name) return;

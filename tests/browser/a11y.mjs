@@ -127,6 +127,36 @@ function look() {
     return bad;
 }
 
+/* In the page: short names that break within a word, and texts that cover each other. */
+function lookAtTexts() {
+    const bad = [];
+    const boxes = (node, from = 0, to = node.length) => {
+        const range = new Range();
+        range.setStart(node, from);
+        range.setEnd(node, to);
+        return [...range.getClientRects()];
+    };
+    const names = [...document.querySelectorAll('table bdi:not(.long)')];
+    for (const name of names.filter((node) => node.checkVisibility()))
+        for (const {0: word, index} of name.textContent.matchAll(/\w+/g))
+            if (new Set(boxes(name.firstChild, index, index + word.length).map((b) => b.top)).size > 1)
+                bad.push(`${word} breaks`);
+    for (const cell of document.querySelectorAll('.cards tbody tr > *'))
+        if (cell.scrollWidth > cell.clientWidth + 1) bad.push(`${cell.textContent} leaves its cell`);
+    for (const count of document.querySelectorAll('#nav .number:not(:empty)')) {
+        const [[a], b] = [boxes(count.previousSibling), count.getBoundingClientRect()];
+        if (a.top < b.bottom && b.top < a.bottom && a.left < b.right && b.left < a.right)
+            bad.push(`${count.textContent} covers its link`);
+    }
+    return bad;
+}
+
+export async function checkTexts(page, name) {
+    const bad = await page.evaluate(lookAtTexts);
+    if (bad.length) fail(`${name} at ${mode.width} px:\n  ${bad.join('\n  ')}`);
+    ok(`${name}: no name breaks, and no text covers another`);
+}
+
 export async function check(page, name) {
     const what = `${name.replaceAll(' ', '-')}-${mode.width}-${mode.colorScheme}`;
     await shot(page, what);

@@ -91,4 +91,12 @@ export async function deadWorker() {
     await go(page, '#/groups/main', 'main');
     await until('nor does it serve its group', async () =>
         await page.locator('.tile a[href="#/workers"]').innerText() === '2');
+
+    /* A successor ends the problem only after a minute. */
+    await page.route('**/api/v1/troubles', (route) => route.fulfill({json: {troubles: []}}));
+    await go(page, '#/', 'Overview');
+    await page.locator('.tile', {hasText: 'none is missing'}).waitFor();
+    await go(page, '#/tasks?group_name=main', 'Tasks');
+    await page.locator('#nav .number.bad').waitFor({state: 'detached'});
+    equal('tile and menu are calm when the problem has gone', 1, (await api('GET', '/overview')).workers.dead);
 }

@@ -4,6 +4,7 @@
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {failedChild, floodByClicks, oneCustomer} from './clicks.mjs';
 import {errors} from './errors.mjs';
+import {limitForm, lostAnswers, typed} from './forms.mjs';
 import {kinds} from './kinds.mjs';
 import {emptied, flood, fullRedis, retries} from './incidents.mjs';
 import {onCall} from './on_call.mjs';
@@ -13,6 +14,7 @@ import {filtered, oneTask, queueing, searching, thousands, waiting} from './task
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
 import {audit, sessions} from './proxy.mjs';
 import {stopAll} from './servers.mjs';
+import {absences, missingShard, nextTimes} from './truths.mjs';
 import {workflow} from './workflow.mjs';
 import {keys, lost, ownToken, roles, theme} from './frame.mjs';
 import {again, editing, failures, family, labels, longSearch, redisAway, steady, tracebacks}
@@ -29,7 +31,8 @@ const all = [
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
         longSearch, editing, again, family, agenda, counts, ages, deadWorker, failedChild}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,
-        workflow}],
+        workflow, typed, nextTimes, missingShard}],
+    [NARROW, {lostAnswers, limitForm, absences}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));
 
 const wanted = process.argv.slice(2);

@@ -83,6 +83,9 @@ export async function charts() {
     const page = await open('#/');
     const plot = page.getByRole('slider').first();
     await page.locator('.plot .line').first().waitFor({state: 'attached'});
+    const length = page.locator('figure', {hasText: 'Queue length'}).locator('.readout');
+    equal('a chart says of when its numbers are, and calls no other count due', true,
+        /^\d\d:\d\d:\d\d · free to start \d/.test(await length.innerText()));
     await plot.focus();
     await page.keyboard.press('Home');
     const first = await plot.getAttribute('aria-valuetext');

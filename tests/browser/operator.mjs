@@ -175,7 +175,7 @@ export async function editing() {
     };
     await press(page, 'Edit…');
     expect(/status of 400.*\/api\/v1\/tasks/);
-    await refused('vars', '{"password": "(hidden)", "more": 1}');
+    await refused('timeout', '2h');
     await refused('cronline', '99 * * * *');
     await check(page, 'edit');
     await checkTab(page, 'edit', 'dialog');

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Whether every page can be used: in MODE, or else wide and light, and narrow and
 // dark. What the pages show is full of what would run if it were not text.
-import {check, checkTab} from './a11y.mjs';
+import {check, checkTab, checkTexts} from './a11y.mjs';
 import {api, clean, contains, fail, go, ids, mode, ok, open, setMode} from './browser.mjs';
 
 export async function pages() {
@@ -31,9 +31,11 @@ export async function pages() {
         await go(page, hash, heading);
         await page.locator(`main ${there}`).first().waitFor({state: 'attached'});
         await check(page, name);
+        await checkTexts(page, name);
         if (!process.env.MODE) {
             await setMode(mode.width === 390 ? '1280-light-keys' : '390-dark-keys');
             await check(page, name);
+            await checkTexts(page, name);
         }
         await checkTab(page, name, name === 'missing' ? 'body' : 'main');
         await clean(page, name);

@@ -10,11 +10,11 @@ const BEHIND = ['--base-path', '/stint', '--trusted-proxy', '127.0.0.1'];
 const CLIENT = {'x-forwarded-for': '192.0.2.7'};
 
 /* Returns the status of the answer. */
-async function logIn(page, name, password) {
-    await page.getByLabel('Name').fill(name);
-    await page.getByLabel('Password').fill(password);
-    const [answer] = await Promise.all([page.waitForResponse(/\/login$/), press(page, 'Log in')]);
-    if (!answer.ok()) await page.locator('[aria-invalid="true"]').waitFor();
+async function logIn(within, name, password) {
+    await within.getByLabel('Name').fill(name);
+    await within.getByLabel('Password').fill(password);
+    const [answer] = await Promise.all([within.page().waitForResponse(/\/login$/), press(within, 'Log in')]);
+    if (!answer.ok()) await within.locator('[aria-invalid="true"]').waitFor();
     return answer.status();
 }
 
@@ -26,9 +26,9 @@ export async function sessions() {
     expect(/status of (401|429)/);
     const page = await open('#/groups', home);
     await until('wrong passwords lock a user out', async () =>
-        await logIn(page, 'reader', 'mistyped') === 429);
+        await logIn(page.locator('main'), 'reader', 'mistyped') === 429);
     await check(page, 'locked out');
-    equal('but no other user', true, await logIn(page, 'boss', 'secret-of-boss') < 300);
+    equal('but no other user', true, await logIn(page.locator('main'), 'boss', 'secret-of-boss') < 300);
     await rows(page).first().waitFor();
     const drawn = await page.locator('h1').elementHandle();
     await page.locator('#nav [data-page="workers"] .number', {hasText: 'live'}).waitFor({state: 'attached'});
@@ -43,8 +43,26 @@ export async function sessions() {
     await press(page, 'Resume side');
     await toast(page, 'handed out again');
     ok('and the first one still does');
+
+    await go(page, '#/queue', 'Queue a task');
+    await page.getByLabel('Function').fill('half done');
+    await page.context().clearCookies();
+    await page.locator('main form').evaluate((form) => form.requestSubmit());
+    await page.locator('dialog').getByText('Your session has ended').waitFor();
+    await check(page, 'login again');
+    await logIn(page.locator('dialog'), 'boss', 'secret-of-boss');
+    await page.locator('dialog').waitFor({state: 'detached'});
+    equal('a form outlasts its session', 'half done', await page.getByLabel('Function').inputValue());
+
+    await go(page, '#/', 'Overview');
     await press(page, 'Log out');
     const heading = page.locator('h1', {hasText: 'Log in'});
+    await heading.waitFor();
+    await page.goBack();
+    await logIn(page.locator('main'), 'boss', 'secret-of-boss');
+    await page.locator('h1', {hasText: 'Overview'}).waitFor();
+    ok('a login after Log out and Back leads on');
+    await press(page, 'Log out');
     await heading.waitFor();
     await page.reload();
     await heading.waitFor();

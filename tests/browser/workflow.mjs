@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {check} from './a11y.mjs';
-import {api, contains, equal, open, press, reaches, toast, use} from './browser.mjs';
+import {api, contains, equal, go, open, press, reaches, rows, toast, until, use} from './browser.mjs';
 import {broker, start, stop} from './servers.mjs';
 
 export async function workflow() {
@@ -56,6 +56,12 @@ export async function workflow() {
     await press(other, 'Run now');
     await other.getByText('The wait ends as if it had timed out').waitFor();
     await other.keyboard.press('Escape');
+    await press(other, 'Edit…');
+    await other.getByLabel('Hold it until').fill('2020-01-01T00:00');
+    await press(other, 'Save');
+    await other.getByText('This would change nothing').waitFor();
+    await check(other, 'edit of a workflow');
+    await other.keyboard.press('Escape');
     await press(other, 'Signal…');
     const choice = other.getByLabel('Name, if');
     equal('a wait offers its signals, and not its own name', ['', 'no', 'yes'],
@@ -63,5 +69,18 @@ export async function workflow() {
     await choice.selectOption('yes');
     await press(other.locator('dialog'), 'Signal');
     await reaches('decide-1', 'COMPLETED');
+
+    await api('POST', '/tasks', {function: 'decide', id: 'decide-daily', repeats: 2, period: 86400});
+    await until('a schedule waits for a signal', async () =>
+        (await api('GET', '/tasks/decide-daily/why')).reason.includes('waits for the signal'));
+    await go(other, '#/schedules', 'Schedules');
+    const daily = rows(other).filter({hasText: 'decide-daily'});
+    await use(daily.locator('summary'));
+    await daily.getByText('used up its repeats').waitFor();
+    equal('the end of its wait is no next run', 1, await daily.locator('li').count());
+    await press(daily, 'Run now decide-daily');
+    await other.getByText('The wait ends as if it had timed out').waitFor();
+    await other.keyboard.press('Escape');
+    await api('DELETE', '/tasks/decide-daily');
     await stop(worker, 'SIGTERM');
 }
