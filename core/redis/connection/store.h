@@ -169,7 +169,8 @@ struct store *store_sync_open_later(const struct conf *conf, int64_t timeout_ms,
  *
  * Without a connection, calls fail with UNREACHABLE. The store reconnects after
  * the error replies READONLY, LOADING, MASTERDOWN and NOAUTH. It drops the
- * connection if a call waits and no bytes move for deadline_ms, unless that is 0. */
+ * connection if a call waits, and within deadline_ms nothing is sent and less
+ * than 1 KiB arrives. A deadline of 0 means none. */
 typedef void (*store_state_fn)(int connected, const struct stint_err *why,
                                void *arg);
 struct store *store_async_open(const struct conf *conf, struct event_base *base,

@@ -69,7 +69,10 @@ struct store_async {
     uint64_t queued; /* bytes ever given to c */
     /* How many of them were unsent when the timer last looked. */
     size_t unsent;
-    int64_t read_ms; /* when bytes last came, by the monotonic clock */
+    /* When MOVING_BYTES had last come, by the monotonic clock, and how many
+     * have come since. */
+    int64_t read_ms;
+    size_t n_read;
 
     struct pending_list calls; /* in the order of their replies */
     /* failed calls whose callbacks are still to run */
@@ -364,13 +367,22 @@ static void async_reply(struct store_async *s, redisReply *reply)
         async_drop(s, &why, -1);
 }
 
+/* A reply is still arriving if this much comes within a deadline. Without a
+ * minimum, a server that drips would keep a call waiting for weeks. */
+#define MOVING_BYTES 1024
+
 /* Reads as many bytes as one read returns. */
 static int async_read_bytes(struct store_async *s)
 {
     struct reply_limit *limit = reply_arena_limit(s->arena);
+    size_t before = s->c->reader->len;
     int rc = net_read(s->c, s->tls) != REDIS_OK;
 
-    s->read_ms = clock_mono_ms();
+    s->n_read += rc ? 0 : s->c->reader->len - before;
+    if (s->n_read >= MOVING_BYTES) {
+        s->read_ms = clock_mono_ms();
+        s->n_read = 0;
+    }
     if (!rc && reply_limit_look(limit, s->c->reader) == 0)
         return 0;
     async_drop_text(
