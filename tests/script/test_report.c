@@ -341,9 +341,13 @@ TEST(test_onward_ends)
     assert_string_equal(rules_report("c", "FAILED"), "OK");
     assert_string_equal(rules_status("c"), "STOPPED");
     /* When it is lost too often: it may be what kills the workers. */
-    rules_queue("d", "repeats=0 onward=1 crashes=1");
-    rules_assign("w1", 1, 0, "f");
-    EXPECT("1 0", "recover", "9", "0", "w1", "");
+    rules_queue("d", "repeats=0 onward=1 crashes=2");
+    for (int i = 0; i < 2; i++) {
+        assert_string_equal(rules_status("d"), "QUEUED");
+        ASK("heartbeat", "w1", "9000000", "0");
+        rules_assign("w1", 1, 0, "f");
+        EXPECT("1 0", "recover", "9", "0", "w1", "");
+    }
     assert_string_equal(rules_status("d"), "FAILED");
 }
 
