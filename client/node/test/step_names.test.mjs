@@ -6,37 +6,44 @@ import {setTimeout as sleep} from 'node:timers/promises';
 
 import {deploy, done, double, failureOf, note, outputOf, queue, runsOf, scenario, t} from './scenario.mjs';
 
-scenario('steps with one name at once are warned of, unless they begin together', async () => {
-    const job = await queue((run) => Promise.all([0, 5].map(async (ms) => {
-        await sleep(ms);
-        await run.step('get', () => sleep(100));
-    })));
-    await job.result();
-    assert.match(await outputOf(job), /share the step name get/);
+const RACE = /share the step name get, and await something that is no step/;
+/** Each branch bills a customer, after it has awaited `before`. */
+const bills = (before) => (run) => Promise.allSettled([0, 1].map(async (n) => {
+    await before(run, n);
+    const invoice = await run.step('get', () => note(n));
+    await run.sleep(`nap ${n}`, 1);
+    return invoice;
+})).then((all) => all.map(({value}) => value));
+
+scenario('branches that share a name and await something else fail before the second step', async () => {
+    for (const before of [() => sleep(1), (run, n) => sleep(n * 50),
+                          (run, n) => run.step(`load ${n}`, () => n).then(() => sleep(1))]) {
+        done.length = 0;
+        assert.match((await failureOf(await queue(bills(before)))).message, RACE);
+        assert.ok(done.length <= 1, String(done));
+    }
+});
+
+scenario('branches that await only steps may share a name', async () => {
+    for (const before of [() => null, (run, n) => run.step('load', () => sleep(50 - n * 50)),
+                          (run, n) => run.sleep('rest', 2 - n), (run, n) => run.save(n).then(() => n)]) {
+        const job = await queue(async (run) => {
+            await bills(() => null)(run);
+            await sleep(1);
+            return bills(before)(run);
+        });
+        assert.deepEqual(await job.result(), [0, 1]);
+    }
     const together = await queue((run) => Promise.all([1, 2].map((n) => run.step('get', () => n))));
     await together.result();
     assert.equal(await outputOf(together), '');
 });
 
-scenario('so are branches that await something else before steps with one name', async () => {
-    for (const looksUp of [true, false]) {
-        const job = await queue((run) => Promise.all([1, 300].map(async (ms) => {
-            await run.step(`load ${ms}`, () => sleep(ms));
-            await (looksUp && sleep(5));
-            await run.step('get', () => 1);
-            await run.sleep(`nap ${ms}`, 1);
-        })));
-        await job.result();
-        assert.equal(/share the step name get/.test(await outputOf(job)), looksUp);
-    }
-});
-
-scenario('also if one branch has ended before the next comes to its step', async () => {
-    const job = await queue((run) => Promise.all([1, 300].map(async (ms) => {
-        await sleep(ms);
-        return run.step('get', () => ms);
-    })));
-    await job.result();
+scenario('a workflow that has stored such steps goes on, with a warning', async () => {
+    const job = await queue(bills(() => null));
+    await t.run();
+    deploy(bills((run, n) => sleep(1 + n * 50)));
+    assert.deepEqual([await job.result(), done], [[0, 1], [0, 1]]);
     assert.match(await outputOf(job), /share the step name get/);
 });
 

@@ -4,15 +4,30 @@ client/node/test/step_names.test.mjs has the same cases."""
 import asyncio
 import unittest
 from dataclasses import dataclass
-from functools import partial
 
 from stint import Again, task
-from workflow_case import Case, body, double
+from workflow_case import Case, body, done, double, note
 
 
 def steps(*names):
     return lambda run: [*(run.step(name, int) for name in names),
                         run.wait_for("go"), run.sleep("nap", 1)]
+
+
+def bills(before):
+    """Each branch bills a customer, after it has awaited `before`."""
+    async def both(run):
+        lock = asyncio.Lock()
+
+        async def one(n):
+            await before(run, n, lock)
+            invoice = await run.step("get", note, n)
+            await run.sleep("nap %d" % n, 1)
+            return invoice
+
+        return await asyncio.gather(one(0), one(1), return_exceptions=True)
+
+    return both
 
 
 @dataclass(frozen=True)
@@ -46,25 +61,57 @@ class Names(Case):
         job.get()
         self.assertIn("share the step name get", self.runs(job)[0]["output"])
 
-    def test_so_are_branches_whose_steps_with_one_name_do_not_overlap(self):
-        async def both(is_parallel, run):
+    def test_branches_with_one_name_and_a_detour_fail_before_the_second(self):
+        async def loaded(run, n, lock):
+            await run.step("load %d" % n, int)
+            await asyncio.to_thread(int)
+
+        async def locked(run, n, lock):
+            async with lock:
+                await asyncio.sleep(0.001 * n)
+
+        for before in loaded, locked, lambda *_: asyncio.sleep(0.001):
+            done.clear()
+            self.assertIn("share the step name get, and await something",
+                          self.failure(self.queue(bills(before))).error)
+            self.assertLessEqual(len(done), 1)
+
+    def test_branches_that_await_only_steps_may_share_a_name(self):
+        async def locked(run, n, lock):
+            async with lock:
+                await run.step("load", asyncio.sleep, 0.001)
+
+        for before in (
+                locked, lambda *_: asyncio.sleep(0),
+                lambda run, n, _: run.sleep("rest", 2 - n),
+                lambda run, n, _: run.step("load", asyncio.sleep, .02 - n / 50),
+                lambda run, *_: asyncio.shield(run.step("load", int)),
+                lambda run, *_: asyncio.wait_for(run.step("load", int), 99),
+                lambda run, *_: asyncio.gather(run.step("load", int))):
+            self.assertEqual(self.queue(bills(before)).get(), [0, 1])
+
+    def test_a_workflow_that_has_stored_such_steps_goes_on(self):
+        job = self.queue(bills(lambda *_: asyncio.sleep(0)))
+        self.t.run()
+        body.side_effect = bills(lambda _, n, __: asyncio.sleep(n / 20))
+        self.assertEqual((job.get(), done), ([0, 1], [0, 1]))
+        self.assertIn("share the step name get", self.output(job))
+
+    def test_tasks_that_follow_each_other_may_share_a_name(self):
+        async def both(run):
             async def one(seconds):
                 await asyncio.sleep(seconds)
                 await run.step("get", int)
                 await run.sleep("nap %s" % seconds, 1)
 
-            if is_parallel:
-                await asyncio.gather(one(0), one(0.05))
-            for seconds in () if is_parallel else (0, 0.05):
+            for seconds in 0, 0.05:
                 await asyncio.ensure_future(one(seconds))
 
-        for is_parallel in True, False:
-            job = self.queue(partial(both, is_parallel))
-            job.get()
-            self.assertEqual("share the step name get" in self.output(job),
-                             is_parallel)
+        job = self.queue(both)
+        job.get()
+        self.assertEqual(self.output(job), "")
 
-    def test_also_if_one_has_ended_before_the_next_comes_to_its_step(self):
+    def test_it_warns_if_one_has_ended_before_the_next_has_its_step(self):
         async def both(run):
             async def after(other):
                 await other

@@ -380,7 +380,8 @@ class Workflow {
      * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers
      * @param {() => Promise<string>} [rename] for a wait that a replay does not find */
     #do(kind, name, work, timers, rename) {
-        return this.replay === undefined && kind === 'step' && this.defaults?.isReady(kind) !== false
+        return this.replay === undefined && kind === 'step' && this.defaults?.isReady(kind) !== false &&
+            this.names.racing.size === 0
             ? work(name, timers) : this.#doChecked(kind, name, work, timers, rename);
     }
 
@@ -396,6 +397,7 @@ class Workflow {
         if (this.replay !== undefined && rename !== undefined && !this.journal.steps.has(name))
             name = await rename();
         const stored = this.journal.steps.get(name), hasWork = !['COMPLETED', 'FAILED'].includes(stored?.status);
+        this.names.raceCheck(name, stored !== undefined);
         if (hasWork && this.#waits?.stored?.isUnproven)
             await this.#waits.prove();
         if (hasWork && this.defaults?.isReady(kind) === false)

@@ -32,6 +32,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from .._base.errors import StepFailed
+from . import detours
 from . import run as _run
 from .run import Run
 
@@ -236,6 +237,7 @@ def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
         if run is not None:
             _note(run, task)
             _tasks.add(task)
+            detours.follow(task)
             if run._flow is not None:
                 run._flow.note_task(task)
         return task

@@ -213,6 +213,8 @@ class Workflow:
                     self._rounds.check(kind, name)
                     if self._stored_waits and self._stored_waits.is_unproven():
                         work = partial(self._proven, self._stored_waits, work)
+                if self.names.racing:
+                    self.names.check_race(key, name in journal.steps)
                 if self._generated is not None and journal.steps.get(
                         name, {}).get("status") not in ("COMPLETED", "FAILED"):
                     await self._generated.store(manner)
@@ -275,6 +277,8 @@ class Workflow:
                     journal.note_replayed(name)
                 del journal.seen[name]
                 self._working.discard(name)
+                if manner.is_async and self.run._started:
+                    self.names.follow_branch()
                 if self._held or self._watchers and self.is_idle():
                     self._tell()
         try:

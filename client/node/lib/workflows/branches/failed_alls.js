@@ -3,7 +3,7 @@
 // on after it has failed. Only Promise.all itself tells which promises belong together, so this also
 // counts them for open_branches.js and steps/names.js.
 'use strict';
-const {clearTimeout, setTimeout} = require('../../base/real_timers.js');
+const {clearTimeout, nextTick, setTimeout} = require('../../base/real_timers.js');
 const {currentRun} = require('../../runs/current.js');
 const {inside} = require('../steps/current.js');
 const {warn} = require('../warn.js');
@@ -13,8 +13,23 @@ const {OVERLAPS} = require('./racing_waits.js');
 /** For each run, how many members of its Promise.all and allSettled have not ended.
  * @type {WeakMap<object, number>} */
 const nMembers = new WeakMap();
+/** The runs whose branches act in the order of a replay just now.
+ * @type {WeakMap<object, object>} */
+const inOrder = new WeakMap();
 const REST_MS = 5000;
 let isWrapped = false;
+
+/** Notes that the branches of a run act in the order of a replay until no microtask is left.
+ * @param {object} run */
+function orderNote(run) {
+    const generation = {};
+    inOrder.set(run, generation);
+    Promise.resolve().then(() => nextTick(() => inOrder.get(run) === generation && inOrder.delete(run)));
+}
+
+/** Returns true if the caller is a branch that something other than a step has woken.
+ * @param {object} run */
+const isLateBranch = (run) => nMembers.get(run) > 0 && !inOrder.has(run);
 
 /** @param {any} run @param {any[]} given @param {boolean} canFail */
 function branchesCount(run, given, canFail) {
@@ -24,6 +39,8 @@ function branchesCount(run, given, canFail) {
     let hasFailed = false;
     /** @param {number} n */
     const count = (n) => members.length > 1 && nMembers.set(run, (nMembers.get(run) ?? 0) + n);
+    if (members.length > 1 && !nMembers.get(run))
+        orderNote(run);
     count(members.length);
     const ended = () => {
         count(-1);
@@ -72,4 +89,4 @@ function allsWatch() {
         }});
 }
 
-module.exports = {allsWatch, nMembers, restEnd};
+module.exports = {allsWatch, isLateBranch, nMembers, orderNote, restEnd};

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Counts the names of a run's steps, and warns where a count may give a step the value of another.
-// None of this is refused, because a deployment may move a step, and a replay cannot tell that from
-// a step that has taken another's name.
+// Counts the names of a run's steps, and refuses a count that depends on which branch is faster.
+// Where a count only may give a step the value of another, it warns: a deployment may move a step,
+// and a replay cannot tell that from a step that has taken another's name.
 'use strict';
 const {executionAsyncId} = require('node:async_hooks');
 
+const {StintError} = require('../../base/errors.js');
 const {nextTick} = require('../../base/real_timers.js');
-const {nMembers} = require('../branches/failed_alls.js');
+const {markFinal} = require('../../runs/outcome.js');
+const {isLateBranch, nMembers, orderNote} = require('../branches/failed_alls.js');
+const {Trouble} = require('../journal/journal.js');
 const {warn} = require('../warn.js');
 
 /** @typedef {import('../journal/journal.js').Step} Step */
@@ -28,6 +31,9 @@ class StepNames {
     #asyncIds = new Map();
     /** @type {object | undefined} It is set while the handler acts in the order of a replay. */
     #ordered = {};
+    /** @type {Set<string>} the steps whose counts depend on which branch is faster */
+    racing = new Set();
+    #hasStoredRace = false;
     #hasWarnedOfTwins = false;
     #hasWarnedOfOrder = false;
     /** @type {{wait: Step} | undefined} the last stored wait that the branch has passed whose turn
@@ -45,7 +51,10 @@ class StepNames {
     count(given, working, isBeside) {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);
-        if (count > 1 && !this.#hasWarnedOfTwins && this.#asyncIds.get(given) !== executionAsyncId() &&
+        const isRepeated = count > 1 && this.#asyncIds.get(given) !== executionAsyncId();
+        if (isRepeated && isLateBranch(this.#run))
+            this.racing.add(counted(given, count));
+        if (isRepeated && !this.#hasWarnedOfTwins &&
             (working.has(counted(given, count - 1)) || (!this.#ordered && (isBeside || nMembers.get(this.#run))))) {
             this.#hasWarnedOfTwins = true;
             warn(this.#run, `branches that run at the same time share the step name ${given}. If ` +
@@ -56,10 +65,25 @@ class StepNames {
         return counted(given, count);
     }
 
+    /** Refuses a new step that is `racing`. A workflow that has stored such a step goes on, because
+     * new names would repeat its work.
+     * @param {string} name @param {boolean} isStored */
+    raceCheck(name, isStored) {
+        if (!this.racing.has(name))
+            return;
+        this.#hasStoredRace ||= isStored;
+        if (!this.#hasStoredRace)
+            throw new Trouble(markFinal(new StintError('INVALID', `branches share the step name ${
+                name.split('#')[0]}, and await something that is no step, so a replay could swap ` +
+                "their values. Put the item's id into the name, or await only steps")));
+    }
+
     /** Is told that a branch gets an outcome. A lone one may take its time.
      * @param {boolean} isBeside see `count` */
     turnNote(isBeside) {
         const turn = this.#ordered = {};
+        if (nMembers.get(this.#run))
+            orderNote(this.#run);
         if (isBeside || nMembers.get(this.#run))
             RESOLVED.then(() => nextTick(() => {
                 if (this.#ordered === turn)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""Counts the names of a run's steps, and warns where a count may give a step
-the value of another. None of this is refused, because a deployment may move a
-step, and a replay cannot tell that from a step that has taken another's name.
+"""Counts the names of a run's steps, and refuses a count that depends on which
+branch is faster. Where a count only may give a step the value of another, it
+warns: a deployment may move a step, and a replay cannot tell that from a step
+that has taken another's name.
 """
 from __future__ import annotations
 
@@ -12,8 +13,10 @@ from collections.abc import Container, Mapping
 from contextvars import ContextVar
 from typing import Any
 
+from ..._base.errors import Error
+from ..._runs import detours
 from ..._runs.run import Run
-from ..journal.journal import Step
+from ..journal.journal import Step, Trouble
 from ..journal.replay import Replay
 from ..warn import warn
 
@@ -45,8 +48,12 @@ class StepNames:
         #: How many steps have begun with each name.
         self.counts: dict[str, int] = {}
         self.n_begun = 0
-        # The last asyncio task with each name, and n_begun at that step.
-        self._branches: dict[str, tuple[Any, int]] = {}
+        # The last asyncio task with each name, n_begun at that step, and
+        # whether the task had made a detour.
+        self._branches: dict[str, tuple[Any, int, bool]] = {}
+        #: The steps whose counts depend on which branch is faster.
+        self.racing: set[str] = set()
+        self._has_stored_race = False
         self._warnings: set[str] = set()
         self._has_noted_order = False
 
@@ -62,19 +69,43 @@ class StepNames:
         steps that are under way."""
         self.n_begun += 1
         count = self.counts[given] = self.counts.get(given, 0) + 1
-        other, at = self._branches.get(given, (None, 0))
-        self._branches[given] = branch, self.n_begun
+        other, at, was_late = self._branches.get(given, (None, 0, False))
+        is_late = branch is not None and branch in detours.made
+        self._branches[given] = branch, self.n_begun, is_late
         if count == 1:
             return given
-        if working and _counted(given, count - 1) in working or (
-                other and other is not branch and (
-                    not other.done() or branch and self._run._started.get(
-                        weakref.ref(branch), at) < at)):
+        is_other = other is not None and other is not branch
+        was_there = branch is not None and is_other and self._run._started.get(
+            weakref.ref(branch), at) < at
+        if was_there and (is_late or was_late):
+            self.racing.add(_counted(given, count))
+        if (was_there or is_other and not other.done()
+                or working and _counted(given, count - 1) in working):
             self.warn_once(
                 "branches that run at the same time share the step name %s. If "
                 "they are threads or await anything but steps, a replay can "
                 "swap their values. Give each step a name of its own." % given)
         return _counted(given, count)
+
+    def follow_branch(self) -> None:
+        """Is told that the current asyncio task gets the outcome of a step."""
+        loop = asyncio._get_running_loop()
+        task = asyncio.current_task(loop) if loop else None
+        if task is not None and weakref.ref(task) in self._run._started:
+            detours.follow(task)
+
+    def check_race(self, name: str, is_stored: bool) -> None:
+        """Refuses a new step that is `racing`. A workflow that has stored such
+        a step goes on, because new names would repeat its work."""
+        if name not in self.racing:
+            return
+        self._has_stored_race |= is_stored
+        if not self._has_stored_race:
+            raise Trouble(Error(
+                "branches share the step name %s, and await something that is "
+                "no step, so a replay could swap their values. Put the item's "
+                "id into the name, or await only steps"
+                % name.partition("#")[0], "INVALID"))
 
     def next_of(self, given: str) -> str:
         return _counted(given, self.counts.get(given, 0) + 1)
