@@ -3,7 +3,7 @@
  * at the top of lua/base/bounds.lua. This file is not named limits.h, because
  * other headers include the system's file of that name.
  *
- * docs/limits.md is made of what stands below "Manual" here and in
+ * docs/reference/maximums.md is made of what stands below "Manual" here and in
  * broker/http/http_limits.h: tests/lint/limits.py --write. A comment there is
  * for users; the reason stands behind its colon, and is left out. */
 #ifndef STINT_CORE_BOUNDS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Every limit of the HTTP face, with its reason. What stands below "Manual" goes
- * into docs/limits.md, see core/bounds.h. */
+ * into docs/reference/maximums.md, see core/bounds.h. */
 #ifndef STINT_BROKER_HTTP_LIMITS_H
 #define STINT_BROKER_HTTP_LIMITS_H
 

@@ -34,8 +34,7 @@ func WithTaskName(value string) Option {
 	return Option{"task_name", value}
 }
 
-// WithGroup sets the option group_name. The group (queue) whose workers run the task. Default:
-// main.
+// WithGroup sets the option group_name. The group whose workers run the task. Default: main.
 func WithGroup(value string) Option {
 	return Option{"group_name", value}
 }

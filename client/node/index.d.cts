@@ -23,7 +23,7 @@ export interface Run {
     readonly scheduledTime: Date | null;
     /** The name of the task's function. */
     readonly function: string;
-    /** The task's group, which is a queue. */
+    /** The task's group. */
     readonly groupName: string;
     /** The positional arguments. Within the handler, they are what its schema has
      * returned. */
@@ -733,7 +733,7 @@ export interface TaskStatus {
     function: string;
     /** The label of the task, or else the name of its function. */
     task_name: string;
-    /** The group (queue) of the task. */
+    /** The group of the task. */
     group_name: string;
     /** The state of the task: QUEUED, ASSIGNED or RUNNING, or one of the end states
      * COMPLETED, FAILED, TIMEOUT, STOPPED and EXPIRED. */

@@ -1,18 +1,18 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""docs/limits.md is made of the files that define the limits.
+"""docs/reference/maximums.md is made of the files that define the limits.
 Run: limits.py SOURCE [--write]."""
 import pathlib
 import re
 import sys
 
 FILES = ("core/bounds.h", "broker/http/http_limits.h")
-PAGE = "docs/limits.md"
+PAGE = "docs/reference/maximums.md"
 HEAD = """\
 # Maximum sizes and counts
 
 Stint refuses input that exceeds one of these numbers, and its error names the number. For the rules with which you restrict your own tasks, see
-[limits for customers](guides/limits.md). `tests/lint/limits.py` makes this page from the source.
+[limits for customers](../guides/limits.md). `tests/lint/limits.py` makes this page from the source.
 """  # noqa: E501
 DEFINE = re.compile(r"#define ([A-Z_]+) +((?:[^/\n]|/(?!\*))+?) *"
                     r"(?:/\*(.*?)\*/)?\n", re.S)

@@ -157,7 +157,7 @@ exits "an unknown key" 2 "$STINT" queue-task --file "$tmp/unknown"
 contains "it is named" colour "$errout"
 exits "a file that is not there" 2 "$STINT" queue-task --file "$tmp/none"
 
-# What is beyond a limit is told the limit: docs/limits.md.
+# What is beyond a limit is told the limit: docs/reference/maximums.md.
 letters=$(printf 'x%.0s' $(seq 300))
 nested=$(printf '[%.0s' $(seq 65))$(printf ']%.0s' $(seq 65))
 while IFS='|' read -r limit words; do

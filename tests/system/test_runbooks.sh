@@ -15,7 +15,7 @@ trap '' XFSZ # a limit on the size of files stands for a full disk
 # test_idle_calls.sh follows "Fewer calls to Redis", test_cluster.sh "Clusters",
 # and test_operations_doc.sh "Backing up".
 equal "each section has a test" \
-    "Deploying,Upgrading,Sizing,Fewer calls to Redis,Clusters,Backing up,When something is wrong" \
+    "Deploying,Upgrading,Sizing,Fewer calls to Redis,Clusters,Backing up,Logs" \
     "$(sed -n 's/^## //p' "$manual" | paste -sd,)"
 page operations.md Upgrading
 
@@ -132,7 +132,7 @@ ended "$broker_pid" 20
 contains "the old log" '"event":"listen"' "$(cat hiding.log.1)"
 equal "the new one begins with a line of JSON" '{' "$(head -c 1 hiding.log)"
 
-# ---- When something is wrong --------------------------------------------------
+# ---- The table of symptoms in docs/guides/on-call.md ----------------------------
 
 row_a_task_does_not_run() {
     queue echo --group-name unserved
@@ -286,7 +286,8 @@ row_too_much_was_queued() {
     exits "the pause ends" 0 stint group main --resume
 }
 
-mapfile -t rows < <(sed '1,/^| you see |/d; /^$/,$d' "$manual" | grep '^| ')
+mapfile -t rows < <(sed '1,/^| you see |/d; /^$/,$d' "$root/docs/guides/on-call.md" |
+    grep '^| ')
 equal "a function for each row" "${#rows[@]}" "$(declare -F | grep -c ' row_')"
 for passage in "${rows[@]}"; do
     symptom=${passage#| } symptom=${symptom%% |*}

@@ -32,7 +32,7 @@ stored data, and what to do when a call fails.
 
     FCALL stint_VERB 1 KEY 1 0 ARGUMENTS...
 
-- KEY is `{stint:GROUP}` for a group, which is a queue, or `{stint}` for the
+- KEY is `{stint:GROUP}` for a group, or `{stint}` for the
   fleet.
 - `1` is the version of the protocol, and `0` tells the verb to use Redis's
   clock.

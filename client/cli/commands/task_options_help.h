@@ -8,8 +8,7 @@
     "  --args JSON           The positional arguments of the function, as a JSON\n" \
     "                        array.\n" \
     "  --vars JSON           The named arguments of the function, as a JSON object.\n" \
-    "  --group-name G        The group (queue) whose workers run the task. Default:\n" \
-    "                        main.\n" \
+    "  --group-name G        The group whose workers run the task. Default: main.\n" \
     "  --broadcast           The task runs once on every live worker of its group.\n" \
     "  --context JSON        Values that travel with the task, such as a tenant, as\n" \
     "                        a JSON object of up to 8 KiB. The run gets them beside\n" \

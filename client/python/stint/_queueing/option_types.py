@@ -23,7 +23,7 @@ class Options(TypedDict, total=False):
     """A label for the task, which lists show and searches find. Default: the
     name of the function."""
     group_name: str | None
-    """The group (queue) whose workers run the task. Default: `main`."""
+    """The group whose workers run the task. Default: `main`."""
     start_time: datetime | timedelta | float | str | None
     """The task does not start before this time. Write `now`, `+45s`, `-2h`, an
     RFC 3339 date with its zone, or seconds since the epoch. Default: now."""
