@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What stint/nestjs offers, for TypeScript.
-import type {Collect, FunctionOptions, Queueable, Received, Run, Schemas, Sent, Worker,
+import type {Collect, FunctionOptions, Queueable, Run, Schemas, Worker,
              WorkerOptions} from './index.cjs';
 
 /** What NestFactory.create() and createApplicationContext() return. */
@@ -19,11 +19,12 @@ export type MethodOptions = FunctionOptions & Partial<Schemas> & {collect?: Coll
 export function Task(options?: MethodOptions): MethodDecorator;
 export function Task(name: string, options?: MethodOptions): MethodDecorator;
 
-/** What tasksOf() returns. */
+/** What tasksOf() returns. The types are those of the method, because TypeScript cannot see
+ * whether its decorator has a schema. */
 export type TasksOf<Provider> = {
     [Method in keyof Provider]:
         Provider[Method] extends (run: Run, ...args: infer Args) => infer Returned
-            ? Queueable<Sent<Args>, Received<Returned>>
+            ? Queueable<Args, Awaited<Returned>>
             : Provider[Method] extends (runs: Run[]) => unknown ? Queueable<any[], any> : never;
 };
 
