@@ -20,7 +20,7 @@ pip_install() {
 built_find 'stint_queue-*-manylinux*.whl'
 {
     /usr/bin/python3 -m venv --without-pip "$tmp/venv" &&
-        pip_install "${built}[types]" psycopg-pool numpy sqlmodel httpx requests \
+        pip_install "${built}[types]" psycopg-pool numpy sqlmodel httpx requests cryptography \
             -r "$examples/django/requirements.txt"
 } >"$tmp/install.log" 2>&1 || fail "installing the wheel"
 rm "$tmp/install.log"
