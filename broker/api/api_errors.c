@@ -3,6 +3,7 @@
 #include "api.h"
 #include "api_filter.h"
 #include "api_json.h"
+#include "look/failures.h"
 #include "task/public_json.h"
 
 static int row_add(const struct stint_failure *f, void *rows)
@@ -31,13 +32,15 @@ static int64_t errors_cost(stint *s, const char *group)
 int api_errors(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
-    if (!api_filter_query(c, &o))
+    int by_group = 0;
+    if (!api_filter_query(c, &o) || !query_flag(c, "by_group", &by_group))
         return 0;
     json_t *rows = json_new_array();
     json_t *missing = NULL;
     int complete = 0;
     o.scan = SCAN_MAX;
-    if (stint_failures(s, &o, row_add, rows, &complete, err) &&
+    if ((by_group ? stint_private_failures_by_group
+                  : stint_failures)(s, &o, row_add, rows, &complete, err) &&
         api_spare(&missing, !o.group && json_array_size(rows) > 0, err)) {
         json_decref(rows);
         return -1;

@@ -38,6 +38,18 @@ static void text_set(struct stint_search_options *o, size_t i, const char *text)
     *(const char **)(void *)((char *)o + texts[i].at) = text;
 }
 
+json_t *api_filter_json(const struct stint_search_options *o)
+{
+    json_t *filter = json_new_object();
+    for (size_t i = 0; i < TEXTS; i++) {
+        const char *text =
+            *(const char *const *)(const void *)((const char *)o + texts[i].at);
+        if (text)
+            json_put(filter, texts[i].name, json_of_text(text));
+    }
+    return filter;
+}
+
 static bool empty_refuse(struct http_call *c, const char *name)
 {
     return input_refuse(c, name, "has no value, and would match every task");

@@ -19,4 +19,7 @@ bool api_filter_query(struct http_call *c, struct stint_search_options *o);
 bool api_filter_body(struct http_call *c, const json_t *filter,
                      struct stint_search_options *o);
 
+/* Returns the text fields of a filter as a new object, as a body has them. */
+json_t *api_filter_json(const struct stint_search_options *o);
+
 #endif

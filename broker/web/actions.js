@@ -4,10 +4,18 @@
 import {h, say, toast} from './dom.js';
 import {post, remove, seg} from './api.js';
 import {confirm, number, progress} from './dialog.js';
-import {count, tasks, time} from './format.js';
+import {count, short, tasks, time} from './format.js';
+import {zone} from './zone.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
 const DEPENDENTS = 'the tasks that failed because of them';
+
+const moment = (text) => (/^\d{4}-/.test(text) ? `${time(text)} ${zone()}` : text);
+/* How a dialog names each part of a filter. */
+const FILTER_WORDS = {group_name: 'Group', function: 'Function', limit_key: 'Limit', status: 'State',
+    kind: 'Kind', waits_for: 'Waiting for', error_digest: 'Error', error: 'Error contains',
+    text: 'Contains', id: 'Id', id_prefix: 'Id begins with', task_name: 'Label', tag: 'Tag',
+    batch: 'Batch', scheduled: 'Schedules', from: 'From', until: 'Until'};
 
 /* The actions by name, in the order of their buttons. */
 export const ACTIONS = {
@@ -93,9 +101,20 @@ export function act(action, task, {dependents, dry_run, ...extra} = {}) {
     return post(`${path}/${action}`, extra, fields);
 }
 
+/* Returns the filter in words. `error` is the line that its error_digest stands for. */
+function filterList(filter, error) {
+    const words = {...filter, group_name: filter.group_name ?? 'all groups',
+        status: filter.status?.replaceAll(',', ', '), scheduled: filter.scheduled && 'only',
+        error_digest: filter.error_digest && (error || `the one with the digest ${filter.error_digest}`),
+        from: filter.from && moment(filter.from), until: filter.until && moment(filter.until)};
+    return h('ul', {'aria-label': 'Filter'}, Object.entries(FILTER_WORDS).filter(([name]) => words[name])
+        .map(([name, label]) => h('li', null, `${label}: `, h('b', null, short(words[name], 200)))));
+}
+
 /* What the action needs to know: null if the reader left. `offer`: the words for
- * the dependents that a requeue can include. `note` says what else a count has found. */
-async function ask(action, what, sure, many = 1, offer = null, note = '') {
+ * the dependents that a requeue can include. `note` says what else a count has found, and
+ * `scope` is the filter in words. */
+async function ask(action, what, sure, many = 1, {offer, note = '', scope} = {}) {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -106,7 +125,7 @@ async function ask(action, what, sure, many = 1, offer = null, note = '') {
     if (action === 'requeue') {
         const reset = h('input', {type: 'checkbox', name: 'reset'});
         const also = h('input', {type: 'checkbox', name: 'dependents'});
-        const more = [offer && h('p', null, h('label', {class: 'check'}, also,
+        const more = [scope, offer && h('p', null, h('label', {class: 'check'}, also,
             `Also requeue ${offer}`)),
         h('label', {class: 'check'}, reset,
             'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
@@ -119,7 +138,7 @@ async function ask(action, what, sure, many = 1, offer = null, note = '') {
     const danger = Boolean(warning);
     const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
     const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}${note}`, verb,
-        {danger, typed: danger && many >= TYPED_FROM ? String(many) : null});
+        {danger, more: scope, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }
 
@@ -146,7 +165,7 @@ export async function actOnOne(action, task) {
             return {};
         }) : {};
     const extra = await ask(action, 'this task', false, 1,
-        dependents > 0 && `the ${tasks(dependents)} that failed because of it`);
+        {offer: dependents > 0 && `the ${tasks(dependents)} that failed because of it`});
     if (!extra) return false;
     const told = await act(action, task, extra);
     const {past} = ACTIONS[action];
@@ -164,12 +183,12 @@ export async function actOnOne(action, task) {
 /* Those that were chosen in a list. One call changes them all, so that none runs or
  * fails because another one was changed first. */
 export async function actOnSome(action, chosen) {
-    const extra = await ask(action, tasks(chosen.length), true, chosen.length, DEPENDENTS);
+    const extra = await ask(action, tasks(chosen.length), true, chosen.length, {offer: DEPENDENTS});
     if (!extra) return false;
     const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
     const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: ${tasks(ids.length)}`,
         '/tasks/actions', {action, ids, ...extra}, ids.length);
-    tell(action, sum);
+    tell(action, sum, ids.length);
     return true;
 }
 
@@ -181,10 +200,20 @@ export function othersText({lone_children: lone, skipped, others_ended: others},
         + (others ? ` This also ends or deletes ${tasks(others)} that depend on them or were called by them.` : '');
 }
 
-function tell(action, sum) {
+/* Says why an action has reached fewer or more tasks than were counted for it. */
+function differenceText({done, failed, isStopped}, counted) {
+    const missed = counted - done - failed;
+    if (isStopped) return ` You stopped it before it had gone through all ${count(counted)}.`;
+    if (missed < 0) return ` That is ${count(-missed)} more than the ${count(counted)} that were counted.`;
+    return missed > 0 ? ` Of the ${count(counted)} that were counted, ${count(missed)} had `
+        + 'started, ended or changed meanwhile.' : '';
+}
+
+function tell(action, sum, counted) {
     const {done, failed, why, needed, kept_failures: kept} = sum;
     const text = `${tasks(done)} ${ACTIONS[action].past}`
         + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
+        + differenceText(sum, counted)
         + neededText(needed)
         + othersText(sum)
         + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
@@ -228,7 +257,7 @@ export async function countFirst(path, body, kinds = {}) {
 /* The work itself, with a bar against what was counted. */
 export async function carryOut(title, path, body, counted) {
     const sum = none();
-    await steps(title, path, body, sum, (n) => ({
+    sum.isStopped = !await steps(title, path, body, sum, (n) => ({
         text: `${count(n.done)} of about ${count(counted)} done`
             + (n.failed ? `, ${count(n.failed)} could not be` : ''),
         share: Math.min(1, (n.done + n.failed) / Math.max(1, counted)),
@@ -237,7 +266,7 @@ export async function carryOut(title, path, body, counted) {
 }
 
 /* All that the filter matches. True if something may have changed. */
-export async function actOnAll(action, filter) {
+export async function actOnAll(action, filter, error = null) {
     const body = {action, filter: {...filter}};
     if (Object.keys(filter).length === 0) body.filter.from = '0'; /* every task */
     if (filter.scheduled) body.filter.scheduled = true;
@@ -250,19 +279,21 @@ export async function actOnAll(action, filter) {
     const found = await countFirst('/tasks/actions', body);
     if (found === null) return false;
     const counted = found.matched;
-    const note = (action === 'requeue' && !filter.status
-        ? ' A filter without a state requeues only failed tasks.' : '') + othersText(found);
+    const note = (action === 'requeue' && !filter.status && !filter.id
+        ? ' A filter without a state requeues only failed tasks.' : '')
+        + neededText(found.needed) + othersText(found);
     if (counted === 0) {
         toast(`No task matches that this could be done with.${note}`);
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS, note);
+    const scope = filterList(filter, error);
+    if (!extra) extra = await ask(action, what, true, counted, {offer: DEPENDENTS, note, scope});
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
-        extra.priority}.`, 'Change')) return false;
+        extra.priority}.`, 'Change', {more: scope})) return false;
     if (!extra) return false;
     const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: all that match`,
         '/tasks/actions', {...body, ...extra}, counted);
-    tell(action, sum);
+    tell(action, sum, counted);
     return true;
 }

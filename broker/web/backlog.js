@@ -20,13 +20,17 @@ const WAITS_FOR = {
 const keyOf = (l) => `${l.group_name} ${l.reason} ${l.name ?? ''}`;
 export const isKey = (l) => l.reason === 'limit' && Boolean(l.name?.includes('/'));
 
-/* The address of the list of a row's tasks. */
-const listOf = (l) => address({
-    group_name: l.group_name,
-    waits_for: l.reason === 'paused' ? 'worker' : l.reason,
-    [l.reason === 'limit' ? 'limit_key' : 'function']: l.name,
-    until: l.reason === 'parent' ? 'now' : null,
-});
+/* The address of the list of a row's tasks. Tasks with limits may lack only a worker, but the
+ * filter waits_for says that they wait for a limit. So beside limits, the list has all due tasks. */
+function listOf({group_name, reason, name, hasLimits}) {
+    const waitsFor = reason === 'paused' ? 'worker' : reason;
+    return address({
+        group_name,
+        ...waitsFor === 'worker' && hasLimits ? {kind: 'due'} : {waits_for: waitsFor},
+        [reason === 'limit' ? 'limit_key' : 'function']: name,
+        until: reason === 'parent' ? 'now' : null,
+    });
+}
 
 export const lateLink = (l) =>
     h('a', {href: listOf(l)}, `${count(l.tasks)}${l.complete ? '' : '+'}`);
@@ -67,7 +71,9 @@ export function page(ctx) {
     async function look() {
         const told = await get('/backlog', null, ctx.signal);
         const isPaused = await pausesOf(told.backlog.filter(isKey).map((l) => l.group_name), ctx.signal);
-        rows = told.backlog.map((l) => ({...l, isPaused: isKey(l) && isPaused(l.group_name, l.name)}));
+        const limited = new Set(told.backlog.filter((l) => l.reason === 'limit').map((l) => l.group_name));
+        rows = told.backlog.map((l) => ({...l, hasLimits: limited.has(l.group_name),
+            isPaused: isKey(l) && isPaused(l.group_name, l.name)}));
         table.show(rows);
         note.textContent = told.missing ?? (rows.length ? countNote(rows) : 'No task is late.');
         note.hidden = !note.textContent;

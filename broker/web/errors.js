@@ -1,31 +1,32 @@
 /* SPDX-License-Identifier: MIT */
-/* Failed and retried tasks, a row for each function and error. */
+/* Failed and retried tasks, a row for each group, function and error. */
 import {h} from './dom.js';
 import {ageNote, get, madeAt} from './api.js';
 import {address} from './filter.js';
 import {count} from './format.js';
 import {Table} from './table.js';
-import {select, spark, taskPath, text, when} from './parts.js';
+import {groupLink, select, spark, taskPath, text, when} from './parts.js';
 import {actionButton, limitButton, pausesOf} from './remedies.js';
 
 const SEVERAL = 3; /* Fewer failures are no reason to pause a customer. */
 const SPANS = {hours: '24 hours', days: '14 days'};
 
-const keyOf = (e) => `${e.function} ${e.error_digest}`;
-export const filterOf = (e) =>
-    ({status: 'FAILED,TIMEOUT,EXPIRED', function: e.function, error_digest: e.error_digest});
-export const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
-export const endedOf = (e) => e.count - e.runs - e.retrying;
+const keyOf = (e) => `${e.group_name} ${e.function} ${e.error_digest}`;
+const filterOf = ({group_name, function: name, error_digest}) =>
+    ({status: 'FAILED,TIMEOUT,EXPIRED', group_name, function: name, error_digest});
+const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
+const endedOf = (e) => e.count - e.runs - e.retrying;
 
 /* Does the error hit mainly one key of a limit, such as one customer? */
-export const isOneKey = (e) => e.limit_count >= SEVERAL && e.limit_count > e.count / 2;
+const isOneKey = (e) => e.limit_count >= SEVERAL && e.limit_count > e.count / 2;
 
-export const hitsText = (e) => [`${count(e.limit_count)} of ${count(e.count)} ${
+const hitsText = (e) => [`${count(e.limit_count)} of ${count(e.count)} ${
     e.limit_count === 1 ? 'has' : 'have'} the limit `,
-h('a', {href: address({function: e.function, limit_key: e.limit_key})}, text(e.limit_key, 80))];
+h('a', {href: address({...e.retrying > endedOf(e) ? retriesOf(e) : filterOf(e), limit_key: e.limit_key})},
+    text(e.limit_key, 80))];
 
 function buttons(e, done) {
-    const one = (label, action, filter) => actionButton(label, action, filter, keyOf(e), done);
+    const one = (label, action, filter) => actionButton(label, action, filter, keyOf(e), done, e.error);
     return h('div', {class: 'row'},
         e.retrying > 0 && one('Retry now', 'run-now', retriesOf(e)),
         endedOf(e) > 0 && [one('Requeue', 'requeue', filterOf(e)), one('Delete', 'delete', filterOf(e))],
@@ -46,13 +47,14 @@ function counts(e) {
 export function page(ctx) {
     const age = h('span', {class: 'muted'});
     let rows = [];
-    const release = ctx.query.get('release');
+    const [release, group_name, name] = ['release', 'group_name', 'function']
+        .map((word) => ctx.query.get(word) || undefined);
     const show = () => table.show(rows, {fresh: true});
     const span = select('span', Object.entries(SPANS), 'hours',
         {class: 'inline', on: {change: show}});
     const note = h('p', {class: 'empty'}, 'Counting…');
     const look = async () => {
-        const told = await get('/errors', null, ctx.signal);
+        const told = await get('/errors', {by_group: 1, group_name, function: name}, ctx.signal);
         const {errors, complete, missing} = told;
         const ago = ageNote(madeAt(told));
         age.textContent = ago && `Counted${ago}`;
@@ -61,7 +63,8 @@ export function page(ctx) {
             .map((e) => ({...e, isPaused: isPaused(e.group_name, e.limit_key)}));
         show();
         note.hidden = complete && rows.length > 0;
-        const none = release ? 'No error began in this release.' : 'No task has failed.';
+        const none = release ? 'No error began in this release.'
+            : `No task ${name ? 'has an error now. A task drops it when its retry succeeds' : 'has failed'}.`;
         note.textContent = complete ? none : missing
             ?? 'Only the latest tasks are counted. Links and buttons reach all of them.';
     };
@@ -70,7 +73,8 @@ export function page(ctx) {
             h('a', {href: taskPath(e), title: 'The latest task'},
                 text(e.locked ? '(encrypted)' : e.error || '(no message)', 300)),
             e.limit_key && h('span', {class: 'sub'}, hitsText(e))]},
-        {label: 'Function', class: 'half whole', cell: (e) => text(e.function, 40)},
+        {label: 'Function', class: 'half whole', cell: (e) => [text(e.function, 40),
+            h('span', {class: 'sub'}, 'in ', groupLink(e.group_name))]},
         {label: 'Tasks', class: 'num half', cell: counts},
         {label: 'First seen', class: 'num half', cell: (e) => [when(e.first_time),
             e.first_release && h('span', {class: 'sub'}, 'began in ', h('a',
@@ -82,9 +86,11 @@ export function page(ctx) {
         {say: 'Actions', class: 'error-actions', cell: (e) => buttons(e, look)},
     ], {key: keyOf, steady: true});
     ctx.head('Errors', age, h('label', {class: 'inline'}, 'Charts show', span));
-    if (release)
-        ctx.root.append(h('p', {class: 'muted'}, 'Only the errors that began in release ',
-            text(release), '. ', h('a', {href: '#/errors'}, 'Show all errors')));
+    if (release || group_name || name)
+        ctx.root.append(h('p', {class: 'muted'}, 'Only the errors', name && [' of ', text(name)],
+            group_name && [' in group ', text(group_name)],
+            release && [' that began in release ', text(release)], '. ',
+            h('a', {href: '#/errors'}, 'Show all errors')));
     ctx.root.append(h('div', {class: 'card flush'}, table.node, note));
     ctx.every(5000, look);
 }

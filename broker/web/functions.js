@@ -26,11 +26,12 @@ function chart(f, value, colour) {
         : [value(runs ?? {completed: 0, failed: 0}, f.covered[i])])), colour);
 }
 
+/* The link leads to Errors, which also has the tasks that are being retried. */
 function failures({runs, group_name, function: name}) {
     if (runs.failed === 0) return '0';
     const percent = (100 * runs.failed) / runsOf(runs);
-    return h('a', {class: 'bad-text', href: address({group_name, function: name,
-        status: 'FAILED,TIMEOUT'})}, `${count(runs.failed)} (${percent < 1 ? '<1' : count(percent)}%)`);
+    return h('a', {class: 'bad-text', href: address({group_name, function: name}, null, 'errors')},
+        `${count(runs.failed)} (${percent < 1 ? '<1' : count(percent)}%)`);
 }
 
 const measure = (label, cell, value, colour) => ({label, class: 'num measure',

@@ -2,9 +2,9 @@
 /* The buttons that fix a problem. Each takes done(), which brings its page up to date. */
 import {h, toast} from './dom.js';
 import {get, post, seg} from './api.js';
-import {act, actOnAll, carryOut, countFirst, neededText} from './actions.js';
+import {actOnAll} from './actions.js';
 import {confirm} from './dialog.js';
-import {short, tasks} from './format.js';
+import {short} from './format.js';
 import {button} from './parts.js';
 
 const GROUPS_MAX = 12; /* whose limits a page reads */
@@ -16,9 +16,9 @@ function remedy(label, about, change, done, danger = false) {
     }, {class: danger ? 'small danger' : 'small'});
 }
 
-/* Counts the tasks of a filter, asks, and acts on them. */
-export const actionButton = (label, action, filter, about, done) =>
-    remedy(label, about, () => actOnAll(action, filter), done, ['stop', 'delete'].includes(action));
+/* Counts the tasks of a filter, asks, and acts on them. `error` is the line of its error_digest. */
+export const actionButton = (label, action, filter, about, done, error = null) =>
+    remedy(label, about, () => actOnAll(action, filter, error), done, ['stop', 'delete'].includes(action));
 
 /* Returns isPaused(group, limit) for the limits of these groups. */
 export async function pausesOf(groups, signal) {
@@ -30,6 +30,18 @@ export async function pausesOf(groups, signal) {
     return (group, limit) => paused.has(`${group} ${limit}`);
 }
 
+/* Says that a limit is resumed, and which pause still holds its tasks. */
+async function resumedText(group, limit) {
+    const [{paused}, {limits}] = await Promise.all([get(`/groups/${seg(group)}`),
+        get(`/groups/${seg(group)}/limits`)]);
+    const holds = limits.filter((l) => l.paused
+        && (limit.startsWith(`${l.limit}/`) || l.limit.startsWith(`${limit}/`)))
+        .map((l) => `the limit ${short(l.limit, 40)}`);
+    if (paused) holds.unshift(`the group ${group}`);
+    const others = holds.length > 1 ? `and ${holds.length - 1} more are` : 'is';
+    return `${short(limit, 40)} is resumed${holds.length ? `, but ${holds[0]} ${others} still paused` : ''}.`;
+}
+
 /* Pauses a limit, such as one customer, or resumes it. `isNamed`: its row shows the limit already. */
 export function limitButton(group, limit, isPaused, done, isNamed = false) {
     const [verb, name] = [isPaused ? 'Resume' : 'Pause', short(limit, 40)];
@@ -38,41 +50,20 @@ export function limitButton(group, limit, isPaused, done, isNamed = false) {
             + 'limit starts until you resume it, whatever its function. Running tasks go on.',
         'Pause')) return false;
         await post(`/groups/${seg(group)}/limits/${verb.toLowerCase()}`, {limit});
-        toast(isPaused ? `The tasks of ${name} start again.` : `${name} is paused.`);
+        toast(isPaused ? await resumedText(group, limit) : `${name} is paused in group ${group}.`);
         return true;
     }, done);
 }
 
 export const resumeGroupButton = (group, done) => remedy('Resume', group, async () => {
     await post(`/groups/${seg(group)}/resume`);
-    toast(`The tasks of ${group} start again.`);
+    toast(`The group ${group} is resumed.`);
     return true;
 }, done);
 
 export const closeBreakerButton = (group, name, done) =>
     remedy('Close the breaker', name, async () => {
         await post(`/groups/${seg(group)}/breaker/close`, {function: name});
-        toast(`The tasks of ${name} start again.`);
+        toast(`The breaker of ${name} is closed.`);
         return true;
     }, done);
-
-export const runNowButton = (group, id, done) => remedy('Run now', id, async () => {
-    await act('run-now', {group_name: group, id});
-    toast('It is due now.');
-    return true;
-}, done);
-
-/* Deletes the tasks of a function that were queued to run at once. */
-export const purgeButton = (group, name, done) => remedy('Delete the flood…', name, async () => {
-    const path = `/groups/${seg(group)}/purge`;
-    const body = {function: name, kind: 'due'};
-    const found = await countFirst(path, body);
-    if (found?.matched === 0) toast(`No task of ${name} is due any more.`);
-    if (!found?.matched || !await confirm(`Delete ${tasks(found.matched)} of ${name}?`,
-        'These were queued to run at once. Retries, schedules and tasks that were planned for a '
-        + 'time stay. Those that are queued meanwhile go too. This cannot be undone.', `Delete ${tasks(found.matched)}`, {danger: true}))
-        return false;
-    const sum = await carryOut('Deleting', path, body, found.matched);
-    toast(`${tasks(sum.done)} deleted.${neededText(sum.needed)}`);
-    return true;
-}, done, true);

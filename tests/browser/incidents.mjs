@@ -33,6 +33,8 @@ def charge():
 def invoice(customer):
     if customer == "globex":
         charge()
+    if customer == "initech":
+        raise ValueError("no address")
 
 @stint.task
 def label(item):
@@ -71,8 +73,8 @@ async function fleetStart(receiver) {
         redis: (...words) => run('redis-cli', '-s', socket, ...words).stdout.trim(),
         tries: (...words) => run(process.env.STINT, ...words, ...at),
         stint: (...words) => f.tries(...words).stdout,
-        deploy: () => start(process.env.STINT, 'worker', '--config', join(dir, 'worker.json'),
-            '--heartbeat', '10', '--log-level', 'error', ...at)};
+        deploy: (...more) => start(process.env.STINT, 'worker', '--config', join(dir, 'worker.json'),
+            '--heartbeat', '10', '--log-level', 'error', ...at, ...more)};
     start('redis-server', '--port', '0', '--unixsocket', socket, '--dir', dir, '--save', '',
         '--logfile', 'redis.log');
     await until('Redis answers', () => f.redis('PING') === 'PONG');
@@ -204,13 +206,13 @@ export const retries = incident(async (f) => {
 // One function has more tasks than the worker can run in half an hour.
 export const flood = incident(async (f) => {
     const areUnharmed = bystanders(f, 'mail');
-    queue({function: 'mail'}, 4000, ...f.at);
+    queue({function: 'mail', start_time: '-2m'}, 4000, ...f.at);
     f.stint('queue-task', 'remind', '--id', 'behind');
     f.stint('queue-task', 'mail', '--id', 'reminder', '--start-time', '+1s');
     f.stint('queue-task', 'remind', '--id', 'parent', '--priority', '1');
     f.stint('queue-task', 'mail', '--id', 'child', '--depends-on', 'parent');
     const notice = await allSay(f, 'workers_behind', 'mail has');
-    await follow(f, notice, '--purge');
+    await follow(f, notice, 'delete-task');
     for (const id of ['behind', 'reminder', 'child'])
         await until(`the task ${id} has run`, () => f.stint('task-status', id).includes('COMPLETED'));
     await isOver(f, notice, 'workers_behind');

@@ -287,6 +287,12 @@ static int gone_count(const struct stint_trouble *t, void *arg)
     return 0;
 }
 
+static int failing_count(const struct stint_trouble *t, void *arg)
+{
+    *(int *)arg += strcmp(t->code, "runs_failing") == 0;
+    return 0;
+}
+
 /* A function's runs count for longer than the window of its group. */
 TEST(an_error_is_shown_for_as_long_as_its_runs_count)
 {
@@ -325,6 +331,21 @@ TEST(an_error_is_shown_for_as_long_as_its_runs_count)
     assert_int_equal(stint_troubles(handle, &of_troubles, gone_count, &n, &err),
                      0);
     assert_int_equal(n, 1);
+    /* It ends when no more runs fail, although the share is still high. */
+    say("DEL {stint:main}:history:hour");
+    for (int i = 0; i < 2; i++) {
+        snprintf(line, sizeof(line), "%lld 0 0 0 0 10 0 %d 0 0 0 0 0",
+                 (long long)(at_ms + (i - 4) * STEP), 5 * i);
+        say("LPUSH {stint:main}:history:hour %s", line);
+    }
+    of_troubles.window_s = 300;
+    for (int is_fading = 0; is_fading < 2; is_fading++) {
+        n = 0;
+        of_troubles.with_fading = is_fading;
+        assert_int_equal(
+            stint_troubles(handle, &of_troubles, failing_count, &n, &err), 0);
+        assert_int_equal(n, is_fading);
+    }
 }
 
 TEST_MAIN(.up = up, .down = down)

@@ -6,7 +6,7 @@
 . "$here/broker.sh"
 cd "$tmp" || exit 1
 
-echo '{"concurrency": 4, "tasks": {"stay": {"exec": ["sleep", "3600"]}}}' >worker.json
+echo '{"concurrency": 4, "tasks": {"stay": {"exec": ["sleep", "3600"]}, "pass": {"exec": ["true"]}}}' >worker.json
 S() { "$STINT" "$@" >/dev/null 2>>commands.log || fail "stint $*"; }
 queue() { # GROUP TASKS CUSTOMERS: the tasks have been due for ten minutes
     S limit customer --running 2 --group "$1"
@@ -36,6 +36,17 @@ until_true 30 "two tasks run" is tasks_running one 2
 equal "then the limit holds the others on purpose" "0 2 0" \
     "$(metric demand_tasks one) $(metric demand_slots one) $(metric unstarted_seconds one)"
 equal "which doctor says" "limit_clogged" "$(troubles one)"
+stops() { "$STINT" doctor | grep -c "stop-task --matching --group $1 --waits-for limit --limit-key customer/c0 "; }
+equal "a few tasks are no reason to stop a customer" 0 "$(stops one)"
+queue one 200 1
+equal "many that do not move are" 1 "$(stops one)"
+S limit customer --rate 50/3600 --group quick
+yes '{"function":"pass","group_name":"quick","start_time":"-10m","limits":["customer/c0"]}' |
+    head -n 260 | S queue-task --file -
+worker quick --group quick
+has_run() { [ "$("$STINT" stats --group quick --json | json_field completed)" = 50 ]; }
+until_true 30 "another customer has run 50 tasks in a minute" has_run
+equal "and is catching up" "limit_clogged 0" "$(troubles quick) $(stops quick)"
 S limit customer --pause --group one
 contains "or that it is paused" "customer is paused [limit_clogged]" "$("$STINT" doctor)"
 

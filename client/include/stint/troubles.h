@@ -49,6 +49,11 @@ struct stint_trouble {
     /* The code of an earlier problem of the list from which this one follows,
      * or NULL. Show the cause instead of such a problem. */
     const char *cause;
+    /* The tasks that the problem is about, or NULL. */
+    const struct stint_search_options *filter;
+    /* What the remedy does, or NULL. It is an action of stint_act on `filter`,
+     * or "resume-limit" for the limit that `filter` names. */
+    const char *action;
 };
 
 /* The thresholds of stint_troubles. */
@@ -72,11 +77,14 @@ struct stint_trouble_options {
     /* With 1, failed runs are judged for each group instead of each
      * function. */
     int by_group;
+    /* With 1, `fn` also gets reminders of what waits for a person: each paused
+     * limit, and the failed tasks that a group keeps. */
+    int64_t with_reminders;
 };
 
 /* The default thresholds. */
 /* clang-format off */
-#define STINT_TROUBLE_OPTIONS_INIT {sizeof(struct stint_trouble_options), 0, 0.1, 300, 5, 0, 0, 0}
+#define STINT_TROUBLE_OPTIONS_INIT {sizeof(struct stint_trouble_options), 0, 0.1, 300, 5, 0, 0, 0, 0}
 /* clang-format on */
 
 /* Receives one problem. Return non-zero to stop. */

@@ -6,6 +6,7 @@
 #define STINT_LIB_TROUBLE_H
 
 #include "handle/ask.h"
+#include "names/key_text.h"
 
 /* In the order of the table. */
 enum trouble_code {
@@ -37,10 +38,12 @@ enum trouble_code {
     TROUBLE_WORKERS_BEHIND,
     TROUBLE_BREAKER_OPEN,
     TROUBLE_LIMIT_CLOGGED,
+    TROUBLE_LIMIT_PAUSED,
     TROUBLE_PARENTS_LATE,
     TROUBLE_LIMIT_STRAY,
     TROUBLE_RUNS_FAILING,
     TROUBLE_TASKS_RETRYING,
+    TROUBLE_FAILED_KEPT,
     TROUBLE_FAILED_PILING_UP,
     TROUBLE_RELEASE_FAILING,
     TROUBLE_SCHEDULE_FAILING,
@@ -69,7 +72,11 @@ struct trouble_words {
 };
 extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved,
     trouble_errors_gone, trouble_flood_of_workflows, trouble_function_busy,
-    trouble_behind_limits, trouble_limit_paused, trouble_memory_of_failed;
+    trouble_behind_limits, trouble_limit_paused, trouble_memory_of_failed,
+    trouble_runs_retried;
+
+/* The statuses of the tasks that may count as failed. */
+#define TROUBLE_FAILED_STATUSES "FAILED,TIMEOUT,EXPIRED"
 
 /* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
 struct trouble_facts {
@@ -82,11 +89,16 @@ struct trouble_facts {
     const struct stint_schedule *schedule;
     const struct trouble_words *words; /* or NULL */
     int is_fading;
+    /* The tasks that it is about, if any member is set. trouble_tell adds the
+     * group. */
+    struct stint_search_options filter;
+    const char *action; /* as in struct stint_trouble */
 };
 
 /* Writes a template, and cuts it to fit. {shard}, {group}, {subject}, {name},
  * {detail}, {command}, {n}, {of} and {time} stand for the facts, and {word} for
- * the name in a command. A part between [ and ]
+ * the name in a command. {filter} stands for the options of a command that name
+ * the filter, and is unknown without an action. A part between [ and ]
  * is left out if one of its facts is unknown or 0. */
 void trouble_write(char *to, size_t cap, const char *template,
                    const struct trouble_facts *f);
@@ -120,6 +132,8 @@ struct trouble_look {
      * known. */
     int64_t uptime_ms;
     size_t n_awaited; /* workers that may be about to connect again */
+    /* The paused limit that this group's limit_clogged has named, or "". */
+    char paused[LIMIT_TEXT_CAP];
     size_t n_told[TROUBLE_CODES];
     int is_partial; /* A primary of a cluster is away. */
     int is_stopped; /* fn wants no more troubles. */
@@ -131,9 +145,13 @@ struct trouble_look {
 int troubles_find(struct trouble_look *l);
 /* Passes one trouble to l->fn. */
 void trouble_tell(struct trouble_look *l, const struct trouble_facts *f);
-/* Does the same for workers_behind, and adds the remedy for the function
- * facts.name. */
+/* Does the same for workers_behind, and adds the remedy for the tasks of
+ * facts.filter, which names a function or the key of a limit. */
 void trouble_tell_flood(struct trouble_look *l, struct trouble_facts facts);
+/* Returns 1 if the facts.n tasks of the limit facts.name are many, and will wait
+ * for long at the pace of the last minute. */
+int trouble_is_swamped(struct trouble_look *l,
+                       const struct trouble_facts *facts);
 /* Returns 1 if l->fn has got a trouble that belongs to this check of doctor. */
 int trouble_has_told(const struct trouble_look *l, const char *check);
 /* Finds the troubles of the primaries in the text of INFO, and passes them to
@@ -158,6 +176,7 @@ int trouble_look_strays(struct trouble_look *l);
 int trouble_look_releases(struct trouble_look *l);
 int trouble_look_declared(struct trouble_look *l);
 int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g);
+int trouble_look_pauses(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_failed(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g);

@@ -59,12 +59,13 @@ static void retried_tell(struct trouble_look *l, const char *group,
     for (size_t i = 0; t != NULL && i < t->n_runs && *error == '\0'; i++)
         last_line(error, sizeof(error), t->runs[i].error);
     stint_status_free(t);
-    trouble_tell(l, &(struct trouble_facts){
-                        TROUBLE_TASKS_RETRYING, .group = group,
-                        .subject = row->function, .name = row->function,
-                        .detail = is_cut ? "at least" : NULL, .error = error,
-                        .command = "run-now", .n = row->tasks,
-                        .is_fading = row->tasks < MANY || with_due});
+    trouble_tell(
+        l, &(struct trouble_facts){
+               TROUBLE_TASKS_RETRYING, .group = group, .subject = row->function,
+               .name = row->function, .detail = is_cut ? "at least" : NULL,
+               .error = error, .n = row->tasks, .action = "run-now",
+               .filter = {.function = row->function, .kind = "retrying"},
+               .is_fading = row->tasks < MANY || with_due});
 }
 
 static int retries_judge(struct trouble_look *l, const char *group,
@@ -106,5 +107,9 @@ int trouble_look_failed(struct trouble_look *l, const struct trouble_group *g)
         trouble_tell(l, &(struct trouble_facts){
                             TROUBLE_FAILED_PILING_UP, .group = g->name, .n = n,
                             .of = RETAINED_MAX, .value = (double)n});
+    else if (n > 0 && l->o.with_reminders)
+        trouble_tell(l, &(struct trouble_facts){
+                            TROUBLE_FAILED_KEPT, .group = g->name, .n = n,
+                            .detail = n == 1 ? "task" : "tasks"});
     return 0;
 }

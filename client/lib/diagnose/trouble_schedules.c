@@ -37,8 +37,11 @@ static int schedule_tell(const struct stint_schedule *c, void *arg)
         f.detail = has_ended ? "and has ended" : NULL;
         /* In a workflow that has paused, run-now would end the wait. */
         if (has_ended || !t->has_steps ||
-            (t->kind != NULL && strcmp(t->kind, "retrying") == 0))
+            (t->kind != NULL && strcmp(t->kind, "retrying") == 0)) {
             f.command = has_ended ? "requeue-task" : "run-now";
+            f.action = has_ended ? "requeue" : "run-now";
+            f.filter.id = t->id;
+        }
     } else if (strcmp(c->trouble, "late") == 0) {
         f.code = TROUBLE_SCHEDULE_LATE;
         f.detail = w->group->stats.paused ? "the group is paused" : t->reason;

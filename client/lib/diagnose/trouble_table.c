@@ -17,11 +17,13 @@ enum { WARNING, FAULT };
     "`stint groups` shows which group holds the tasks. `stint backlog` names " \
     "the functions of a flood, `stint errors` the failed tasks, and "          \
     "`stint list --kind later` the tasks that are not due yet"
+#define FIX_ERROR "fix the error that `stint errors --group {group}` shows."
 #define RETRY_NOW                                                              \
-    "fix the error that `stint errors --group {group}` shows.[ Then retry "    \
-    "at once: "                                                                \
-    "`stint {command} --matching --group {group} --function {word} --kind "    \
-    "retrying --yes`.]"
+    FIX_ERROR                                                                  \
+        "[ Then retry at once: `stint run-now --matching {filter} --yes`.]"
+#define RESUME_LIMIT                                                           \
+    "[`stint limit {word} --group {group} --resume` ends the pause, and ]"     \
+    "`stint audit` says who began it"
 #define FREE_MEMORY                                                            \
     "raise maxmemory.[ Or let Stint delete finished tasks early: "             \
     "`{command}`.] " FIND_TASKS
@@ -137,7 +139,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_WORKERS_BEHIND] = {"workers_behind", WARNING, "backlog",
         "more tasks are due than the workers can run in time",
         "{of} tasks of group {group} wait for a free worker, for up to {time}[; {name} has about {n}]",
-        "start more workers.[ If the tasks of {name} are a mistake, delete those that were queued to run at once: `{command}`]"},
+        "start more workers.[ If the tasks of {name} are a mistake, delete those that were queued to run at once: `stint delete-task --matching {filter} --yes`]"},
     [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
         "a breaker holds the tasks of a function",
         "the breaker of {name} in group {group} is open or closing, and holds {n} tasks",
@@ -147,7 +149,11 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "{of} tasks of group {group} wait for a limit, for up to {time}" MOST,
         "ask `stint why ID` what holds up a task of `stint list --group {group} --waits-for limit[ --limit-key {word}]`. "
         "It may be an earlier task that waits for something else. If the limit is too low, raise it.[ If these tasks are a mistake, stop them: "
-        "`stint stop-task --matching --group {group} --waits-for limit --limit-key {word} --yes`]"},
+        "`stint stop-task --matching {filter} --yes`]"},
+    [TROUBLE_LIMIT_PAUSED] = {"limit_paused", WARNING, "limits",
+        "a limit is paused",
+        "limit {name} of group {group} is paused[, and holds {n} tasks]",
+        RESUME_LIMIT},
     [TROUBLE_PARENTS_LATE] = {"parents_late", WARNING, "backlog",
         "tasks wait long for their parents",
         "{of} tasks of group {group} wait for their parents, for up to {time}",
@@ -160,14 +166,18 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     /* ---- Tasks that fail ---- */
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",
         "many runs fail",
-        "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
-        RETRY_NOW "[ If the failed tasks are children of workflows, requeue those workflows, which stay FAILED otherwise. To run other failed tasks again: "
-        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`. "
+        "{n} of the last {of} runs[ of {subject}] in group {group} have failed[; {detail}]",
+        FIX_ERROR "[ If the failed tasks are children of workflows, requeue those workflows, which stay FAILED otherwise. To run other failed tasks again: "
+        "`stint requeue-task --matching {filter} --yes`. "
         "A workflow that has compensated for its steps fails again, and stint why then says what it needs]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
         RETRY_NOW},
+    [TROUBLE_FAILED_KEPT] = {"failed_kept", WARNING, "runs",
+        "a group keeps failed tasks",
+        "group {group} keeps {n} failed {detail}",
+        "`stint errors --group {group}` shows why they have failed. Requeue or delete them"},
     [TROUBLE_FAILED_PILING_UP] = {"failed_piling_up", WARNING, "runs",
         "failed tasks are about to run out of room",
         "group {group} keeps {n} failed tasks, and above {of} the oldest are deleted",
@@ -233,20 +243,21 @@ const struct trouble_words trouble_behind_limits = {
     "start more workers. The limits would let these tasks through, but the tasks that have their slots wait for a worker"};
 const struct trouble_words trouble_limit_paused = {
     "{of} tasks of group {group} wait for a limit, for up to {time}; {name} is paused",
-    "[`stint limit {word} --group {group} --resume` ends the pause, and ]`stint audit` says who began it"};
+    RESUME_LIMIT};
+const struct trouble_words trouble_runs_retried = {NULL, RETRY_NOW};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors. A task drops its error when a retry succeeds, and a workflow as soon as it gets past "
     "the step, so some may not have ended: see `stint list --group {group} --function {word}`. If no more runs fail, this problem clears by itself"};
 /* clang-format on */
 
-enum { WORD_CAP = 200 };
+enum { WORD_CAP = 200, FILTER_CAP = 700 };
 
 /* Returns the name as one word for a shell, or "" if simple quotes cannot make it
  * one. Applications choose these names, and people paste the remedies. */
 static const char *word_of(const char *name, char word[static WORD_CAP])
 {
     static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                "abcdefghijklmnopqrstuvwxyz0123456789_.:/-";
+                                "abcdefghijklmnopqrstuvwxyz0123456789_.,:/-";
     if (name == NULL || strlen(name) + 3 > WORD_CAP)
         return "";
     if (name[strspn(name, plain)] == '\0')
@@ -258,11 +269,44 @@ static const char *word_of(const char *name, char word[static WORD_CAP])
     return word;
 }
 
+/* Returns the options that name the filter in a command, or "" if one of them
+ * cannot be written. */
+static const char *options_of(const struct stint_search_options *o,
+                              char text[static FILTER_CAP])
+{
+    const char *const options[][2] = {{"group", o->group},
+                                      {"function", o->function},
+                                      {"status", o->status},
+                                      {"kind", o->kind},
+                                      {"waits-for", o->waits_for},
+                                      {"limit-key", o->limit_key},
+                                      {"error-digest", o->error_digest},
+                                      {"from", o->from}};
+    size_t len = 0;
+    *text = '\0';
+    for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++) {
+        char buf[WORD_CAP];
+        if (options[i][1] == NULL)
+            continue;
+        const char *word = word_of(options[i][1], buf);
+        len += (size_t)snprintf(text + len, FILTER_CAP - len, "%s--%s %s",
+                                len > 0 ? " " : "", options[i][0], word);
+        if (*word == '\0' || len >= FILTER_CAP)
+            return "";
+    }
+    return text;
+}
+
 /* Returns the fact that `key` names, such as "group}", or "" if that fact is
  * unknown. It sets *is_known to 0 for an unknown fact, and for the number 0. */
 static const char *fact_of(const struct trouble_facts *f, const char *key,
-                           char buf[static WORD_CAP], int *is_known)
+                           char buf[static FILTER_CAP], int *is_known)
 {
+    if (*key == 'f') {
+        const char *options = f->action ? options_of(&f->filter, buf) : "";
+        *is_known &= *options != '\0';
+        return options;
+    }
     const struct {
         const char *key, *text;
     } texts[] = {{"shard}", f->shard},
@@ -292,7 +336,7 @@ void trouble_write(char *to, size_t cap, const char *template,
     size_t len = 0, part = 0;
     int is_known = 1;
     for (const char *at = template; *at != '\0'; at++) {
-        char buf[WORD_CAP];
+        char buf[FILTER_CAP];
         if (*at == '[') {
             part = len;
             is_known = 1;

@@ -13,6 +13,8 @@
 
 #define LATE_S 60.0 /* as for schedules, in lua/features/schedules.lua */
 
+enum { LIMITS_MAX = 2000 }; /* of a group, among which pauses are found */
+
 enum reason { WORKER, FUNCTION, BREAKER, LIMIT, PARENT, REASONS };
 
 /* The late tasks of a group that wait for one thing. */
@@ -101,11 +103,24 @@ static int64_t behind_limits(const struct stint_stats *t)
     return t->demand > t->due ? t->demand - t->due : 0;
 }
 
-static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
-                         const struct wait *w)
+/* Returns 1 if one key of a limit has most of the tasks that lack workers. */
+static int is_one_key(const struct trouble_group *g,
+                      const struct wait waits[static REASONS])
 {
+    const struct wait *w = &waits[LIMIT];
+    int64_t n_held = w->tasks - behind_limits(&g->stats);
+    return strchr(w->name, '/') != NULL &&
+           w->tasks_of_name - (n_held > 0 ? n_held : 0) >
+               waits[WORKER].tasks / 2;
+}
+
+static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
+                         const struct wait waits[static REASONS])
+{
+    const struct wait *w = &waits[WORKER];
     struct trouble_facts f = facts_of(TROUBLE_GROUP_UNSERVED, g, w);
     struct stint_rate rate = {0};
+    f.filter.status = "QUEUED";
     if (w->tasks > 0 && g->stats.workers == 0) {
         f.is_fading |= l->n_awaited > 0;
         if (trouble_is_beat_group(g->name))
@@ -128,12 +143,21 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
     f.code = is_stuck ? TROUBLE_GROUP_STUCK : TROUBLE_WORKERS_BEHIND;
     f.is_fading |=
         (double)f.time_ms < late_ms(l) && (l->o.late_s > 0 || !will_be_late);
-    if (is_stuck)
+    if (is_stuck) {
         wait_judge(l, f);
-    else if (behind_limits(&g->stats) == 0)
+    } else if (is_one_key(g, waits)) {
+        f.name = waits[LIMIT].name;
+        f.n = waits[LIMIT].tasks_of_name;
+        f.filter =
+            (struct stint_search_options){.kind = "due", .limit_key = f.name};
         trouble_tell_flood(l, f);
-    else {
+    } else if (behind_limits(&g->stats) == 0) {
+        f.filter = (struct stint_search_options){.waits_for = "worker",
+                                                 .function = f.name};
+        trouble_tell_flood(l, f);
+    } else {
         f.words = &trouble_behind_limits;
+        f.filter.kind = "due";
         trouble_tell(l, &f);
     }
     return 0;
@@ -162,8 +186,18 @@ static void limits_judge(struct trouble_look *l, const struct trouble_group *g,
             f.words = &trouble_limit_paused;
             f.name = limits[i];
         }
-    if (is_paused || behind_limits(&g->stats) == 0)
-        wait_judge(l, f);
+    f.filter.waits_for = "limit";
+    f.filter.limit_key = f.name;
+    if (!is_paused && behind_limits(&g->stats) > 0)
+        return;
+    if (is_paused)
+        f.action = "resume-limit";
+    else if (strchr(f.name, '/') != NULL && trouble_is_swamped(l, &f))
+        f.action = "stop";
+    size_t n_before = l->n_told[f.code];
+    wait_judge(l, f);
+    if (is_paused && l->n_told[f.code] > n_before)
+        snprintf(l->paused, sizeof(l->paused), "%s", f.name);
 }
 
 /* An encrypted task that workers have set aside. */
@@ -193,6 +227,8 @@ static void functions_judge(struct trouble_look *l,
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     struct stint_err ignored = {0};
     struct keyed k = {.text = ""};
+    f.filter.function = f.name;
+    f.filter.waits_for = "function";
     if (g->stats.unknown == 0) {
         f.words = &trouble_function_busy;
         wait_judge(l, f);
@@ -211,10 +247,12 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
 {
     const struct stint_stats *t = &g->stats;
     struct wait waits[REASONS] = {0};
+    *l->paused = '\0';
     if (t->paused != 0)
         trouble_tell(l, &(struct trouble_facts){TROUBLE_GROUP_PAUSED,
                                                 .group = g->name,
-                                                .of = t->due + t->due_held});
+                                                .of = t->due + t->due_held,
+                                                .filter.status = "QUEUED"});
     if ((double)t->oldest_due_ms < late_ms(l) / 2 && t->unknown == 0 &&
         t->breakers_open == 0 && (t->due == 0 || t->workers > 0) &&
         (t->waiting == 0 || !l->o.with_parents))
@@ -225,18 +263,51 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
     waits[WORKER].tasks += behind_limits(t);
     if (behind_limits(t) > 0 && t->oldest_demand_ms > waits[WORKER].wait_ms)
         waits[WORKER].wait_ms = t->oldest_demand_ms;
-    if (workers_judge(l, g, &waits[WORKER]))
+    if (workers_judge(l, g, waits))
         return -1;
     functions_judge(l, g, &waits[FUNCTION]);
     struct trouble_facts f = facts_of(TROUBLE_BREAKER_OPEN, g, &waits[BREAKER]);
+    f.filter.function = f.name;
+    f.filter.waits_for = "breaker";
     if (*f.name != '\0')
         trouble_tell(l, &f);
     limits_judge(l, g, &waits[LIMIT]);
     /* A late parent has a trouble of its own, so this one is reported only on
      * request. */
+    f = facts_of(TROUBLE_PARENTS_LATE, g, &waits[PARENT]);
+    f.filter.waits_for = "parent";
     if (l->o.with_parents)
-        wait_judge(l, facts_of(TROUBLE_PARENTS_LATE, g, &waits[PARENT]));
+        wait_judge(l, f);
     return 0;
+}
+
+/* ---- Limits that are paused ------------------------------------------------ */
+
+struct pauses {
+    struct trouble_look *look;
+    const char *group;
+    size_t n_seen;
+};
+
+static int pause_tell(const struct stint_limit *t, void *arg)
+{
+    struct pauses *p = arg;
+    if (t->is_paused && strcmp(t->name, p->look->paused) != 0)
+        trouble_tell(
+            p->look,
+            &(struct trouble_facts){
+                TROUBLE_LIMIT_PAUSED, .group = p->group, .subject = t->name,
+                .name = t->name, .n = t->n_waiting, .action = "resume-limit",
+                .filter = {.waits_for = "limit", .limit_key = t->name}});
+    return ++p->n_seen == LIMITS_MAX;
+}
+
+int trouble_look_pauses(struct trouble_look *l, const struct trouble_group *g)
+{
+    struct pauses p = {l, g->name, 0};
+    return l->o.with_reminders
+               ? stint_limits(l->s, g->name, NULL, pause_tell, &p, l->err)
+               : 0;
 }
 
 /* ---- Limits that are not set ----------------------------------------------- */
@@ -245,7 +316,8 @@ static int stray_tell(const struct stint_stray_limit *t, void *arg)
 {
     trouble_tell(
         arg, &(struct trouble_facts){TROUBLE_LIMIT_STRAY, .group = t->group,
-                                     .subject = t->name, .detail = t->set_in});
+                                     .subject = t->name, .detail = t->set_in,
+                                     .filter.limit_key = t->name});
     return 0;
 }
 

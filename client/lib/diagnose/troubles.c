@@ -39,8 +39,20 @@ static const char *cause_of(const struct trouble_look *l,
     return g != NULL && g->cause != NULL ? g->cause : l->cause;
 }
 
-void trouble_tell(struct trouble_look *l, const struct trouble_facts *f)
+static int has_filter(const struct trouble_facts *f)
 {
+    const struct stint_search_options *o = &f->filter;
+    return o->status || o->kind || o->waits_for || o->limit_key || o->id;
+}
+
+void trouble_tell(struct trouble_look *l, const struct trouble_facts *given)
+{
+    struct trouble_facts whole = *given;
+    const struct trouble_facts *f = &whole;
+    whole.filter.size = sizeof(whole.filter);
+    whole.filter.group = f->group;
+    whole.filter.function = or_null(f->filter.function);
+    whole.filter.limit_key = or_null(f->filter.limit_key);
     const struct trouble_row *row = &trouble_table[f->code];
     char text[TEXT_CAP], remedy[TEXT_CAP];
     if (l->is_stopped || (f->is_fading && !l->o.with_fading) ||
@@ -66,7 +78,9 @@ void trouble_tell(struct trouble_look *l, const struct trouble_facts *f)
                                     .value = f->value,
                                     .schedule = f->schedule,
                                     .is_fading = f->is_fading,
-                                    .cause = cause_of(l, f)};
+                                    .cause = cause_of(l, f),
+                                    .filter = has_filter(f) ? &f->filter : NULL,
+                                    .action = f->action};
     l->is_stopped = l->fn(&t, l->arg) != 0;
 }
 
@@ -190,6 +204,7 @@ static const struct {
     int (*look)(struct trouble_look *l, const struct trouble_group *g);
 } group_looks[] = {
     {"waits", trouble_look_waits},
+    {"paused limits", trouble_look_pauses},
     {"runs", trouble_look_runs},
     {"retries", trouble_look_retries},
     {"failed tasks", trouble_look_failed},
@@ -201,7 +216,7 @@ static int group_look(struct trouble_look *l, const struct trouble_group *g)
 {
     size_t n = sizeof(group_looks) / sizeof(*group_looks);
     if (!may_have_trouble(&g->stats))
-        n = 1; /* it may still be paused */
+        n = 2; /* It may still be paused, or have paused limits. */
     for (size_t i = 0; i < n && !l->is_stopped; i++)
         if (look_end(l, group_looks[i].what, g->name,
                      group_looks[i].look(l, g)))

@@ -2,6 +2,8 @@
 /* Searches for failed and retried tasks, and groups them by their errors. Redis
  * keeps no index of errors. So reports pay nothing, and the counts agree with
  * lists after every requeue, deletion and pruning. */
+#include "failures.h"
+
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -28,13 +30,14 @@ enum {
     PAGE_FAILURES = 1000,
     LOOK_MS_MAX = 3000,
     HOUR_MS = 3600000,
-    KEY_CAP = ERROR_DIGEST_LEN + STINT_NAME_LEN + 1
+    KEY_CAP = ERROR_DIGEST_LEN + STINT_NAME_LEN + 1 + sizeof(group_name)
 };
 
 /* A row and the memory of its strings. */
 struct row {
     struct stint_failure pub;
-    char key[KEY_CAP]; /* the digest, then the function */
+    char key[KEY_CAP]; /* the digest, the function, and perhaps " GROUP" */
+    char function[STINT_NAME_LEN + 1];
     char digest[ERROR_DIGEST_LEN + 1];
     group_name group;
     char id[STINT_ID_LEN + STINT_NAME_LEN + 2]; /* ID@WORKER of a broadcast */
@@ -58,7 +61,7 @@ struct tally {
     size_t n;
     struct name_map by_key;
     int64_t now_ms;
-    bool is_cut, lacks_memory;
+    bool by_group, is_cut, lacks_memory;
 };
 
 static void row_set_latest(struct row *r, const struct stint_status *t)
@@ -81,23 +84,26 @@ static void row_set_first(struct row *r, const struct stint_status *t,
     }
 }
 
-static void key_write(char key[static KEY_CAP], const struct stint_status *t)
+static void key_write(const struct tally *y, char key[static KEY_CAP],
+                      const struct stint_status *t)
 {
     error_digest(t->error, key);
-    snprintf(key + ERROR_DIGEST_LEN, STINT_NAME_LEN + 1, "%s", t->function);
+    snprintf(key + ERROR_DIGEST_LEN, KEY_CAP - ERROR_DIGEST_LEN, "%s %s",
+             t->function, y->by_group ? t->group_name : "");
 }
 
 /* Finds or adds the row of a task. Returns NULL if there is no room. */
 static struct row *tally_row(struct tally *y, const struct stint_status *t)
 {
     char key[KEY_CAP] = "";
-    key_write(key, t);
+    key_write(y, key, t);
     struct row *r = name_map_get(&y->by_key, key);
     if (r != NULL || y->n == ROWS_MAX)
         return r;
     r = &y->rows[y->n++];
     *r = (struct row){.pub = {.size = sizeof(r->pub), .first_ms = INT64_MAX}};
     memcpy(r->key, key, sizeof(key));
+    snprintf(r->function, sizeof(r->function), "%s", t->function);
     memcpy(r->digest, key, ERROR_DIGEST_LEN);
     y->lacks_memory |= name_map_put(&y->by_key, r->key, r) != 0;
     return r;
@@ -232,7 +238,7 @@ static void tally_note_first(const struct stint_status *t, int64_t ms,
 {
     struct tally *y = arg;
     char key[KEY_CAP] = "";
-    key_write(key, t);
+    key_write(y, key, t);
     struct row *r = name_map_get(&y->by_key, key);
     if (r != NULL)
         row_set_first(r, t, ms);
@@ -349,7 +355,7 @@ static void tally_tell(struct tally *y, stint_failure_fn fn, void *arg)
 {
     qsort(y->rows, y->n, sizeof(*y->rows), row_compare);
     for (struct row *r = y->rows; r < y->rows + y->n; r++) {
-        r->pub.function = r->key + ERROR_DIGEST_LEN;
+        r->pub.function = r->function;
         r->pub.error_digest = r->digest;
         r->pub.group_name = r->group;
         r->pub.id = r->id;
@@ -360,9 +366,9 @@ static void tally_tell(struct tally *y, stint_failure_fn fn, void *arg)
     }
 }
 
-int stint_failures(stint *s, const struct stint_search_options *o,
-                   stint_failure_fn fn, void *arg, int *complete,
-                   struct stint_err *err)
+static int failures_count(stint *s, const struct stint_search_options *o,
+                          bool by_group, stint_failure_fn fn, void *arg,
+                          int *complete, struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL || fn == NULL)
@@ -370,7 +376,8 @@ int stint_failures(stint *s, const struct stint_search_options *o,
     struct stint_search_options full = STINT_SEARCH_OPTIONS_INIT;
     if (sized_read(&full, o, "stint_search_options", err))
         return -1;
-    struct tally y = {.now_ms = client_redis_now_ms(s, err)};
+    struct tally y = {.now_ms = client_redis_now_ms(s, err),
+                      .by_group = by_group};
     if (y.now_ms < 0)
         return -1;
     y.rows = malloc(ROWS_MAX * sizeof(*y.rows));
@@ -385,4 +392,19 @@ int stint_failures(stint *s, const struct stint_search_options *o,
         json_decref(y.rows[i].limits);
     free(y.rows);
     return rc;
+}
+
+int stint_failures(stint *s, const struct stint_search_options *o,
+                   stint_failure_fn fn, void *arg, int *complete,
+                   struct stint_err *err)
+{
+    return failures_count(s, o, false, fn, arg, complete, err);
+}
+
+int stint_private_failures_by_group(stint *s,
+                                    const struct stint_search_options *o,
+                                    stint_failure_fn fn, void *arg,
+                                    int *complete, struct stint_err *err)
+{
+    return failures_count(s, o, true, fn, arg, complete, err);
 }
