@@ -236,25 +236,107 @@ scenario('the key is a member of the argument of a step, also for delay', async 
     assert.match(await outputOf(job), /step keyed passes its {key} to keyed as the first argument/);
 });
 
-scenario('an object of an SDK is stored without its credentials', async () => {
-    class Client {
-        apiKey = 'SECRET';
-        _options = {apiKey: 'SECRET', headers: {'X-Auth-Token': 'SECRET', accept: '*/*'}};
+class Client {
+    authToken = 'SECRET';
+}
+
+class Page {
+    client = new Client();
+    options = {key: 'SECRET'};
+    pool = [new Client()];
+    data = [{id: 1, tags: {a: 1}}];
+}
+
+async function secretLacks(job) {
+    const stored = [await t.client.taskSteps(job.id), await job.status({output: true})];
+    assert.doesNotMatch(JSON.stringify(stored), /SECRET/);
+}
+
+scenario('an instance keeps its own fields, whatever their names are', async () => {
+    class User {
+        password = 'hash';
+        apiKey = 'new';
+        since = new Date(0);
     }
-    class Page {
-        client = new Client();
-        data = [{id: 1, hasPassword: true}];
-    }
+    const user = {password: 'hash', apiKey: 'new', since: new Date(0).toJSON()};
+    assert.deepEqual(await resultOf(async (run) => {
+        const one = await run.step('load', () => new User());
+        note([{...one}, JSON.parse(JSON.stringify(one)), structuredClone(one)]);
+        await run.sleep('s', 1);
+        return new User();
+    }), user);
+    assert.deepEqual(done, Array(2).fill([user, user, user]));
+});
+
+scenario('the objects within an instance are not stored, and each use or copy throws', async () => {
     const job = await queue(async (run) => {
-        const {page, password} = await run.step('list', () => ({page: new Page(), password: 'chosen'}));
-        assert.throws(() => page.client.apiKey, /apiKey of the value of step list was not stored/);
-        note([password, JSON.parse(JSON.stringify(page))]);
+        const {page} = await run.step('list', () => ({page: new Page(), mean: NaN, error: new Error('x')}));
+        for (const use of [(v) => v.client, (v) => v.options, (v) => [...v.pool], (v) => ({...v}),
+                           JSON.stringify, structuredClone])
+            assert.throws(() => use(page), /of the value of step list was not stored/);
+        note(page.data);
         await run.sleep('s', 1);
     });
-    await t.advance(2);
-    assert.deepEqual(done, Array(2).fill(['chosen', {client: {_options: {headers: {accept: '*/*'}}},
-                                                     data: [{id: 1, hasPassword: true}]}]));
-    const steps = JSON.stringify(await t.client.taskSteps(job.id));
-    assert.match(steps, /"apiKey":"\(not stored\)"/);
-    assert.doesNotMatch(steps, /SECRET/);
+    await job.result();
+    assert.deepEqual(done, Array(2).fill(new Page().data));
+    await secretLacks(job);
+});
+
+scenario('an error does not bring a client into a step', async () => {
+    const job = await queue(async (run) => {
+        await run.step('holds', () => Object.assign(new Page(), {error: new Error('x')}));
+        const held = () => ({error: Object.assign(new Error('y'), {client: new Client()})});
+        return (await run.step('is held', held)).error.message;
+    });
+    assert.equal(await job.result(), 'y');
+    await secretLacks(job);
+});
+
+scenario('a result with an object within an instance is not kept, and its task completes', async () => {
+    for (const [handler, why] of [[() => [new Page()], /could not be kept: .* at 0\.client,/],
+                                  [(run) => run.step('a', () => new Page()), /kept: it lacks client/]]) {
+        const job = await queue(handler);
+        await assert.rejects(job.result(), why);
+        assert.equal((await job.status()).status, 'COMPLETED');
+        await secretLacks(job);
+    }
+});
+
+scenario('entities and objects with toJSON keep the objects that they hold', async () => {
+    class Author {
+        settings = {theme: 'dark'};
+    }
+    class Post {
+        author = new Author();
+    }
+    class Model {
+        client = new Client();
+        toJSON() { return {address: {city: 'Rome'}}; }
+    }
+    class Found {
+        posts = [new Post()];
+        model = new Model();
+    }
+    const found = {posts: [{author: {settings: {theme: 'dark'}}}], model: {address: {city: 'Rome'}}};
+    globalThis.typeormMetadataArgsStorage = {tables: [{target: Author}, {target: Post}]};
+    try {
+        assert.deepEqual(await resultOf(async (run) => [await run.step('a', () => new Found()), new Found()]),
+                         [found, found]);
+    } finally {
+        delete globalThis.typeormMetadataArgsStorage;
+    }
+});
+
+scenario('a schema keeps only those objects within an instance that it uses', async () => {
+    const schema = (output) => ({'~standard': {validate: (one) => ({value: output(one)})}});
+    const order = () => Object.assign(new Page(), {address: {city: 'Rome'}});
+    const result = schema(({address}) => ({address}));
+    const job = await task('typed', {result}, async (run) => {
+        note(await run.step('a', order, {result}));
+        return order();
+    }).delay();
+    assert.deepEqual([await job.result(), done[0]], Array(2).fill({address: {city: 'Rome'}}));
+    await secretLacks(job);
+    const renames = schema(({address}) => ({city: address?.city}));
+    assert.deepEqual(await resultOf((run) => run.step('a', order, {result: renames})), {city: 'Rome'});
 });

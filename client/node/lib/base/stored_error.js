@@ -358,5 +358,5 @@ function firstMiss(onMiss) {
     };
 }
 
-module.exports = {SECRET_HEADER, CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, firstMiss,
+module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, firstMiss,
                   headersBuilt, headersOf, isError, storedOf};

@@ -9,7 +9,8 @@ const {Cancelled} = require('../base/errors.js');
 const {lostWrite} = require('../base/json.js');
 const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
-const {argsRead, Mismatch, travelled, valueWrite} = require('../functions/typed_values.js');
+const {argsRead, Mismatch, travelled} = require('../functions/typed_values.js');
+const {declaredWrite, heldLoss, refusedLoss} = require('../runs/held_objects.js');
 const {hooksAround} = require('../runs/hooks.js');
 const {childCause, failureFrame, isFinal, markFinal, whyNoTry,
        resultText} = require('../runs/outcome.js');
@@ -47,9 +48,17 @@ function mismatchThrow(err, advice = '') {
 /** Returns the text of the frame "done", without its run.
  * @param {Run} run @param {unknown} value */
 function doneFrame(run, value) {
-    let lost;
-    const whole = resultText(value, (loss) => { lost = lostWrite(loss); }), text = lost ?? whole;
-    if (lost === undefined && run.task.caller)
+    let whole, loss;
+    try {
+        whole = resultText(value, (found) => { loss = found; });
+        loss ??= heldLoss(value);
+    } catch (err) { // A workflow may return the value of a step by accident, too.
+        loss = refusedLoss(err);
+        if (loss === undefined)
+            throw err;
+    }
+    const text = loss === undefined ? whole : lostWrite(loss);
+    if (loss === undefined && run.task.caller)
         changeWarn(run, value, `the child ${run.function} has returned`, 'result');
     return text === undefined ? '{"type":"done"}' : `{"type":"done","result":${text}}`;
 }
@@ -58,7 +67,7 @@ function doneFrame(run, value) {
  * @returns {string | Promise<string>} */
 function resultFrame({result}, run, value) {
     return result === undefined ? doneFrame(run, value)
-        : valueWrite(result, 'the result', value).then((json) => doneFrame(run, json), mismatchThrow);
+        : declaredWrite(result, 'the result', value).then((json) => doneFrame(run, json), mismatchThrow);
 }
 
 /** @param {Run} run @param {unknown} thrown */

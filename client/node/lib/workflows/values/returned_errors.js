@@ -3,19 +3,25 @@
 // step's result has what JSON makes of each. Their copies are stored beside it, by their places.
 'use strict';
 const {causeBuilt, causeStored, isError} = require('../../base/stored_error.js');
+const {isHolder} = require('../../runs/held_objects.js');
 
 /** @typedef {[string[], object]} Placed the keys that lead to an error, and its stored copy */
 
+/** @param {unknown} value */
+const isOtherHolder = (value) => isHolder(value) && !isError(value);
+
 /** Returns the value with plain objects in the place of its errors, and adds these to `found`.
+ * Of another instance within an error, only the error's copy has anything.
  * @param {any} value that has JSON @param {Placed[]} found @param {string[]} place
  * @returns {unknown} */
 function withoutErrors(value, found, place = []) {
-    if (value === null || typeof value !== 'object' || typeof value.toJSON === 'function')
+    if (value === null || typeof value !== 'object' || typeof value.toJSON === 'function' ||
+        isOtherHolder(value))
         return value;
     const nBefore = found.length;
     if (isError(value))
         found.push([place, causeStored(value)]);
-    const members = Object.entries(value)
+    const members = Object.entries(value).filter(([, one]) => !(isError(value) && isOtherHolder(one)))
         .map(([key, one]) => [key, withoutErrors(one, found, [...place, key])]);
     return found.length === nBefore ? value
         : Array.isArray(value) ? members.map(([, one]) => one) : Object.fromEntries(members);

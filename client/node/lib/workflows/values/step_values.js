@@ -10,11 +10,11 @@ const {headersBuilt, headersOf} = require('../../base/stored_error.js');
 const {warnOnce} = require('../../base/warn.js');
 const {Job} = require('../../client/job.js');
 const {filledIn, toStore} = require('../../functions/schema_defaults.js');
-const {valueRead, valueWrite} = require('../../functions/typed_values.js');
+const {valueRead} = require('../../functions/typed_values.js');
+const {declaredWrite, heldMarked, heldRefuse, isInstance} = require('../../runs/held_objects.js');
 const {markFinal, resultText} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 const {warn: warnOfRun, warnOfValue} = require('../warn.js');
-const {credentialsRefuse, isInstance, withoutCredentials} = require('./credentials.js');
 const {withErrors, withoutErrors} = require('./returned_errors.js');
 const {Defaults} = require('./stored_defaults.js');
 
@@ -23,7 +23,7 @@ const {Defaults} = require('./stored_defaults.js');
 /** The members beside a step's result. They tell how to read that, so no data of a user can pass
  * for a tag. `tagged`: it has tags. `lost`: why it does not hold the value. `refused`: nor may a
  * task return it. `defaults`: see schema_defaults.js. `errors`: see returned_errors.js.
- * `unstored`: see credentials.js.
+ * `unstored`: see held_objects.js.
  * @typedef {{tagged?: true, lost?: string, refused?: true, defaults?: unknown, unstored?: true,
  *     errors?: import('./returned_errors.js').Placed[]}} Beside */
 
@@ -101,11 +101,7 @@ function eachMember(whole, change) {
 function plainRead(name, json, {tagged, unstored, errors}) {
     const value = tagged ? withoutTags(json) : json;
     if (unstored)
-        credentialsRefuse(value, (member) => {
-            throw markFinal(new TypeError(`${member} of the value of step ${name} was not stored, ` +
-                'because it is named like a credential. If the workflow needs it, let the step ' +
-                'return it in a plain object'));
-        });
+        heldRefuse(value, name);
     return errors === undefined ? value : withErrors(
         value, errors, (field) => warnOnce(`an error that a step returns lacks the field ${field}`));
 }
@@ -131,7 +127,7 @@ function decoded(flow, schema, name, json, beside, owner = name) {
 /** Returns a value as it is to be stored.
  * @param {Schema | undefined} schema @param {unknown} value */
 function encoded(schema, value) {
-    return schema === undefined ? value : valueWrite(schema, 'it', value).catch((err) => {
+    return schema === undefined ? value : declaredWrite(schema, 'it', value).catch((err) => {
         throw markFinal(new TypeError(`the result ${
             err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
     });
@@ -291,7 +287,7 @@ function plainText(run, name, value) {
             return [text, {lost: loss}];
         if (text !== 'null' && loss === undefined)
             changeWarn(run, value, `a step of ${run.function} has returned`, 'result', name);
-        const rest = text !== 'null' && changedIn(value) ? withoutCredentials(value) : value;
+        const rest = text !== 'null' && changedIn(value) ? heldMarked(value) : value;
         if (Object.is(rest, value))
             return [text, beside];
         const [restText, tags] = taggedText(rest, () => {});
