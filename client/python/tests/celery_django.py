@@ -31,6 +31,7 @@ class Events(Transport):
         if event := envelope.get_event():
             note("sentry", [event["exception"]["values"][-1]["type"],
                             event["tags"]["celery_task_id"]])
+            note("whole events", str(event))
 
 
 class Spans(SpanProcessor):
@@ -79,3 +80,13 @@ def outer():
 @app.task(name="inner")
 def inner():
     raise KeyError("seen")
+
+
+@app.task(name="pays")
+def pays():
+    refuses.delay("zanzibar".upper(), owner="zanzibar".upper())
+
+
+@app.task(name="refuses")
+def refuses(card, owner):
+    raise ValueError("refused")

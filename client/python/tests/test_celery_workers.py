@@ -5,6 +5,7 @@ import contextlib
 import os
 import signal
 import types
+from pathlib import Path
 
 import celery
 from celery import exceptions
@@ -296,6 +297,15 @@ class Workers(Case):
                          [[trace, True], [trace, False]])
         self.assertEqual(schedules(), {})
         self.assertNotIn("no effect", self.worker.log())
+
+    def test_sentry_lacks_the_arguments_of_an_encrypted_task(self):
+        keys = Path(__file__).parents[3] / "tests/vectors/seal.keys"
+        self.start("--concurrency", "1", app="celery_django",
+                   DATABASE=str(FOLDER / "db"), STINT_KEY_FILE=str(keys))
+        shop.app.send_task("pays")  # The worker encrypts what this sends.
+        event, = self.until(lambda: shop.noted("whole events"))
+        self.assertIn("ValueError", event)
+        self.assertNotIn("ZANZIBAR", event)
 
     def test_a_worker_inside_the_process(self):
         for _ in range(2):

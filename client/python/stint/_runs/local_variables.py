@@ -23,3 +23,9 @@ def keep_from_sentry() -> None:
     scope = sys.modules.get("sentry_sdk.scope")
     if scope and _without_variables not in scope.global_event_processors:
         scope.add_global_event_processor(_without_variables)
+    # The integration for Celery adds the arguments later, in the isolation
+    # scope. Only the processors of the current scope come behind that.
+    if scope and hasattr(scope.Scope, "get_current_scope"):
+        current = scope.Scope.get_current_scope()
+        if _without_variables not in getattr(current, "_event_processors", ()):
+            current.add_event_processor(_without_variables)
