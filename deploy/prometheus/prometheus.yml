@@ -14,10 +14,10 @@ scrape_configs:
     metrics_path: /metrics
     static_configs:
       - targets: ["127.0.0.1:7420"]
-    # A broker with tokens wants one with the role `read`:
-    # authorization:
-    #   type: Bearer
-    #   credentials_file: /etc/prometheus/stint-token
+    # One of the broker's --token-file, with the role `read`. Without that
+    # option, a copy of the file in which the broker keeps its own token.
+    authorization:
+      credentials_file: /etc/prometheus/stint-token
     # With a certificate:
     # scheme: https
 

@@ -4,6 +4,7 @@
 # files lead to a worker that runs a task. No container and no service manager is
 # started. install/test_image runs the commands of the Dockerfiles.
 . "$(dirname "$0")/lib.sh"
+. "$here/broker.sh"
 root=$(cd "$here/../.." && pwd)
 PATH=$(dirname "$STINT"):$PATH
 export PYTHONPATH=$root/client/python${PYTHONPATH:+:$PYTHONPATH} STINT_EMBEDDED=no \
@@ -109,16 +110,49 @@ images_check() {
 in_sys() {
     sed -E "s#(^|[ =>@]|=-)/(etc|run|var|srv|usr/bin)/#\\1$sys/\\2/#g"
 }
-system_steps() (
+system_steps() ( # LINES [KIND]
     chown() { :; }
     usermod() { :; }
     systemd-sysusers() { :; }
     systemd-tmpfiles() { :; }
     systemctl() { :; }
-    install() { command install "${@/#stint/$(id -gn)}"; }
+    install() {
+        set -- "${@/#prometheus/$(id -un)}"
+        command install "${@/#stint/$(id -gn)}"
+    }
     set -e
-    eval "$(steps systemd | in_sys | sed -n "$1")"
+    eval "$(steps "${2:-systemd}" | in_sys | sed -n "$1")"
 )
+
+# token_check: a person and Prometheus get into the broker of the host in $sys
+token_check() {
+    local unit=$sys/stint-broker.service file variables prometheus port
+    mapfile -t variables < <(sed -n 's/^Environment=//p' "$unit"; cat "$sys/etc/stint/broker.env")
+    local -x "${variables[@]}"
+    broker_with_login own_token
+    file=$(grep -o '/[a-z/]*/broker-token' systemd.steps | in_sys)
+    exits "the steps name the dashboard's token" 0 \
+        curl -fsS -H "Authorization: Bearer $(<"$file")" "${url%/}/api/v1/tasks"
+
+    mkdir "$sys/etc/prometheus"
+    system_steps '/^install/p' monitoring
+    equal "the step for Prometheus' token" 0 $?
+    file=${url#http://}
+    in_sys <deploy-stint/monitoring/prometheus.yml |
+        sed "s/127.0.0.1:7420/${file%/}/; s/15s/1s/" >"$tmp/prometheus.yml"
+    cp "$tmp/prometheus.yml" deploy-stint/monitoring/prometheus.yml
+    exits "Prometheus reads its files" 0 sh -ec "$(steps monitoring | grep ^promtool)"
+    reserve_port
+    prometheus --config.file deploy-stint/monitoring/prometheus.yml --storage.tsdb.path "$tmp/series" \
+        --web.listen-address "127.0.0.1:$port" >"$tmp/prometheus.log" 2>&1 </dev/null &
+    prometheus=$!
+    pids+=("$prometheus")
+    is_scraped() { curl -fs "http://127.0.0.1:$port/api/v1/query?query=stint_up" | grep -q '"value"'; }
+    until_true 60 "Prometheus scrapes the broker" is_scraped
+    kill_hard "$prometheus"
+    kill_hard "$broker_pid"
+    cp "$root/deploy/prometheus/prometheus.yml" deploy-stint/monitoring
+}
 
 systemd_check() {
     local sys=$tmp/$language/sys units=$tmp/$language/sys/etc/systemd/system program unit
@@ -154,6 +188,7 @@ systemd_check() {
     [ "$language" != celery ] || user=operator scheme=socket
     task_check "$language, systemd" \
         "$scheme://$user:$(sed -n "s/^$user //p" "$sys/etc/redis/passwords")@$sys/run/redis/redis.sock"
+    [ "$language" != programs ] || token_check
     kill_hard "$redis"
 }
 
@@ -167,7 +202,6 @@ done
 
 # ---- Monitoring, and the schemas -----------------------------------------------------
 
-exits "Prometheus reads its files" 0 sh -ec "$(steps monitoring | grep ^promtool)"
 cmp "$root/deploy/grafana/stint.json" deploy-stint/monitoring/grafana.json || fail "the dashboard"
 exits "kustomize reads the monitoring" 0 kustomize build deploy-stint/monitoring
 echo "$out" >monitoring.out
