@@ -158,6 +158,18 @@ withClient('a group in parts', async (client, queued) => {
     assert.deepEqual(await queued(), range(65));
 });
 
+withClient('reads that learn of the parts together', async () => {
+    await server.stint('group', 'main', '--parts', '4');
+    const jobs = await Promise.all(range(24).map((n) => echo.delay(n)));
+    const other = new Client(server.url);
+    try {
+        const tasks = await Promise.all(jobs.map((job) => other.taskStatus(`main/${job.id}`)));
+        assert.deepEqual(tasks.map((one) => one.args[0]), range(24));
+    } finally {
+        await other.close();
+    }
+});
+
 withClient('encrypted tasks', async () => {
     process.env.STINT_KEY_FILE = vector('seal.keys');
     try {

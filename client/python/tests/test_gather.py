@@ -300,6 +300,13 @@ class Together(Case):
         self.assertEqual([job.status()["args"][0] for job in jobs],
                          self.queued()[5:])
 
+    def test_reads_that_learn_of_the_parts_together(self):
+        self.server.stint("group", "main", "--parts", "4")
+        jobs = [echo.delay(n) for n in range(24)]
+        tasks = self.together(*(job.astatus() for job in jobs))
+        self.assertEqual([t if isinstance(t, Exception) else t["args"][0]
+                          for t in tasks], list(range(24)))
+
     @mock.patch.dict(os.environ, KEYS)
     def test_encrypted_tasks(self):
         jobs = self.together(*map(echo.adelay, ("secret", "other")))

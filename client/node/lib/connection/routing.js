@@ -24,6 +24,10 @@ async function* fleetPages(caller, what) {
     }
 }
 
+// How often a group has turned out to have other parts. A look is stale if this has
+// grown since, whichever call has learnt it.
+let nNews = 0;
+
 class Groups {
     #caller;
     #servers; // each test has other groups than Redis
@@ -82,13 +86,14 @@ class Groups {
             return false;
         row.parts = parts;
         row.isRegistered = false;
+        nNews++;
         return true;
     }
 
-    // Asks Redis for the parts of a group. Returns true if that is news.
+    // Asks Redis for the parts of a group.
     async refresh(group) {
         const reply = await this.#caller.call('parts', group, []);
-        return this.learn(group, Number(reply[1]), true);
+        this.learn(group, Number(reply[1]), true);
     }
 
     // Returns id -> [state record, "+"] of the tasks that are there. "-"
@@ -115,9 +120,11 @@ class Groups {
 
     // Is the id there, live or retained?
     async hasId(group, id) {
-        return (await this.look(group, [id])).size > 0 ||
-            (await this.refresh(group) &&
-             (await this.look(group, [id])).size > 0);
+        const before = nNews;
+        if ((await this.look(group, [id])).size > 0)
+            return true;
+        await this.refresh(group);
+        return nNews !== before && (await this.look(group, [id])).size > 0;
     }
 
     get #againMs() {
@@ -170,15 +177,15 @@ class Groups {
     // Calls look(groups), and again if it throws NOTFOUND and the group turns out
     // to have other parts. All calls share one deadline.
     lookTwice(group, look) {
-        const timed = this.timed();
+        const timed = this.timed(), before = nNews;
         return look(timed).catch(async (err) => {
             const names = group !== undefined ? [group]
                 : [...this.#known.keys()].filter((g) => this.partsOf(g) > 1);
-            let isNews = false;
-            if (err instanceof StintError && err.code === 'NOTFOUND')
-                for (const name of names.filter(isGroup))
-                    isNews = await timed.refresh(name) || isNews;
-            if (!isNews)
+            if (!(err instanceof StintError && err.code === 'NOTFOUND'))
+                throw err;
+            for (const name of names.filter(isGroup))
+                await timed.refresh(name);
+            if (nNews === before)
                 throw err;
             return look(timed);
         });

@@ -340,11 +340,13 @@ class Client:
 
     def _looking(self, group: str | None, look: Callable[[], Any]) -> Any:
         """Looks again if the group turns out to have other parts."""
+        n_news = self._link.n_news
         with self._link.deadline.call():
             try:
                 return look()
             except NotFound:
-                if not self._link.look_again(group):
+                self._link.look_again(group)
+                if self._link.n_news == n_news:
                     raise
                 return look()
 

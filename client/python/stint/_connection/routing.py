@@ -66,6 +66,9 @@ class Link:
         if self.is_made and self.is_blocking and not self.is_cluster:
             self.caller.turns = Turns(self.deadline)
         self._known: dict[str, _Group] = {}
+        # How often a group has turned out to have other parts. A look is stale
+        # if this has grown since, whichever thread or coroutine has learnt it.
+        self.n_news = 0
 
     @property
     def _groups(self) -> dict[str, _Group]:
@@ -102,29 +105,27 @@ class Link:
         return [part_name(group, k) for group in groups
                 for k in range(self.parts_of(group))]
 
-    def learn(self, group: str, n: int, sure: bool) -> bool:
-        """Notes the parts of a group. Returns True if that is news."""
+    def learn(self, group: str, n: int, sure: bool) -> None:
+        """Notes the parts of a group."""
         known = self._groups.setdefault(group, _Group())
         if not 1 <= n <= PARTS_MAX or (known.is_sure and not sure):
-            return False
+            return
         known.is_sure = sure
-        if known.parts == n:
-            return False
-        known.parts, known.is_registered = n, False
-        return True
+        if known.parts != n:
+            known.parts, known.is_registered = n, False
+            self.n_news += 1
 
-    def refresh(self, group: str) -> bool:
-        """Asks Redis for the parts of a group. Returns True if that is news."""
+    def refresh(self, group: str) -> None:
+        """Asks Redis for the parts of a group."""
         reply = self.call("parts", group)
-        return self.learn(group, int(reply[1]), True)
+        self.learn(group, int(reply[1]), True)
 
-    def look_again(self, group: str | None) -> bool:
-        """Refreshes the groups in which a task was not found. Returns True if
-        another look is worthwhile."""
+    def look_again(self, group: str | None) -> None:
+        """Refreshes the groups in which a task was not found."""
         names = [group] if group is not None else [
             name for name, known in self._groups.items() if known.parts > 1]
-        return any([self.refresh(name) for name in names
-                    if GROUP.fullmatch(name)])
+        for name in filter(GROUP.fullmatch, names):
+            self.refresh(name)
 
     def route(self, group: str, id: str) -> str:
         """Returns the part in which the task lives."""
@@ -203,5 +204,8 @@ class Link:
 
     def has_id(self, group: str, id: str) -> bool:
         """Is the id there, live or retained?"""
-        return bool(self.look(group, [id]) or
-                    (self.refresh(group) and self.look(group, [id])))
+        n_news = self.n_news
+        if self.look(group, [id]):
+            return True
+        self.refresh(group)
+        return self.n_news != n_news and bool(self.look(group, [id]))
