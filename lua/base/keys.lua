@@ -47,6 +47,8 @@ keys.ASSIGNED_OF = ':assigned:'     -- WORKER, set: ASSIGNED
 keys.RUNNING_OF = ':running:'       -- WORKER, set: RUNNING
 keys.CASTING = ':casting'           -- zset: RUNNING broadcasts
 keys.FIRED = ':fired'               -- string: TIME:ID of the last broadcast
+keys.ABSENT = ':absent'             -- zset: lost worker -> the end of its lease (features/absences.lua)
+keys.MISSED = ':missed'             -- hash: worker -> what FIRED was when its lease began
 keys.FINISHED = ':finished'         -- zset: ended; the score says when to delete the task
 keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older version has kept
 

@@ -8,7 +8,7 @@
 --   :broadcast    the QUEUED broadcasts
 --   :casting      the RUNNING broadcasts
 --   :cast:WORKER  the QUEUED copies for one worker
---   :fired        the last broadcast, for workers that come back after they were cut off
+--   :fired        the last broadcast, for workers that come back (features/absences.lua)
 --
 -- A copy has the id of its broadcast in the field copy_of. The record of a RUNNING broadcast
 -- counts how many `copies` were made, how many have not ended (open_copies), and how many have
@@ -28,6 +28,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local series = require 'task.series'
+local absences = require 'features.absences'
 local events = require 'features.events'
 local functions = require 'features.functions'
 local measures = require 'features.measures'
@@ -76,11 +77,13 @@ end
 -- Returns the status and the outcome of a broadcast whose copies have all ended. A worker that
 -- has stopped taking tasks needs no run. But one that was lost may only be cut off, and then lives on
 -- without its run, so the broadcast fails. If every copy that counts as a run was lost, the status
--- is LOST.
+-- is LOST. A worker that was absent when the broadcast fired has no copy, but counts as lost.
 local function sum_up(r)
     local ran, lost = tonumber(r.copies_run), tonumber(r.copies_lost or 0)
+    local absent = ran > 0 and tonumber(r.workers_absent or 0) or 0
+    ran, lost = ran + absent, lost + absent
     local missed = tonumber(r.copies_failed) + lost
-    local outcome = '{"result":{"runs":' .. r.copies_run .. ',"completed":'
+    local outcome = '{"result":{"runs":' .. num(ran) .. ',"completed":'
         .. num(ran - missed)
     if lost > 0 then
         outcome = outcome .. ',"lost":' .. num(lost)
@@ -93,11 +96,11 @@ local function sum_up(r)
             .. 'its function"}'
     elseif missed > lost then
         return 'FAILED', outcome .. ',"error":"' .. num(missed) .. ' of '
-            .. r.copies_run .. ' runs did not complete"}'
-    elseif r.copy_was_missed and lost < ran then
+            .. num(ran) .. ' runs did not complete"}'
+    elseif (r.copy_was_missed or absent > 0) and lost < ran then
         -- A schedule must not end because one worker has died.
         if r.continue_after_failure or not recent.is_schedule(r) then
-            return 'FAILED', outcome .. ',"error":"' .. num(lost) .. ' of ' .. r.copies_run
+            return 'FAILED', outcome .. ',"error":"' .. num(lost) .. ' of ' .. num(ran)
                 .. ' workers were lost, and may not have run it"}'
         end
     end
@@ -175,7 +178,7 @@ function broadcasts.copies_ended(w, id, ended, now)
     r.copies_run, r.copies_failed, r.copies_lost, r.open_copies, r.copies = nil, nil, nil, nil, nil
     local is_tried, next_match = outcome or not r.zone_was_missing, tonumber(r.next_match or nil)
     r.next_match, r.stopping, r.blame, r.zone_was_missing = nil, nil, nil, nil
-    r.copy_was_missed, r.lost_copy_began = nil, nil
+    r.copy_was_missed, r.lost_copy_began, r.workers_absent = nil, nil, nil
     if status then
         moves.finish(w, id, r, status, now, outcome, next_match)
     else
@@ -263,6 +266,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
     if #workers == 0 then
         return 0
     end
+    local absent = absences.count(base, now)
     local n, verb, last = 0, events.tell_as(w, 'fire'), nil
     for _, id in ipairs(due) do
         local r, task = reads.look_up(base, id)
@@ -280,6 +284,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
                 r.fence, r.worker = records.next_fence(r, now_us), '*'
                 r.status, r.start, r.stop, r.token = 'RUNNING', now, 0, 'cast'
                 r.copies, r.open_copies = num(#workers), num(#workers)
+                r.workers_absent = absent > 0 and num(absent) or nil
                 r.dropped_due = r.dropped_due == num(r.next) and r.dropped_due or nil
                 moves.save(w, id, r)
                 events.tell(w, id, r, payloads.function_of(task))

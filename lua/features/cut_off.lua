@@ -2,10 +2,12 @@
 -- repeated. It counts as a failure without a retry, so the task is FAILED, or a schedule with
 -- on_failure=next goes on with its next run.
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local events = require 'features.events'
+local measures = require 'features.measures'
 local stopping = require 'features.stopping'
 
 local cut_off = {}
@@ -18,15 +20,15 @@ function cut_off.is_final(r)
 end
 
 -- Returns true if the schedule has a next run.
-local function goes_on(r, now)
+function cut_off.goes_on(r, now)
     return r.continue_after_failure and recent.is_schedule(r)
         and (r.has_cronline and now or series.next_run(r, now)) <= tonumber(r.stop_time or math.huge)
 end
 
 -- Gives up the run of a task that has left its set. `outcome` says why, if the task ends.
-function cut_off.give_up(w, id, r, now, outcome)
+function cut_off.give_up(w, id, r, task, now, outcome)
     r.token = '-'
-    if not goes_on(r, now) then
+    if not cut_off.goes_on(r, now) then
         moves.finish(w, id, r, 'FAILED', now, outcome)
         return
     end
@@ -35,6 +37,9 @@ function cut_off.give_up(w, id, r, now, outcome)
     r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
     r.given_up_fence = r.fence
     events.tell_failed(w, id, r, 'FAILED')
+    local fn = payloads.function_of(task)
+    r.settled_as = 'FAILED'
+    measures.tally_requeued(w, r, fn ~= '*' and fn or measures.OTHER)
     -- The worker that skips the dropped run reports the first match after its time.
     local after = series.runs_each_match(r) and tonumber(r.planned or r.next)
         or math.max(now, r.next)

@@ -26,6 +26,7 @@ known_keys.GROUP = {
     {keys.READY, 'zset'}, {keys.TIMERS, 'zset'}, {keys.HOLDS, 'zset'}, {keys.LEAVERS, 'hash'},
     {keys.DECLARED_LIMITS, 'hash'},
     {keys.KNOWN, 'hash'}, {keys.UNKNOWN, 'zset'}, {keys.FIRED, 'string'},
+    {keys.ABSENT, 'zset'}, {keys.MISSED, 'hash'},
     {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
     {keys.SCHEDULES, 'zset'}, {keys.TAGS, 'zset'}, {keys.TAGGED, 'hash'},
     {keys.TOTALS, 'hash'}, {keys.RETRIES, 'zset'}, {keys.FAILED, 'zset'},

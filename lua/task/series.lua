@@ -215,6 +215,8 @@ function series.judge(r, status, now, next_match, advice)
         end
         r.settled_as = not is_retried and status -- see measures.tally_requeued
         r.dropped_due = nil
+        -- In the history, the skip would hide the error of the run before it.
+        r.leaves_no_history = is_no_run and r.times_failed
         if is_skipped then
             r.owed_since = nil
         end

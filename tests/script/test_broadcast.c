@@ -240,6 +240,65 @@ TEST(test_worker_lost)
     }
 }
 
+/* Lets the lease of w3 end, and `ms` pass. */
+static void w3_lapses(const char *listed, int is_recovered, int64_t ms)
+{
+    rules_clean(NULL);
+    ASK("heartbeat", "w3", "1000", listed);
+    rules_now += 1001;
+    if (is_recovered)
+        EXPECT("0 0", "recover", "9", "0");
+    rules_now += ms - 1;
+}
+
+static void assert_cast_ends(const char *status)
+{
+    fired("");
+    run("w1", "COMPLETED");
+    run("w2", "COMPLETED");
+    assert_ended(status, strcmp(status, "COMPLETED") == 0
+                             ? "{\"result\":{\"runs\":2,\"completed\":2}}"
+                             : "{\"result\":{\"runs\":3,\"completed\":2,"
+                               "\"lost\":1},\"error\":\"1 of 3 workers were "
+                               "lost, and may not have run it\"}");
+    assert_string_equal(rules_field("b", "absent"), "");
+}
+
+TEST(test_worker_lost_before)
+{
+    for (int is_recovered = 0; is_recovered < 2; is_recovered++) {
+        w3_lapses("0", is_recovered, 120000);
+        assert_cast_ends("FAILED");
+        w3_lapses("0", is_recovered, 120001);
+        assert_cast_ends("COMPLETED");
+        w3_lapses("0r", is_recovered, 1);
+        assert_cast_ends("COMPLETED");
+        w3_lapses("0", is_recovered, 1);
+        ASK("recover", "9", "0", "w3", "{}"); /* by its supervisor */
+        assert_cast_ends("COMPLETED");
+        w3_lapses("0", is_recovered, 1);
+        ASK("heartbeat", "w3", "0", "0");
+        assert_cast_ends("COMPLETED");
+        w3_lapses("0", is_recovered, 1);
+        ASK("heartbeat", "w3", LEASE, "0r");
+        assert_cast_ends("COMPLETED");
+    }
+}
+
+/* The reply to the first heartbeat may be lost. */
+TEST(test_a_list_repeats_the_missed_broadcast)
+{
+    w3_lapses("0", 1, 1);
+    const char *news = rules_text("0 fired=%lld:b 0 0 0", (long long)rules_now);
+    assert_cast_ends("FAILED");
+    EXPECT(rules_text("NEW %s", news), "heartbeat", "w3", LEASE, "0");
+    EXPECT("OK 0 0 0 0", "heartbeat", "w3", LEASE, "0");
+    EXPECT(rules_text("OK %s", news), "heartbeat", "w3", LEASE, "1");
+    EXPECT("OK 0 0 0 0", "heartbeat", "w1", LEASE, "1");
+    ASK("heartbeat", "w3", "0", "0");
+    REDIS("0", "EXISTS {stint:main}:missed {stint:main}:absent");
+}
+
 /* The error counts the failed runs, too. */
 TEST(test_one_lost_one_failed)
 {

@@ -101,6 +101,25 @@ TEST(test_a_cronline_goes_on)
     }
 }
 
+/* The skip is no run, and must not hide the error. */
+TEST(test_the_error_is_that_of_the_run)
+{
+    for (int is_lost = 0; is_lost < 2; is_lost++) {
+        rules_clean(NULL);
+        cut(is_lost, rules_bring("a", "RUNNING", JOB));
+        assert_string_equal(rules_assign("w2", 1, 0, "f"), "a");
+        EXPECT("OK", "report", "w2", "a", rules_ticket("a"),
+               rules_text("STOPPED %lld !missed", RULES_START + 60000LL),
+               "{\"error\":\"skipped\"}");
+        REDIS("1", "LLEN {stint:main}:run:a");
+        assert_memory_equal(rules_redis("LINDEX {stint:main}:run:a 0"),
+                            "FAILED ", 7);
+        assert_non_null(strstr(ASK_ALL("schedules", "", "1"),
+                               "and the run is not repeated (max_crashes)"));
+        REDIS("1", "HGET {stint:main}:measures gF");
+    }
+}
+
 /* The matches after the lost one still get their runs. */
 TEST(test_missed_all)
 {

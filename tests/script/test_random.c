@@ -731,7 +731,7 @@ static void walk_assert_empty(void)
 {
     static const char *const fine[] = {":ended",    ":wake",   ":levels",
                                        ":measures", ":events", ":known",
-                                       ":fired"};
+                                       ":fired",    ":absent"};
     const size_t n_fine = sizeof(fine) / sizeof(fine[0]);
     char *keys = (char *)rules_text("%s", rules_redis("KEYS {stint:*"));
     int bad = 0;

@@ -345,7 +345,7 @@ struct sim_task {
     struct sim_task *next_part; /* of the seed, newest first */
     struct sim_life *caster;    /* the worker it is for */
     /* A broadcast: of the firing under way, and of all. */
-    int n_parts, n_open, n_ran, n_bad, n_gone;
+    int n_parts, n_open, n_ran, n_bad, n_gone, n_absent;
     int64_t n_lines; /* of its history */
 };
 

@@ -10,6 +10,8 @@
 #include "err.h"
 #include "sim.h"
 
+#define ABSENT_MS 120000 /* as in lua/features/absences.lua */
+
 /* ---- Parts -------------------------------------------------------------- */
 
 struct sim_task *sim_cast_part(struct sim *s, const struct sim_call_view *c,
@@ -148,6 +150,8 @@ static void cast_fired(struct sim *s, const struct sim_call_view *c,
         sim_fail(s, "%s was fired after its stop_time", t->id);
     t->fence = t->rec.fence;
     t->n_parts = t->n_ran = t->n_bad = t->n_gone = 0;
+    t->n_absent = (int)cast_field(t, " absent=");
+    int n_lapsed = 0, n_others = 0;
     for (struct sim_life *l = s->lives; l != NULL; l = l->next) {
         int is_due = l->lease_ms[c->group] != 0 &&
                      l->lease_ms[c->group] >= now_ms && !l->rests[c->group];
@@ -156,7 +160,14 @@ static void cast_fired(struct sim *s, const struct sim_call_view *c,
             sim_fail(s, "%s was fired, and %s has %s part of it", t->id,
                      l->worker.name, part != NULL ? "a" : "no");
         t->n_parts += part != NULL;
+        n_others += part == NULL;
+        n_lapsed += !is_due && !l->rests[c->group] &&
+                    l->lease_ms[c->group] >= now_ms - ABSENT_MS;
     }
+    /* Those that recover has forgotten are among the others. */
+    if (t->n_absent < n_lapsed || t->n_absent > n_others)
+        sim_fail(s, "%s misses %d workers, and not %d to %d", t->id,
+                 t->n_absent, n_lapsed, n_others);
     t->n_open = t->n_parts;
     if (t->n_parts == 0)
         sim_fail(s, "%s was fired for nobody", t->id);
@@ -195,7 +206,7 @@ static int cast_is_missed(const struct sim *s, const struct sim_task *t)
 {
     if (t->n_gone == t->n_ran)
         return t->options.max_crashes == 1 && cast_has_lost(s, t, "RUNNING");
-    return cast_has_lost(s, t, "") &&
+    return (t->n_absent > 0 || cast_has_lost(s, t, "")) &&
            (sim_goes_on(t) || (t->repeats == 1 && t->cronline == NULL));
 }
 

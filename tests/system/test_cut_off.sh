@@ -35,8 +35,14 @@ exits "stint wait fails" 1 "$STINT" wait clear
 contains "and the status says why" "1 of 2 workers were lost" "$("$STINT" task-status --output clear)"
 until_true 10 "the task is taken back" has_status QUEUED slow
 
+exits "a broadcast after the end of the lease fails, too" 1 "$STINT" queue-task clear --id later --broadcast --wait
+contains "for the same reason" "1 of 2 workers were lost" "$("$STINT" task-status --output later)"
+
+# A heartbeat that was held up renews the lease, and nobody reads its reply.
+sleep 4.1 # so that the lease has ended by the worker's own clock, too
+contains "a late heartbeat" NEW "$(test_redis FCALL stint_heartbeat 1 '{stint:main}' 1 0 "$name" 60000 0)"
 kill -CONT "$away"
-until_true 10 "the worker learns of the broadcast" grep -q 'event=missed_broadcast.* id=clear' away.log
+until_true 10 "the worker learns of the broadcast" grep -q 'event=missed_broadcast.* id=later' away.log
 until_true 10 "the lost run gets SIGTERM" grep -q cancelled notes
 until_true 10 "the same worker gets the task again" has_status RUNNING slow
 exits "and runs others meanwhile" 0 "$STINT" queue-task clear --broadcast --wait

@@ -27,12 +27,10 @@ WORD=later
 @yearly /bin/cat >letter%Dear all,%%50\% off
 @reboot start
 
-# Not a title
-
 0	0  1 1 *	/bin/cat >/dev/null
 END
 exits "a crontab" 0 env TZ=Asia/Tokyo "$STINT" schedules import crontab --config worker.json
-equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *","timezone":"Asia/Tokyo","group_name":"cron","timeout":315360000,"max_crashes":1,"task_name":"Say it"}
+equal "its schedules" '{"id":"echo-8d635f24","function":"echo-8d635f24","cronline":"0 0 1 1 *","timezone":"Asia/Tokyo","group_name":"cron","timeout":315360000,"max_crashes":1}
 {"id":"cat-d0a00a3d","function":"cat-d0a00a3d","cronline":"@yearly","timezone":"Europe/Rome","group_name":"cron","timeout":315360000,"max_crashes":1}
 {"id":"cat-c6ff78e1","function":"cat-c6ff78e1","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315360000,"max_crashes":1}' "$out"
 contains "MAILTO is named" "crontab:2: warning: MAILTO is not carried over" "$errout"
@@ -43,14 +41,14 @@ equal "the configuration is private" 600 "$(stat -c %a worker.json)"
 echo "$out" >schedules.jsonl
 exits "a configuration is not overwritten" 2 "$STINT" schedules import crontab --config worker.json
 
-# Version 0.3 has made ids of the arguments.
-sed 's/cat-d0a00a3d/cat/g; s/cat-c6ff78e1/cat-2/g; s/,"max_crashes":1//' schedules.jsonl >old.jsonl
+# Version 0.3 has made ids of comments and arguments.
+sed 's/echo-8d635f24/say/g; s/cat-d0a00a3d/cat/g; s/cat-c6ff78e1/cat-2/g; s/,"max_crashes":1//' schedules.jsonl >old.jsonl
 exits "an earlier import is in Redis" 0 "$STINT" schedules sync old.jsonl --owner cron
 exits "sync takes the file" 0 "$STINT" schedules sync schedules.jsonl --owner cron
 equal "and leaves one schedule for each job" "$(json_ids <schedules.jsonl)" "$("$STINT" list --json | json_ids)"
 mkdir user
 HOME=$tmp/user LEAK=leaked worker w
-for id in say-it cat-d0a00a3d; do
+for id in echo-8d635f24 cat-d0a00a3d; do
     exits "$id is queued" 0 "$STINT" queue-task $id --group cron --wait
 done
 # shellcheck disable=SC2016
@@ -59,8 +57,10 @@ equal "variables, braces, the directory and an empty input" \
 equal "the input behind %" $'Dear all,\n\n50% off\n.' "$(cat user/letter && echo .)"
 
 cat >secrets <<'END'
+# mysqldump -uroot -phunter2 old
 @daily /usr/bin/mysqldump -uroot -phunter2 shop
 @weekly /usr/bin/mysqldump -uroot -phunter2 shop
+# old: 0 3 * * * pg_dump hunter2
 @daily A=hunter2 B="x hunter2" pg_dump hunter2/x
 @daily A=$(echo hunter2) pg_dump
 @daily A=x\ hunter2 pg_dump

@@ -321,6 +321,10 @@ TEST(test_a_value_is_no_option)
                 {"sort|{args}", "\"--\"", 1},
                 {"sort|{args}", "-5,-0.5,\"-\",\"a-b\"", 0},
                 {"sort|--|a|{args}", "\"-ovictim\"", 0},
+                {"sh|-c|sort $1|sh|{args.0}", "\"-ovictim\"", 1},
+                {"sh|-c|sort $1|--|{args.0}", "\"-ovictim\"", 1},
+                {"env|--|sh|-c|sort $1|sh|{args.0}", "\"-ovictim\"", 1},
+                {"sh|-c|sort $@|sh|--|{args}", "\"-ovictim\"", 0},
                 {"sort|--key={args.0}|./{args.0}", "\"-ovictim\"", 0},
                 {"{args}", "\"sort\",\"-r\"", 0}};
 
@@ -339,6 +343,9 @@ TEST(test_a_value_is_no_option)
             fail_msg("%s: %s", rows[i / 2].command, err.text);
         assert_true(filled || strstr(err.text, "would become an option"));
         assert_null(strstr(err.text, "victim"));
+        if (!filled) /* Behind a script, "--" would shift $1. */
+            assert_int_equal(strstr(err.text, "\"--\"") == NULL,
+                             strstr(rows[i / 2].command, "sh|-c") != NULL);
         string_list_free(filled);
         json_decref(run.task);
     }

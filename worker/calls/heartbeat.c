@@ -142,7 +142,14 @@ static void on_heartbeat(const struct redisReply *reply,
         return;
     }
     call_heard(w, g, reply);
-    lease_renew(g, strcmp(reply_str(reply, 1, &len), "NEW") == 0, was_listed);
+    int is_new = strcmp(reply_str(reply, 1, &len), "NEW") == 0;
+    /* If our lease had run out, an earlier heartbeat may have renewed it, whose
+     * reply was lost. Redis repeats the news of that reply for a list. */
+    int may_lack_news =
+        !is_new && !was_listed && g->had_lease &&
+        w->clock.mono_ms() - g->leased_mono_ms >= w->times.lease_ms;
+    g->must_list |= may_lack_news;
+    lease_renew(g, is_new, was_listed);
     if (reply_i64(reply, 2) == 1)
         /* A lease has ended. Look ourselves, because the dead worker may be the
          * leader. */
@@ -154,7 +161,7 @@ static void on_heartbeat(const struct redisReply *reply,
     snprintf(words, sizeof(words), "%.*s",
              (int)(fired != NULL ? (size_t)(fired - all) : len), all);
     fired_hear(g, all);
-    if (reply_i64(reply, 3) == 0 || g->cast_ms == 0)
+    if ((reply_i64(reply, 3) == 0 && !may_lack_news) || g->cast_ms == 0)
         g->cast_ms = reply_i64(reply, 0) / 1000;
     unwoken_hear(g, words);
     due_hear(g, words);

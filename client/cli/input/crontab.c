@@ -20,22 +20,6 @@ static const char *word_add(char *to, const char *at)
     return at + len + strspn(at + len, BLANKS);
 }
 
-static void comment_read(struct crontab_line *l, const char *at)
-{
-    at += strspn(at, "#-=" BLANKS);
-    size_t len = strlen(at), n = strspn(at, "0123456789,-/*");
-    while (len > 0 && strchr("#-=" BLANKS, at[len - 1]))
-        len--;
-    bool is_job = *at == '@' || *at == '*' ||
-                  (n > 0 && strchr(BLANKS, at[n]) && strchr(at, '*'));
-    bool is_legend = *at == '|' || *at == '.' || *at == '!' ||
-                     (strstr(at, "dom") && strstr(at, "dow")) ||
-                     (strstr(at, "hour") && strstr(at, "command"));
-    l->kind = CRONTAB_COMMENT;
-    if (!is_job && !is_legend)
-        text_add(l->text, at, len);
-}
-
 /* NAME = value. Quotes keep the blanks of a value, and nothing is expanded. */
 static bool variable_read(struct crontab_line *l, const char *at)
 {
@@ -92,7 +76,7 @@ void crontab_line_read(struct crontab_line *l, const char *text, bool has_user)
     const char *at = text + strspn(text, BLANKS);
     l->name[0] = l->text[0] = l->when[0] = l->user[0] = l->input[0] = '\0';
     if (*at == '#') {
-        comment_read(l, at);
+        l->kind = CRONTAB_COMMENT;
         return;
     }
     if (variable_read(l, at))

@@ -11,9 +11,7 @@
 struct crontab_line {
     enum { CRONTAB_COMMENT, CRONTAB_VARIABLE, CRONTAB_JOB, CRONTAB_WRONG } kind;
     char name[LINE_BYTES_MAX + 1]; /* of a variable */
-    /* The title in a comment, the value of a variable, or the command. A comment
-     * has no title if it is a disabled job, or explains the columns. */
-    char text[LINE_BYTES_MAX + 1];
+    char text[LINE_BYTES_MAX + 1]; /* a variable's value, or the command */
     char when[LINE_BYTES_MAX + 1]; /* five fields, or a word with @ */
     char user[LINE_BYTES_MAX + 1];
     char input[LINE_BYTES_MAX + 1]; /* what follows a %: the command's stdin */

@@ -12,7 +12,6 @@
 #include "bounds.h"
 #include "cli.h"
 #include "text/sha1.h"
-#include "text/utf8.h"
 #include "time/cron.h"
 
 /* cron sets no timeout. This is 3,650 days. */
@@ -156,15 +155,12 @@ static bool id_write(const struct crontab_import *c, char id[static ID_BYTES])
 {
     const struct crontab_line *l = &c->line;
     char slug[SLUG_BYTES + 1], stem[SLUG_BYTES + DIGEST_BYTES + 2];
-    slug_write(stem, c->title, strlen(c->title));
-    if (strlen(stem) < 3) {
-        char job[sizeof l->user + sizeof l->text + sizeof l->input], digest[41];
-        snprintf(job, sizeof job, "%s\n%s\n%s", l->user, l->text, l->input);
-        sha1_hex(job, strlen(job), digest);
-        program_write(slug, l->text);
-        snprintf(stem, sizeof stem, "%s-%.*s", slug[0] ? slug : "job",
-                 DIGEST_BYTES, digest);
-    }
+    char job[sizeof l->user + sizeof l->text + sizeof l->input], digest[41];
+    snprintf(job, sizeof job, "%s\n%s\n%s", l->user, l->text, l->input);
+    sha1_hex(job, strlen(job), digest);
+    program_write(slug, l->text);
+    snprintf(stem, sizeof stem, "%s-%.*s", slug[0] ? slug : "job", DIGEST_BYTES,
+             digest);
     snprintf(id, ID_BYTES, "%s", stem);
     for (int n = 2; json_object_get(c->tasks, id); n++)
         snprintf(id, ID_BYTES, "%s-%d", stem, n);
@@ -194,9 +190,9 @@ static void job_add(struct crontab_import *c, const char *zone)
     char id[ID_BYTES];
     if (!id_write(c, id))
         note_add(c, id,
-                 "warning: an earlier job has the same name, so their ids "
+                 "warning: an earlier job has the same command, so their ids "
                  "depend on their order, and removing one gives its id to "
-                 "the next; put a comment of its own above each");
+                 "the next; end each command with a # comment of its own");
     if (!c->is_path_known)
         note_add(c, "warning",
                  "the jobs get PATH=" USUAL_PATH ", although some crons also "
@@ -208,8 +204,6 @@ static void job_add(struct crontab_import *c, const char *zone)
         json_pack("{sssssssssssIsi}", "id", id, "function", id, "cronline",
                   c->line.when, "timezone", zone, "group_name", c->group,
                   "timeout", (json_int_t)NO_TIMEOUT_S, "max_crashes", 1);
-    if (c->title[0])
-        json_put(schedule, "task_name", json_string(c->title));
     json_add(c->schedules, schedule);
     json_put(c->tasks, id, function_make(c));
 }
@@ -312,30 +306,15 @@ static void job_take(struct crontab_import *c)
 
 /* ---- Lines -------------------------------------------------------------- */
 
-/* The title is the first line of the paragraph right above a job. */
-static void title_take(struct crontab_import *c)
-{
-    const char *text = c->line.text;
-    if (c->title[0] && text[0])
-        return;
-    size_t len = utf8_cut(text, strlen(text), CRONTAB_TITLE_BYTES);
-    for (size_t i = 0; i < len; i++)
-        c->title[i] = (char)(iscntrl((unsigned char)text[i]) ? ' ' : text[i]);
-    c->title[len] = '\0';
-}
-
 void crontab_import_line(struct crontab_import *c, const char *text,
                          size_t number)
 {
-    json_t *is_utf8 = json_string(text);
-    if (number != c->number + 1 || !is_utf8)
-        c->title[0] = '\0';
     c->number = number;
     crontab_line_read(&c->line, text, c->has_user);
-    if (c->line.kind == CRONTAB_COMMENT) {
-        if (is_utf8)
-            title_take(c);
-    } else if (!is_utf8) {
+    if (c->line.kind == CRONTAB_COMMENT)
+        return; /* It may be an old command, with a password. */
+    json_t *is_utf8 = json_string(text);
+    if (!is_utf8) {
         line_refuse(c, "the line is not UTF-8");
     } else if (c->line.kind == CRONTAB_VARIABLE) {
         variable_take(c);
@@ -346,7 +325,5 @@ void crontab_import_line(struct crontab_import *c, const char *text,
                            ? "a job needs five fields, a user and a command"
                            : "a job needs five fields and a command");
     }
-    if (c->line.kind != CRONTAB_COMMENT)
-        c->title[0] = '\0';
     json_decref(is_utf8);
 }

@@ -7,8 +7,6 @@
 
 #include "crontab.h"
 
-enum { CRONTAB_TITLE_BYTES = 100 };
-
 struct crontab_import {
     /* Set these, zero the rest, and call crontab_import_open. */
     const char *group, *zone;
@@ -22,7 +20,6 @@ struct crontab_import {
     json_t *variables;
     bool is_path_known; /* the crontab sets PATH, or a note names it */
     size_t number;      /* the number of the last line */
-    char title[CRONTAB_TITLE_BYTES + 1]; /* from the comment above */
     struct crontab_line line;
 };
 

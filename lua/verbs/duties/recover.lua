@@ -33,7 +33,9 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
+local recent = require 'task.recent'
 local series = require 'task.series'
+local absences = require 'features.absences'
 local cut_off = require 'features.cut_off'
 local damage = require 'features.damage'
 local hooks = require 'features.hooks'
@@ -82,12 +84,20 @@ end
 -- Counts the lost run of a RUNNING task, and queues the task again or fails it.
 local function lose_run(w, id, r, task, lost, now)
     r.stop = now
+    if cut_off.is_final(r) and cut_off.goes_on(r, now) then
+        -- No retry and no end of the task will show this loss, so the run itself has failed.
+        recent.note(r, 'FAILED', now)
+        moves.add_to_history(w, id, r, 'FAILED', now,
+                             outcome_of(lost, ', and the run is not repeated (max_crashes)'))
+        cut_off.give_up(w, id, r, task, now)
+        return
+    end
     moves.add_to_history(w, id, r, 'LOST', now, outcome_of(lost))
     local is_too_often = series.lose_run(r, blame_for(r, lost), now)
     local verdict = is_too_often
         and outcome_of(lost, format(' %s (max_crashes)', series.times_lost(r)))
     if cut_off.is_final(r) then
-        cut_off.give_up(w, id, r, now, verdict)
+        cut_off.give_up(w, id, r, task, now, verdict)
     elseif is_too_often and r.max_crashes ~= '1' then
         r.token = '-'
         moves.finish(w, id, r, 'FAILED', now, verdict)
@@ -158,6 +168,7 @@ local function recover_worker(w, lost, room, now, now_us)
         handled, has_more = handled + n, has_more or set_has_more
     end
     if not has_more then
+        absences.begin(w, worker, not lost.is_dead and lost.lease_end, now)
         put(w, 'ZREM', base .. keys.WORKERS, worker)
         put(w, 'ZREM', base .. keys.RESTING, worker)
         put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
@@ -180,9 +191,13 @@ return function(KEYS, ARGV)
     end
 
     local w, handled, has_more = hooks.writer(base, 'recover'), 0, #leases == 2 * WORKERS_STEP
+    if dead_worker and redis.call('ZSCORE', base .. keys.ABSENT, dead_worker) then
+        absences.forget(w, dead_worker)
+    end
     for k = 1, #leases, 2 do
         local lost = describe_worker(base, leases[k], leases[k + 1],
                                      leases[k] == dead_worker and death or '')
+        lost.is_dead = leases[k] == dead_worker
         local n, worker_has_more = recover_worker(w, lost, limit - handled, now, now_us)
         handled, has_more = handled + n, has_more or worker_has_more
     end

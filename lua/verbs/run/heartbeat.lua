@@ -28,9 +28,9 @@
 --               follows if the group may have due tasks. The word `unset` follows if a task has
 --               named a limit without settings within a minute. The word `others` follows if the
 --               worker has ASSIGNED tasks and the group has other workers. The word `idle`
---               follows it if one of these takes tasks, and runs none of this group. With NEW,
---               the last word may be `fired=TIME:ID`: the last broadcast of the group, which the
---               worker may have missed.
+--               follows it if one of these takes tasks, and runs none of this group. With NEW or
+--               a list, the last word may be `fired=TIME:ID`: the last broadcast before the
+--               worker's present lease, which it may have missed.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
 --   lost        How many of the listed runs the worker must end, because their tasks were stopped
@@ -49,6 +49,7 @@ local put = require('base.writer').put
 local line_fence = require 'task.line_fence'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
+local absences = require 'features.absences'
 local damage = require 'features.damage'
 local hooks = require 'features.hooks'
 local namesakes = require 'features.namesakes'
@@ -180,14 +181,6 @@ local function idle_worker(base, worker, now)
     return ''
 end
 
--- Returns " fired=TIME:ID" for the group's last broadcast, unless that came during the lease that
--- has ended at `lease`. Otherwise it returns ''. Without a lease, the worker compares the time.
-local function missed_broadcast(base, lease)
-    local fired = redis.call('GET', base .. keys.FIRED)
-    local is_later = fired and tonumber(match(fired, '^%d+') or 0) > tonumber(lease or 0)
-    return is_later and format(' fired=%s', fired) or ''
-end
-
 -- Stops the copies of broadcasts that wait for a resting worker, which will never run them.
 local function stop_waiting_copies(w, worker, now)
     local ids = redis.call('ZRANGE', w.base .. keys.CAST_OF .. worker, 0, bounds.COPIES_STEP - 1)
@@ -208,6 +201,7 @@ end
 local function end_lease(w, worker)
     local base = w.base
     put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
+    absences.forget(w, worker)
     if redis.call('EXISTS', base .. keys.RUNNING_OF .. worker, base .. keys.ASSIGNED_OF .. worker,
                   base .. keys.CAST_OF .. worker) == 0 then
         put(w, 'ZREM', base .. keys.WORKERS, worker)
@@ -241,8 +235,10 @@ return function(KEYS, ARGV)
             reply[3] = format('%s others%s', reply[3], idle_worker(base, worker, now))
         end
     end
-    if reply[2] == 'NEW' then
-        reply[3] = format('%s%s', reply[3], missed_broadcast(base, lease))
+    local missed = reply[2] == 'NEW' and absences.come_back(w, worker, lease, leaves)
+        or listed == '1' and absences.missed(base, worker)
+    if missed then
+        reply[3] = format('%s fired=%s', reply[3], missed)
     end
     reply[5], reply[6] = num(n_held), num((#reply - 6) / 2)
     for _, id in ipairs(redis.call('ZRANGE', base .. keys.STOPS_OF .. worker, '0',

@@ -87,7 +87,7 @@ local function give_up(w, id, r, task, now, cause)
     end
     r.stop = now
     moves.add_to_history(w, id, r, 'FAILED', now, outcome)
-    cut_off.give_up(w, id, r, now, outcome)
+    cut_off.give_up(w, id, r, task, now, outcome)
 end
 
 -- Returns the outcome that the task's history shows for the released run.

@@ -171,7 +171,9 @@ end
 -- Queues the task for its next run or its retry.
 local function run_again(c, id, r, result, outcome, due)
     local w = c.w
-    moves.add_to_history(w, id, r, result.status, c.now, outcome)
+    if not r.leaves_no_history then
+        moves.add_to_history(w, id, r, result.status, c.now, outcome)
+    end
     events.tell_failed(w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
     if r.retry_at and result.has_failed and series.failures(r) == 1 then
         measures.tally_step_failure(w, result)

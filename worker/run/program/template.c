@@ -24,6 +24,7 @@ struct argv {
     char **at;
     size_t n, cap;
     int allows_options; /* A task's value may begin with a dash here. */
+    int is_for_script;  /* The arguments go to a shell's script. */
 };
 
 static int bad_tell(const struct token *t, struct stint_err *err)
@@ -243,8 +244,11 @@ static int argv_add(struct argv *a, struct buf *b, const struct token *first,
         !json_is_number(value) && !a->allows_options)
         return value_refuse(
             first,
-            "would become an option: in exec, put \"--\" before "
-            "it, or set \"allow_options\": true",
+            a->is_for_script
+                ? "would become an option: if the script treats it as a value, "
+                  "set \"allow_options\": true"
+                : "would become an option: in exec, put \"--\" before it, or "
+                  "for the value of an option set \"allow_options\": true",
             err);
     if (ARRAY_RESERVE(&a->at, &a->cap, a->n + 2))
         return nomem(err);
@@ -284,7 +288,6 @@ static int element_fill(struct argv *a, struct buf *b, const char *element,
     for (struct token t = first; t.kind != TOKEN_END; token_read(&p, &t))
         if (token_add(b, &t, is_whole, run, err) < 0)
             return -1;
-    a->allows_options |= strcmp(element, "--") == 0;
     return argv_add(a, b, &first, token_value(&first, run), err);
 }
 
@@ -311,6 +314,20 @@ int template_lets_task_choose(const struct program *p)
     return t.kind != TOKEN_END;
 }
 
+/* Returns the index of the argument that a shell's script gets as $0, or 0 if the
+ * command has no script. */
+static size_t script_name_index(char *const *argv)
+{
+    const char *script = NULL;
+
+    for (size_t i = 0; argv[i]; i++) {
+        if (argv[i] == script)
+            return i + 1;
+        script = script ? script : shell_script(argv + i);
+    }
+    return 0;
+}
+
 char **template_fill(const struct program *p, struct run *run,
                      struct stint_err *err)
 {
@@ -321,8 +338,13 @@ char **template_fill(const struct program *p, struct run *run,
     int rc = task_parse(p, run, err);
 
     buf_init(&b, PAYLOAD_BYTES_MAX * 2);
-    for (size_t i = 0; rc == 0 && p->argv[i]; i++)
+    size_t name = script_name_index(p->argv);
+    a.is_for_script = name > 0;
+    for (size_t i = 0; rc == 0 && p->argv[i]; i++) {
         rc = element_fill(&a, &b, p->argv[i], run, err);
+        /* Up to $0, a "--" never reaches the programs of a script. */
+        a.allows_options |= i > name && strcmp(p->argv[i], "--") == 0;
+    }
     buf_close(&b);
     if (rc == 0 && (a.n == 0 || a.at[0][0] == '\0'))
         rc = err_set(err, STINT_INVALID, "exec: no program");
