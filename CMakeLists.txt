@@ -196,13 +196,8 @@ endif()
 pkg_check_modules(libevent_openssl IMPORTED_TARGET libevent_openssl)
 pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
 find_library(crypt_LIBRARY crypt REQUIRED)
-set(web_files
-  actions.js agenda.js api.js app.js audit.js backlog.js batches.js breaker.js chart.js
-  children.js counts.js dialog.js dom.js edit.js errors.js events.js filter.js form.js format.js
-  functions.js graph.js group.js groups.js history.js icon.svg index.html limits.js live.js
-  login.js once.js overview.js parts.css parts.js place.js queue.js remedies.js scan.js
-  schedules.js signal.js stale.js steps.js style.css suggestions.js table.js task.js tasks.js
-  theme.js traceback.js troubles.js values.js waits.js workers.js workflows.js zone.js)
+file(GLOB_RECURSE web_files CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/broker/web
+  broker/web/*.html broker/web/*.css broker/web/*.js broker/web/*.svg)
 list(TRANSFORM web_files PREPEND ${PROJECT_SOURCE_DIR}/broker/web/
      OUTPUT_VARIABLE web_paths)
 string(REPLACE ";" "," web_files_arg "${web_files}")

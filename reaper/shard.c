@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* While a shard uses more than its share, sweeps go through its ended tasks
- * (lua/features/trimming.lua). Each sweep measures the tasks that it leaves,
- * and that decides what the next sweep deletes. It deletes the completed tasks
- * that ended in the oldest quarter of their time span, or else cuts the output
- * of such failed runs. So the first sweep deletes nothing. A sweep stands still while the
- * shard is below its share.
+ * (lua/features/retention/trimming.lua). Each sweep measures the tasks that it
+ * leaves, and that decides what the next sweep deletes. It deletes the
+ * completed tasks that ended in the oldest quarter of their time span, or else
+ * cuts the output of such failed runs. So the first sweep deletes nothing. A
+ * sweep stands still while the shard is below its share.
  *
  * Under a policy volatile-*, Redis makes room by evicting keys that expire. So
  * nothing is deleted while more of these exist than Stint may have, because the

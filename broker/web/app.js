@@ -1,31 +1,31 @@
 /* SPDX-License-Identifier: MIT */
 /* The frame: who is there, which page is shown, keys, theme. An address is
  * #/page/part?filter, so that every view can be sent to somebody. */
-import {fill, h, icon, say, toast} from './dom.js';
-import {call, forget, overview as fleet, session, whoAmI} from './api.js';
-import {dueTotal, missedWorkers} from './counts.js';
-import {brief, short} from './format.js';
-import {updateAges} from './parts.js';
-import {arrive, scrollBack} from './place.js';
-import {refresh} from './stale.js';
-import {BROWSER_ZONE, switchZone, zone} from './zone.js';
-import {open} from './dialog.js';
-import {page as overview} from './overview.js';
-import {page as groups} from './groups.js';
-import {page as group} from './group.js';
-import {page as tasks} from './tasks.js';
-import {page as task} from './task.js';
-import {page as workflows} from './workflows.js';
-import {page as functions} from './functions.js';
-import {page as errors} from './errors.js';
-import {page as backlog} from './backlog.js';
-import {page as workers} from './workers.js';
-import {page as batches} from './batches.js';
-import {page as agenda} from './agenda.js';
-import {page as schedules} from './schedules.js';
-import {page as events} from './events.js';
-import {page as queue} from './queue.js';
-import {page as audit} from './audit.js';
+import {fill, h, icon, say, toast} from './base/dom.js';
+import {call, forget, overview as fleet, session, whoAmI} from './base/api.js';
+import {dueTotal, missedWorkers} from './widgets/counts.js';
+import {brief, short} from './base/format.js';
+import {updateAges} from './widgets/parts.js';
+import {arrive, scrollBack} from './base/place.js';
+import {refresh} from './base/stale.js';
+import {BROWSER_ZONE, switchZone, zone} from './base/zone.js';
+import {open} from './widgets/dialog.js';
+import {page as overview} from './fleet/overview.js';
+import {page as groups} from './groups/groups.js';
+import {page as group} from './groups/group.js';
+import {page as tasks} from './tasks/tasks.js';
+import {page as task} from './tasks/task.js';
+import {page as workflows} from './tasks/workflows.js';
+import {page as functions} from './groups/functions.js';
+import {page as errors} from './tasks/errors.js';
+import {page as backlog} from './groups/backlog.js';
+import {page as workers} from './fleet/workers.js';
+import {page as batches} from './tasks/batches.js';
+import {page as agenda} from './schedules/agenda.js';
+import {page as schedules} from './schedules/schedules.js';
+import {page as events} from './tasks/events.js';
+import {page as queue} from './tasks/queue.js';
+import {page as audit} from './fleet/audit.js';
 import {logInAgain, page as login} from './login.js';
 
 /* One row for each page in the navigation: the key comes after g. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Who is there? The password, or the broker's own token, goes once; a cookie
  * that scripts cannot read comes back. */
-import {h} from './dom.js';
-import {call, wantsToken, whoAmI} from './api.js';
-import {open} from './dialog.js';
-import {field, fieldErrors} from './parts.js';
+import {h} from './base/dom.js';
+import {call, wantsToken, whoAmI} from './base/api.js';
+import {open} from './widgets/dialog.js';
+import {field, fieldErrors} from './widgets/parts.js';
 
 /* Returns a form whose last field is the secret. It calls done() after the login. */
 function loginForm(fields, wrong, done) {

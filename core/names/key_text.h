@@ -31,8 +31,8 @@ const char *key_limit_encode(char to[static KEY_STORED_CAP], const char *limit);
 const char *key_unique_encode(char to[static KEY_STORED_CAP], const char *key);
 
 /* Writes the text whose hash decides the part of a limit's key: the key up to its
- * first '@', in the form of a unique key. lua/features/customers.lua has the
- * rule. Returns `to`. */
+ * first '@', in the form of a unique key. lua/features/parts/customers.lua has
+ * the rule. Returns `to`. */
 const char *key_customer_encode(char to[static KEY_STORED_CAP],
                                 const char *key);
 

@@ -1,4 +1,5 @@
--- The first phase of an action: it selects the tasks, and dooms those that wait (features/dooms.lua).
+-- The first phase of an action: it selects the tasks, and dooms those that wait
+-- (features/ending/dooms.lua).
 -- Nothing that could affect another task is changed before all parts have passed this phase.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -8,7 +9,7 @@ local writer = require 'base.writer'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local hooks = require 'features.hooks'
-local needs = require 'features.needs'
+local needs = require 'features.retention.needs'
 local candidates = require 'finding.candidates'
 local scope = require 'finding.scope'
 local applying = require 'acting.applying'

@@ -6,11 +6,11 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
-local batches = require 'features.batches'
-local callers = require 'features.callers'
-local dependencies = require 'features.dependencies'
+local batches = require 'features.links.batches'
+local callers = require 'features.workflows.callers'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
-local needs = require 'features.needs'
+local needs = require 'features.retention.needs'
 local applying = require 'acting.applying'
 local errands = require 'acting.errands'
 local selection = require 'acting.selection'
@@ -41,8 +41,8 @@ function foreseeing.reads(c, id, life)
     return {does and '1' or '0'}
 end
 
--- Returns true if the deletion would leave the task. It follows features/needs.lua. In doubt, the
--- task counts as deleted.
+-- Returns true if the deletion would leave the task. It follows features/retention/needs.lua. In
+-- doubt, the task counts as deleted.
 function foreseeing.is_needed(c, e, r)
     if not ENDED[r.status] then
         return needs.must_stay(c.base, e.id, r, c.now, function(id) return is_gone(c, id) end) or false

@@ -12,7 +12,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
-local dooms = require 'features.dooms'
+local dooms = require 'features.ending.dooms'
 
 local format, match = string.format, string.match
 
@@ -54,7 +54,7 @@ function selection.touch(c)
     return c.s.parts[c.part]
 end
 
--- Takes or renews the action's lease on this part (features/dooms.lua).
+-- Takes or renews the action's lease on this part (features/ending/dooms.lua).
 function selection.lease(c)
     if not c.has_lease then
         dooms.renew(c.base, c.mark, c.now)

@@ -3,7 +3,7 @@
 local keys = require 'base.keys'
 local markers = require 'base.markers'
 local num = require('base.numbers').num
-local offers = require 'features.offers'
+local offers = require 'features.fleet.offers'
 
 local ALARMS_READ = 16
 

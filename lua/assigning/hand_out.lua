@@ -8,15 +8,15 @@ local records = require 'base.records'
 local turns = require 'base.turns'
 local put = require('base.writer').put
 local moves = require 'task.moves'
-local dooms = require 'features.dooms'
-local breaker = require 'features.breaker'
-local broadcasts = require 'features.broadcasts'
-local damage = require 'features.damage'
-local events = require 'features.events'
-local functions = require 'features.functions'
-local limits = require 'features.limits'
-local namesakes = require 'features.namesakes'
-local obstacles = require 'features.obstacles'
+local dooms = require 'features.ending.dooms'
+local breaker = require 'features.limits.breaker'
+local broadcasts = require 'features.links.broadcasts'
+local damage = require 'features.ending.damage'
+local events = require 'features.observing.events'
+local functions = require 'features.fleet.functions'
+local limits = require 'features.limits.limits'
+local namesakes = require 'features.fleet.namesakes'
+local obstacles = require 'features.limits.obstacles'
 local assignment = require 'assigning.assignment'
 
 local FIRE_STEP = 5 -- how many due broadcasts a call starts
@@ -180,7 +180,7 @@ function hand_out.tasks(a, due)
 end
 
 -- Returns false if one of three budgets is used up: assignment.BYTES_MAX, ASIDE_MAX, or the work on
--- limits, for which features/limits.lua sets w.is_spent.
+-- limits, for which features/limits/limits.lua sets w.is_spent.
 function hand_out.has_budget(a)
     return a.bytes <= assignment.BYTES_MAX and not a.w.is_spent and a.n_aside < ASIDE_MAX
 end

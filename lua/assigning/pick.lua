@@ -8,8 +8,8 @@ local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local put = require('base.writer').put
-local breaker = require 'features.breaker'
-local rounds = require 'features.rounds'
+local breaker = require 'features.limits.breaker'
+local rounds = require 'features.limits.rounds'
 local hand_out = require 'assigning.hand_out'
 local serve = require 'assigning.serve'
 
@@ -53,7 +53,7 @@ local function take_from(a, at)
     local w, key = a.w, a.queues[at].key
     local b, has_suspects = a.breakers and a.breakers[key], a.queues[at].has_suspects
     local limit = has_suspects and 1 or room_in(a, key)
-    -- An open circuit breaker lets single tasks run as trials (features/breaker.lua). It may
+    -- An open circuit breaker lets single tasks run as trials (features/limits/breaker.lua). It may
     -- ask for the newest task of the queue instead of the first.
     if limit > 0 and b and b.newest then
         if hand_out.page(a, {ids = {b.newest.id}, scores = {b.newest.score}}) > 0 then

@@ -5,9 +5,9 @@ local lists = require 'base.lists'
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local priorities = require 'task.priorities'
-local breaker = require 'features.breaker'
-local expiry = require 'features.expiry'
-local namesakes = require 'features.namesakes'
+local breaker = require 'features.limits.breaker'
+local expiry = require 'features.ending.expiry'
+local namesakes = require 'features.fleet.namesakes'
 
 local match = string.match
 
@@ -36,11 +36,11 @@ function queues.survey(a)
     end
     a.is_plain = n == (a.has_large and 1 or 0)
     if not a.is_plain and redis.call('EXISTS', k.NAMESAKES) == 1 then
-        a.own_modules, a.woken, a.left = {}, {}, {} -- see features/namesakes.lua
+        a.own_modules, a.woken, a.left = {}, {}, {} -- see features/fleet/namesakes.lua
     end
     if not a.has_settings then
-        -- Without settings the group keeps no events. Note that, so that features/events.lua does
-        -- not ask Redis.
+        -- Without settings the group keeps no events. Note that, so that
+        -- features/observing/events.lua does not ask Redis.
         a.w.events = false
     end
 end

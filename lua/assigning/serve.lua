@@ -1,4 +1,4 @@
--- The phase of assign that gives the lines of limits their turns (features/lines.lua).
+-- The phase of assign that gives the lines of limits their turns (features/limits/lines.lua).
 --
 -- A *look* tests all limits of a line's first task. The task then takes all its slots and goes to
 -- assigning/hand_out.lua, or the line moves to the limit that stops it. Like all phases, this one
@@ -11,11 +11,11 @@ local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
-local lines = require 'features.lines'
-local obstacles = require 'features.obstacles'
-local old_lines = require 'features.old_lines'
-local rounds = require 'features.rounds'
+local limits = require 'features.limits.limits'
+local lines = require 'features.limits.lines'
+local obstacles = require 'features.limits.obstacles'
+local old_lines = require 'features.limits.old_lines'
+local rounds = require 'features.limits.rounds'
 local hand_out = require 'assigning.hand_out'
 
 local byte, ceil, floor, min = string.byte, math.ceil, math.floor, math.min

@@ -10,7 +10,7 @@ local first_score = require('base.ranges').first_score
 local line_fence = require 'task.line_fence'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
-local breaker = require 'features.breaker'
+local breaker = require 'features.limits.breaker'
 local alarms = require 'assigning.alarms'
 local queues = require 'assigning.queues'
 

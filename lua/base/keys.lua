@@ -23,14 +23,17 @@ keys.RUN = ':run'                   -- hash: id -> the result or error of the ta
 keys.RUN_OF = ':run:'               -- ID, list: the earlier runs of a task
 keys.EXPIRY = ':expiry'             -- zset: id -> stop_time, of tasks that have not started
 keys.STEP_OF = ':step:'             -- ID, hash: the state and the signals of a task
-keys.JOURNAL_OF = ':journal:'       -- ID, hash: the steps of a workflow (features/journal.lua)
+keys.JOURNAL_OF = ':journal:'       -- ID, hash: the steps of a workflow
+                                    -- (features/workflows/journal.lua)
 keys.CALLED_OF = ':called:'         -- ID@LIFE, zset: the tasks that a workflow has called
-keys.STREAM_OF = ':stream:'         -- ID, hash: the values that it has emitted (features/streams.lua)
+keys.STREAM_OF = ':stream:'         -- ID, hash: the values that it has emitted
+                                    -- (features/observing/streams.lua)
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
 keys.RETRIES = ':retries'           -- zset: id -> due time, of QUEUED tasks whose last run failed
 keys.FAILED = ':failed'             -- zset: id -> end, of failed tasks (task/failures.lua)
-keys.SCHEDULES = ':schedules'       -- zset: the tasks that repeat (features/schedules.lua)
-keys.TAGS = ':tags'                 -- zset: the tasks of each tag (features/tags.lua)
+keys.SCHEDULES = ':schedules'       -- zset: the tasks that repeat
+                                    -- (features/schedules/schedules.lua)
+keys.TAGS = ':tags'                 -- zset: the tasks of each tag (features/observing/tags.lua)
 keys.TAGGED = ':tagged'             -- hash: id -> the tags under which TAGS has the task
 
 -- The sets of tasks. Each task is in exactly one of them (task/placement.lua). Each comment says
@@ -47,14 +50,15 @@ keys.ASSIGNED_OF = ':assigned:'     -- WORKER, set: ASSIGNED
 keys.RUNNING_OF = ':running:'       -- WORKER, set: RUNNING
 keys.CASTING = ':casting'           -- zset: RUNNING broadcasts
 keys.FIRED = ':fired'               -- string: TIME:ID of the last broadcast
-keys.ABSENT = ':absent'             -- zset: lost worker -> the end of its lease (features/absences.lua)
+keys.ABSENT = ':absent'             -- zset: lost worker -> the end of its lease
+                                    -- (features/links/absences.lua)
 keys.MISSED = ':missed'             -- hash: worker -> what FIRED was when its lease began
 keys.FINISHED = ':finished'         -- zset: ended; the score says when to delete the task
 keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older version has kept
 
 -- The group
 keys.PARAMETERS = ':parameters'     -- hash: function -> the names of its positional parameters
-keys.FUNCTIONS = ':functions'       -- hash: function -> its options (features/functions.lua)
+keys.FUNCTIONS = ':functions'       -- hash: function -> its options (features/fleet/functions.lua)
 keys.LEVELS = ':levels'             -- zset: each LEVEL that has a set QUEUED_OF, by priority
 keys.SETTINGS = ':settings'         -- hash: the pause, retention, events and breakers
 keys.PARTS = ':parts'               -- string: how many parts the group has; a hash in the fleet
@@ -66,7 +70,8 @@ keys.ABSORBED_OF = ':absorbed:'     -- ID, string: the task that does the work o
 keys.KEPT_OF = ':kept:'             -- HOUR:BUCKET, zset: the ids of deleted tasks
 keys.EVENTS = ':events'             -- stream: what happened to tasks
 keys.MEASURES = ':measures'         -- hash: how long tasks waited and ran
-keys.HISTORY_OF = ':history:'       -- PERIOD, list: samples for the charts (features/samples.lua)
+keys.HISTORY_OF = ':history:'       -- PERIOD, list: samples for the charts
+                                    -- (features/observing/samples.lua)
 keys.QUARANTINE = ':quarantine'     -- hash: what repairs have set aside
 keys.QUARANTINE_OF = ':quarantine:' -- NAME:TIME: a whole key that a repair has set aside
 
@@ -105,7 +110,7 @@ keys.BATCHED = ':batched'           -- hash: batch -> the counts of its members 
 -- Actions on many tasks. These keys expire, and TOKEN names one action
 keys.ACTION_OF = ':action:'         -- TOKEN, hash: the selected tasks (acting/selection.lua)
 keys.TODO_OF = ':todo:'             -- TOKEN:LIST, zset: those that wait for their turn
-keys.HOLD_OF = ':hold:'             -- MARK, string: the end of a lease (features/dooms.lua)
+keys.HOLD_OF = ':hold:'             -- MARK, string: the end of a lease (features/ending/dooms.lua)
 
 -- Limits and circuit breakers
 keys.LIMITS = ':limits'             -- hash: limit -> its values

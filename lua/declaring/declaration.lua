@@ -4,7 +4,8 @@
 --   try       in the task's part. If Redis has the same declaration, this is the only step
 --   groups    in the fleet, if the task is going to start: no other group may have its id
 --   write     in the task's part, once the client has worked out the cronline and read the payload
---   leave     in each group from which the schedule moves or is removed (features/owners.lua)
+--   leave     in each group from which the schedule moves or is removed
+--             (features/schedules/owners.lua)
 --   finish    after the audit log has got its entry, and the owner's empty places are forgotten
 --
 -- p.state.job is the declaration under way. In a synchronization, p.state also has its owner, its
@@ -19,7 +20,7 @@ local procedure = require 'base.procedure'
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
-local partition = require 'features.partition'
+local partition = require 'features.parts.partition'
 local entries = require 'declaring.entries'
 local namesakes = require 'declaring.namesakes'
 local retire_schedule = require 'verbs.change.retire_schedule'

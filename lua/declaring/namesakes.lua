@@ -3,8 +3,8 @@
 local keys = require 'base.keys'
 local records = require 'base.records'
 local recent = require 'task.recent'
-local partition = require 'features.partition'
-local registry = require 'features.registry'
+local partition = require 'features.parts.partition'
+local registry = require 'features.fleet.registry'
 
 local format = string.format
 

@@ -4,10 +4,10 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local records = require 'base.records'
-local batches = require 'features.batches'
-local breaker = require 'features.breaker'
-local offers = require 'features.offers'
-local steps = require 'features.steps'
+local batches = require 'features.links.batches'
+local breaker = require 'features.limits.breaker'
+local offers = require 'features.fleet.offers'
+local steps = require 'features.workflows.steps'
 local facts = require 'explaining.facts'
 
 local PARENTS_MAX = 20

@@ -2,8 +2,8 @@
 -- of that call again.
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
-local callers = require 'features.callers'
-local journal = require 'features.journal'
+local callers = require 'features.workflows.callers'
+local journal = require 'features.workflows.journal'
 
 local children = {}
 

@@ -10,11 +10,11 @@
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local records = require 'base.records'
-local callers = require 'features.callers'
-local journal = require 'features.journal'
-local limits = require 'features.limits'
-local signals = require 'features.signals'
-local steps = require 'features.steps'
+local callers = require 'features.workflows.callers'
+local journal = require 'features.workflows.journal'
+local limits = require 'features.limits.limits'
+local signals = require 'features.workflows.signals'
+local steps = require 'features.workflows.steps'
 local facts = require 'explaining.facts'
 
 local PARKED_FOR_WORKER = '1' -- the field `parked` of a task that no worker could run

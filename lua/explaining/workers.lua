@@ -1,7 +1,7 @@
 -- Counts the live workers of a group, from their records under the key of the fleet.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local registry = require 'features.registry'
+local registry = require 'features.fleet.registry'
 local inquiry = require 'explaining.inquiry'
 local syntax = require 'public.syntax'
 

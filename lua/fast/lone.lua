@@ -23,14 +23,14 @@ local request = require 'task.request'
 local retention = require 'task.retention'
 local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
-local events = require 'features.events'
-local indexes = require 'features.indexes'
-local FOLLOWS = require('features.functions').FOLLOWS
-local kept_ids = require 'features.kept_ids'
-local limits = require 'features.limits'
-local measures = require 'features.measures'
-local offers = require 'features.offers'
-local watch = require 'features.watch'
+local events = require 'features.observing.events'
+local indexes = require 'features.observing.indexes'
+local FOLLOWS = require('features.fleet.functions').FOLLOWS
+local kept_ids = require 'features.retention.kept_ids'
+local limits = require 'features.limits.limits'
+local measures = require 'features.observing.measures'
+local offers = require 'features.fleet.offers'
+local watch = require 'features.observing.watch'
 local lone_limited = require 'fast.lone_limited'
 
 local byte, find, format = string.byte, string.find, string.format
@@ -74,7 +74,7 @@ end
 
 -- Returns true if a task outside the main queue may have to run before a new task of the
 -- function `fn`, or if a circuit breaker may be holding back the tasks of `fn`. Also if `fn`
--- has namesakes (features/namesakes.lua), because only assign looks at modules.
+-- has namesakes (features/fleet/namesakes.lua), because only assign looks at modules.
 local function has_other_work(base, fn, now)
     local levels = redis.pcall('ZRANGE', base .. keys.LEVELS, '0', num(LEVELS_MAX))
     for _, level in ipairs(levels) do
@@ -150,9 +150,9 @@ local function survey(base, k, id, fn, due, now, is_limited)
         is_next and not paused and not has_other_work(base, fn, now)
 end
 
--- Starts the task on a worker that has offered to run a task (features/offers.lua). Returns that
--- worker, or nil. `tail` has the key=value pairs of the task's record, and `fence` and `at` are
--- the current time in us and in ms, as text.
+-- Starts the task on a worker that has offered to run a task (features/fleet/offers.lua). Returns
+-- that worker, or nil. `tail` has the key=value pairs of the task's record, and `fence` and `at`
+-- are the current time in us and in ms, as text.
 local function hand_over(base, k, id, fn, task, tail, now, fence, at)
     local worker, score = offers.take(base, fn, now, 0)
     if not worker then

@@ -8,11 +8,11 @@ local turns = require 'base.turns'
 local line_fence = require 'task.line_fence'
 local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
-local customers = require 'features.customers'
-local limits = require 'features.limits'
-local lines = require 'features.lines'
-local obstacles = require 'features.obstacles'
-local rounds = require 'features.rounds'
+local customers = require 'features.parts.customers'
+local limits = require 'features.limits.limits'
+local lines = require 'features.limits.lines'
+local obstacles = require 'features.limits.obstacles'
+local rounds = require 'features.limits.rounds'
 local admission = require 'queueing.admission'
 
 local lone_limited = {}

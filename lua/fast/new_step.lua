@@ -9,8 +9,8 @@ local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
 local seal_of = require('base.payloads').seal_of
-local callers = require 'features.callers'
-local step_verbs = require 'features.step_verbs'
+local callers = require 'features.workflows.callers'
+local step_verbs = require 'features.workflows.step_verbs'
 
 local find, format = string.find, string.format
 local match, sub = string.match, string.sub
@@ -34,7 +34,8 @@ end)
 local shape_of = memo.of(function(text)
     local place, life = nil, nil
     for at, key, value in string.gmatch(text, '() ([^ =]*)=?(%S*)') do
-        -- Among several waiters, one may want to hear of every change (features/watch.lua).
+        -- Among several waiters, one may want to hear of every change
+        -- (features/observing/watch.lua).
         if not fields.SIMPLE[key] and not ALLOWED[key]
             or key == 'watch' and not find(value, '^%d%d') then
             return nil

@@ -13,28 +13,28 @@ local payloads = require 'base.payloads'
 local writer = require 'base.writer'
 local outcomes = require 'task.outcomes'
 local recent = require 'task.recent'
-local batch_mail = require 'features.batch_mail'
-local batches = require 'features.batches'
-local broadcasts = require 'features.broadcasts'
-local call_stops = require 'features.call_stops'
-local callers = require 'features.callers'
-local declared = require 'features.declared'
-local dependencies = require 'features.dependencies'
-local events = require 'features.events'
-local indexes = require 'features.indexes'
-local kept_ids = require 'features.kept_ids'
-local journal = require 'features.journal'
-local limits = require 'features.limits'
-local lines = require 'features.lines'
-local measures = require 'features.measures'
-local owners = require 'features.owners'
-local parents = require 'features.parents'
-local schedules = require 'features.schedules'
-local steps = require 'features.steps'
-local stopping = require 'features.stopping'
-local streams = require 'features.streams'
-local unique = require 'features.unique'
-local watch = require 'features.watch'
+local batch_mail = require 'features.links.batch_mail'
+local batches = require 'features.links.batches'
+local broadcasts = require 'features.links.broadcasts'
+local call_stops = require 'features.workflows.call_stops'
+local callers = require 'features.workflows.callers'
+local declared = require 'features.schedules.declared'
+local dependencies = require 'features.links.dependencies'
+local events = require 'features.observing.events'
+local indexes = require 'features.observing.indexes'
+local kept_ids = require 'features.retention.kept_ids'
+local journal = require 'features.workflows.journal'
+local limits = require 'features.limits.limits'
+local lines = require 'features.limits.lines'
+local measures = require 'features.observing.measures'
+local owners = require 'features.schedules.owners'
+local parents = require 'features.links.parents'
+local schedules = require 'features.schedules.schedules'
+local steps = require 'features.workflows.steps'
+local stopping = require 'features.ending.stopping'
+local streams = require 'features.observing.streams'
+local unique = require 'features.limits.unique'
+local watch = require 'features.observing.watch'
 
 local hooks = {}
 
@@ -226,7 +226,7 @@ function hooks.after_end(w, id, r)
     if r.emitted then
         streams.after_end(w, id, r)
     end
-    if r.is_dropped then -- Its caller has been deleted: see features/deleting.lua.
+    if r.is_dropped then -- Its caller has been deleted: see features/ending/deleting.lua.
         writer.put(w, 'ZADD', w.base .. keys.ENDINGS, '0', callers.deletion_entry(id))
         w.must_settle = true
     end

@@ -19,7 +19,7 @@ local failures = require 'task.failures'
 local outcomes = require 'task.outcomes'
 local retention = require 'task.retention'
 local walk = require 'task.walk'
-local tags = require 'features.tags'
+local tags = require 'features.observing.tags'
 local filter = require 'finding.filter'
 local shortcuts = require 'finding.shortcuts'
 
@@ -34,8 +34,8 @@ local SCAN_STEP = 100 -- entries
 -- The kinds of sets, in the order in which they are searched. A row has the name of the set and the
 -- statuses of its tasks. If there is one such set for each worker, level or line (task/walk.lua), a
 -- third value says which of the three. Two sets hold all tasks that wait for one limit
--- (features/limits.lua). They stand in for all lines if the filter names a limit with its key, so the
--- search need not go through the lines of a million other keys.
+-- (features/limits/limits.lua). They stand in for all lines if the filter names a limit with its
+-- key, so the search need not go through the lines of a million other keys.
 local KINDS = {
     {keys.RUNNING_OF, 'RUNNING', 'worker'},
     {keys.CASTING, 'RUNNING'},

@@ -1,7 +1,7 @@
 -- The parts through which a search or an action goes. The client names them in two options:
 --   parts  the parts of the wanted groups, sorted by group, with blanks between them
 --   away   the groups among them that it cannot reach, and of whose absence it tells its caller
-local partition = require 'features.partition'
+local partition = require 'features.parts.partition'
 
 local match = string.match
 

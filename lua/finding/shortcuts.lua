@@ -3,8 +3,8 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
-local indexes = require 'features.indexes'
-local tags = require 'features.tags'
+local indexes = require 'features.observing.indexes'
+local tags = require 'features.observing.tags'
 
 local FEW = 1000 -- So many tasks are quickly searched without an index.
 local SORTED_MAX = 500 -- So many tasks of a tag are quickly sorted.

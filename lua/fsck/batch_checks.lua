@@ -1,11 +1,11 @@
--- Checks that batches have their keys (features/batches.lua). The verb fsck_batches checks
+-- Checks that batches have their keys (features/links/batches.lua). The verb fsck_batches checks
 -- the numbers in their counts.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local put = require('base.writer').put
-local batch_home = require 'features.batch_home'
-local batches = require 'features.batches'
+local batch_home = require 'features.links.batch_home'
+local batches = require 'features.links.batches'
 local faults = require 'fsck.faults'
 
 local batch_checks = {}
@@ -16,7 +16,7 @@ local batch_checks = {}
 -- If the counts are missing, a repair creates them and counts the task. Counts also store when
 -- their batch was made, which is called its life. This part cannot know that time, so the repair
 -- stores 0. The group main, which knows it, later corrects the value with a message
--- (features/batch_home.lua).
+-- (features/links/batch_home.lua).
 function batch_checks.check_batch_member(f, id, name)
     local key = f.base .. keys.BATCHED
     if faults.check_type(f, key, 'hash') and redis.call('HSTRLEN', key, name) == 0 then

@@ -1,12 +1,12 @@
--- Checks that parents and children know of each other (features/dependencies.lua), and that
--- a broadcast counts its copies correctly (features/broadcasts.lua).
+-- Checks that parents and children know of each other (features/links/dependencies.lua), and that
+-- a broadcast counts its copies correctly (features/links/broadcasts.lua).
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
 local put = require('base.writer').put
 local moves = require 'task.moves'
-local dependencies = require 'features.dependencies'
+local dependencies = require 'features.links.dependencies'
 local faults = require 'fsck.faults'
 
 local find = string.find
@@ -18,7 +18,7 @@ local dependency_checks = {}
 
 -- A parent may be requeued or deleted before all of its children have been told how it ended.
 -- Those children then move to a key :ending:ENTRY, and :endings lists ENTRY (see end_life in
--- features/dependencies.lua). This function returns all such entries for the task `parent`.
+-- features/links/dependencies.lua). This function returns all such entries for the task `parent`.
 local function former_endings(f, parent)
     local key = f.base .. keys.ENDINGS
     if not f.former then

@@ -14,7 +14,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local writer = require 'base.writer'
 local put = require('base.writer').put
-local damage = require 'features.damage'
+local damage = require 'features.ending.damage'
 local hooks = require 'features.hooks'
 
 local sub = string.sub

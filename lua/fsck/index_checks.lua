@@ -1,10 +1,10 @@
 -- Checks that the indexes of tags and of failed tasks have all tasks. It does so only while searches
--- rely on them. Until then, the walk of features/indexes.lua corrects them.
+-- rely on them. Until then, the walk of features/observing/indexes.lua corrects them.
 local keys = require 'base.keys'
 local put = require('base.writer').put
 local failures = require 'task.failures'
-local indexes = require 'features.indexes'
-local tags = require 'features.tags'
+local indexes = require 'features.observing.indexes'
+local tags = require 'features.observing.tags'
 local faults = require 'fsck.faults'
 
 local find, gmatch, match = string.find, string.gmatch, string.match

@@ -1,14 +1,14 @@
--- Checks that tasks, lines and limits agree, and that no line waits for ever. features/limits.lua
--- and features/lines.lua explain the keys.
+-- Checks that tasks, lines and limits agree, and that no line waits for ever.
+-- features/limits/limits.lua and features/limits/lines.lua explain the keys.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local line_fence = require 'task.line_fence'
-local costs = require 'features.costs'
-local limits = require 'features.limits'
-local lines = require 'features.lines'
-local obstacles = require 'features.obstacles'
+local costs = require 'features.limits.costs'
+local limits = require 'features.limits.limits'
+local lines = require 'features.limits.lines'
+local obstacles = require 'features.limits.obstacles'
 local faults = require 'fsck.faults'
 
 local match = string.match
@@ -32,7 +32,7 @@ local function belongs_in(r, name)
     for _, one in ipairs(names) do
         if one == limit and kind == 'slots' then
             -- In data of older versions, a task that keeps its place may still be in :slots. That
-            -- is no fault: features/old_lines.lua deals with it.
+            -- is no fault: features/limits/old_lines.lua deals with it.
             return r.slot or r.keeps_place
         elseif one == limit then
             return r.status ~= 'RUNNING' and not r.disabled and not r.open_parents

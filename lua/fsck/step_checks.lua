@@ -1,10 +1,10 @@
--- If a task's record says that the task has a saved state or signals (features/steps.lua), this
--- file checks that they exist. A repair cannot restore lost ones. It lets the task go on without a
--- state and without signals.
+-- If a task's record says that the task has a saved state or signals
+-- (features/workflows/steps.lua), this file checks that they exist. A repair cannot restore lost
+-- ones. It lets the task go on without a state and without signals.
 local num = require('base.numbers').num
 local moves = require 'task.moves'
-local signals = require 'features.signals'
-local steps = require 'features.steps'
+local signals = require 'features.workflows.signals'
+local steps = require 'features.workflows.steps'
 local faults = require 'fsck.faults'
 
 local step_checks = {}

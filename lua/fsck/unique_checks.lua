@@ -1,10 +1,10 @@
--- Checks that unique tasks and the hash :unique agree (features/unique.lua).
+-- Checks that unique tasks and the hash :unique agree (features/limits/unique.lua).
 local keys = require 'base.keys'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
-local unique = require 'features.unique'
+local unique = require 'features.limits.unique'
 local faults = require 'fsck.faults'
 
 local unique_checks = {}

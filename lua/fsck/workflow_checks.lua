@@ -1,12 +1,12 @@
--- Checks the journal of a workflow (features/journal.lua), and the set of the tasks that it has
--- called (features/callers.lua).
+-- Checks the journal of a workflow (features/workflows/journal.lua), and the set of the tasks that
+-- it has called (features/workflows/callers.lua).
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local moves = require 'task.moves'
-local callers = require 'features.callers'
-local journal = require 'features.journal'
+local callers = require 'features.workflows.callers'
+local journal = require 'features.workflows.journal'
 local faults = require 'fsck.faults'
 
 -- How many steps are checked at each end of a journal. To read all would take too long, and

@@ -3,7 +3,7 @@
 local keys = require 'base.keys'
 local protocol = require 'base.protocol'
 local DIGITS = require('base.queued').DIGITS
-local partition = require 'features.partition'
+local partition = require 'features.parts.partition'
 
 local format, match, sub = string.format, string.match, string.sub
 local floor = math.floor

@@ -6,9 +6,9 @@
 local num = require('base.numbers').num
 local memo = require 'base.memo'
 local payloads = require 'base.payloads'
-local batches = require 'features.batches'
-local customers = require 'features.customers'
-local partition = require 'features.partition'
+local batches = require 'features.links.batches'
+local customers = require 'features.parts.customers'
+local partition = require 'features.parts.partition'
 local canonical = require 'public.canonical'
 local durability = require 'public.durability'
 local encode = require 'public.encode'

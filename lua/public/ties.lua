@@ -5,8 +5,8 @@
 -- cluster, a function here returns nil and sets q.next to the key that it needs. The caller's cursor then
 -- keeps q.facts, and the next call begins anew with them. `q` is the call of public/queueing.lua.
 local keys = require 'base.keys'
-local batches = require 'features.batches'
-local partition = require 'features.partition'
+local batches = require 'features.links.batches'
+local partition = require 'features.parts.partition'
 local place = require 'public.place'
 local request = require 'public.request'
 local join_batch = require 'verbs.change.join_batch'

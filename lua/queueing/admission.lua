@@ -5,12 +5,12 @@ local memo = require 'base.memo'
 local num = require('base.numbers').num
 local texts = require 'base.texts'
 local request = require 'task.request'
-local batches = require 'features.batches'
-local costs = require 'features.costs'
-local limit_totals = require 'features.limit_totals'
-local limits = require 'features.limits'
-local obstacles = require 'features.obstacles'
-local parents = require 'features.parents'
+local batches = require 'features.links.batches'
+local costs = require 'features.limits.costs'
+local limit_totals = require 'features.limits.limit_totals'
+local limits = require 'features.limits.limits'
+local obstacles = require 'features.limits.obstacles'
+local parents = require 'features.links.parents'
 
 local refuse = request.refuse
 

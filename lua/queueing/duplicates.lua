@@ -6,12 +6,12 @@ local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local request = require 'task.request'
-local declarations = require 'features.declarations'
-local declared = require 'features.declared'
-local kept_ids = require 'features.kept_ids'
-local outbox = require 'features.outbox'
-local owners = require 'features.owners'
-local unique = require 'features.unique'
+local declarations = require 'features.schedules.declarations'
+local declared = require 'features.schedules.declared'
+local kept_ids = require 'features.retention.kept_ids'
+local outbox = require 'features.outbox.outbox'
+local owners = require 'features.schedules.owners'
+local unique = require 'features.limits.unique'
 
 local duplicates = {}
 
@@ -37,9 +37,9 @@ function duplicates.look_up_ids(q)
     end
 end
 
--- Handles a call with the rule declare= (features/declared.lua) whose id is in use, and returns
--- the reply of queue_task. Returns nil if the declared task is new, and has to be queued like
--- any other.
+-- Handles a call with the rule declare= (features/schedules/declared.lua) whose id is in use, and
+-- returns the reply of queue_task. Returns nil if the declared task is new, and has to be queued
+-- like any other.
 function duplicates.apply_declaration(q)
     if request.has_faults(q) then
         return q.reply

@@ -1,10 +1,10 @@
 -- The phase of queue_task that checks whether each task belongs to this part of its group, by its
--- limits (features/customers.lua) or else by its unique key. A group of one part skips it.
+-- limits (features/parts/customers.lua) or else by its unique key. A group of one part skips it.
 local records = require 'base.records'
 local request = require 'task.request'
-local customers = require 'features.customers'
-local functions = require 'features.functions'
-local partition = require 'features.partition'
+local customers = require 'features.parts.customers'
+local functions = require 'features.fleet.functions'
+local partition = require 'features.parts.partition'
 
 local refuse = request.refuse
 

@@ -22,13 +22,13 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local request = require 'task.request'
 local simple = require 'task.simple'
-local callers = require 'features.callers'
-local old_schedules = require 'features.old_schedules'
-local events = require 'features.events'
-local FOLLOWS = require('features.functions').FOLLOWS
+local callers = require 'features.workflows.callers'
+local old_schedules = require 'features.schedules.old_schedules'
+local events = require 'features.observing.events'
+local FOLLOWS = require('features.fleet.functions').FOLLOWS
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
-local unique = require 'features.unique'
+local limits = require 'features.limits.limits'
+local unique = require 'features.limits.unique'
 local admission = require 'queueing.admission'
 local alike = require 'fast.alike'
 
@@ -209,7 +209,8 @@ local function store_with_record(w, q, out, i)
     end
     local failure = hooks.on_queue(w, q, i, r)
     if r.has_cronline and due + 0 < r.start_time + 0 and not q.declaration then
-        -- Its client knows no calendar, so a worker finds the first match (features/stopping.lua).
+        -- Its client knows no calendar, so a worker finds the first match
+        -- (features/ending/stopping.lua).
         r.dropped_due = num(q.places and q.places[i] and q.places[i].due or due + 0)
     end
     if r.renew_at then -- The task replaces a running unique task, and starts after that run.

@@ -3,8 +3,8 @@
 --
 -- Those scripts need :gates to be a sorted set. So the *fence* is a string under that name, and
 -- makes them fail with WRONGTYPE before they start a task. Its value is UNCONVERTED until
--- features/old_lines.lua has begun its walks. After that, assigning/serve.lua keeps in it a *mark* for
--- each worker whose next odd start goes to the queues.
+-- features/limits/old_lines.lua has begun its walks. After that, assigning/serve.lua keeps in it a
+-- *mark* for each worker whose next odd start goes to the queues.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -35,8 +35,8 @@ function line_fence.flip_mark(value, worker)
     return n > 0 and without or string.format('%s%s', value, mark), n > 0
 end
 
--- Takes over some entries of the sorted set :gates. The walks of features/old_lines.lua replace
--- most of them. Returns true if none is left.
+-- Takes over some entries of the sorted set :gates. The walks of features/limits/old_lines.lua
+-- replace most of them. Returns true if none is left.
 local function take_over(base)
     local key = base .. keys.GATES
     local found = redis.call('ZRANGE', key, '0', num(GATES_STEP - 1), 'WITHSCORES')

@@ -1,7 +1,8 @@
 -- Cuts the outcomes of failed runs down to their messages, so that failures cannot fill Redis with
 -- output and tracebacks. That happens in two cases:
 -- - A run fails like one of the runs before it. Then the earlier run is cut.
--- - Redis is short of memory (features/trimming.lua). Then all failed runs of a task are cut.
+-- - Redis is short of memory (features/retention/trimming.lua). Then all failed runs of a task are
+-- cut.
 --
 -- Fields of a record:
 --   whole_errors  one mark for each of the newest entries of the task's history, newest first. The

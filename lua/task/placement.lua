@@ -15,7 +15,7 @@ local placement = {}
 -- placement.SUSPECTS.
 placement.SUSPECTS = '!lost'
 
--- Returns the name of the line in which a task with limits waits (features/limits.lua).
+-- Returns the name of the line in which a task with limits waits (features/limits/limits.lua).
 function placement.line_name(r)
     local name = r.line_priority and r.limits .. '^' .. r.line_priority or r.limits
     if r.line_function then
@@ -73,8 +73,8 @@ end
 -- tasks of one ms (base/turns.lua).
 function placement.score_of(r, task)
     if r.status == 'QUEUED' then
-        -- A task with the slots of its limits is sorted by r.slot (features/limits.lua). Any other
-        -- task is sorted by the time when it is due.
+        -- A task with the slots of its limits is sorted by r.slot (features/limits/limits.lua). Any
+        -- other task is sorted by the time when it is due.
         return tonumber(r.slot or r.next)
     elseif r.status == 'RUNNING' then -- Only a broadcast is in a sorted set while it runs.
         return tonumber(r.fence)

@@ -7,7 +7,8 @@
 --              know its function or a breaker holds it, so that it blocks no other task
 --   5z:resize  like 5:resize, for tasks that were parked because a worker lacked their time zone
 --
--- The last two end with @~MODULE if the tasks are parked for a module (features/namesakes.lua).
+-- The last two end with @~MODULE if the tasks are parked for a module
+-- (features/fleet/namesakes.lua).
 local keys = require 'base.keys'
 local lists = require 'base.lists'
 local markers_of_lists = require('base.markers').of_lists

@@ -65,7 +65,7 @@ function request.new(base, argv, now, now_us)
         ids = {},
         tasks = {},        -- the payload
         rules = {},        -- the rules that go into the record as they are
-        parents = {},      -- the list of its parents (features/parents.lua)
+        parents = {},      -- the list of its parents (features/links/parents.lua)
         has_children = {}, -- '1' if a later task of the call depends on it
         lines = {},        -- its limits, sorted and joined by +
         costs = {},        -- its r.costs
@@ -80,9 +80,10 @@ function request.new(base, argv, now, now_us)
         start_counts = {}, -- a start time other than +0 -> how many tasks have that time
         declaration = nil, -- the record that declare= asks for
         duplicates = nil,  -- what the reply says about tasks whose unique key was taken
-        receipts = nil,    -- for tasks from an outbox, and `repeats` (features/outbox.lua)
+        receipts = nil,    -- for tasks from an outbox, and `repeats` (features/outbox/outbox.lua)
         events_kept = nil, -- how many events the group keeps
-        kept_hours = nil,  -- where the ids of deleted tasks are kept (features/kept_ids.lua)
+        kept_hours = nil,  -- where the ids of deleted tasks are kept
+                           -- (features/retention/kept_ids.lua)
     }
 end
 

@@ -6,9 +6,9 @@
 -- it *spares* the task: the new score is the time of the task's end in seconds, not in ms, and so
 -- is lower than every ordinary score.
 --
--- A task that something still needs is *held* (features/needs.lua). Its score lies between 0 and 1,
--- and says when prune looks at it again. A failed task whose time is not the usual one is spared
--- with such a score, too.
+-- A task that something still needs is *held* (features/retention/needs.lua). Its score lies
+-- between 0 and 1, and says when prune looks at it again. A failed task whose time is not the usual
+-- one is spared with such a score, too.
 local DAY = require('base.numbers').DAY
 local failures = require 'task.failures'
 local recent = require 'task.recent'

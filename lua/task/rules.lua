@@ -46,7 +46,7 @@ end
 -- Returns false unless each rule is a known KEY=NUMBER, or names a caller. Otherwise returns a
 -- table that must not be changed. It has each rule under its name in a decoded record, and:
 --   text         the rules as they stand in a record: in order, each with a blank before it
---   is_handed    true if the task may be handed straight to a worker (features/offers.lua)
+--   is_handed    true if the task may be handed straight to a worker (features/fleet/offers.lua)
 --   is_ordinary  true if the task needs only its record and a place in the queue of its priority
 rules.parse = memo.of(parse)
 

@@ -196,7 +196,7 @@ end
 --   !MS      retry after so many ms, if a retry is left
 --   !never   do not retry this run
 --   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late, or
---            that has dropped_due (features/stopping.lua)
+--            that has dropped_due (features/ending/stopping.lua)
 --   !skipped the same for a run that had nothing to do, so that the schedule is in no trouble
 function series.judge(r, status, now, next_match, advice)
     local is_skipped = advice == '!skipped'

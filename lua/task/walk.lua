@@ -1,8 +1,8 @@
 -- Numbers the sets that hold a group's tasks, for verbs that walk through these sets in several
 -- calls. There is a set for each worker, for each level (a queue of one priority:
 -- task/priorities.lua) and for each line (the tasks that wait for the same limits:
--- features/limits.lua). So there may be thousands of sets. A call finds its set by number or by
--- name, and never lists them all.
+-- features/limits/limits.lua). So there may be thousands of sets. A call finds its set by number or
+-- by name, and never lists them all.
 --
 -- The caller starts with an empty *plan*, p = {base = base, n = 0}, and adds *rows* to it with
 -- add_places(). A row stands either for one set, such as :queued, or for all sets of one kind,

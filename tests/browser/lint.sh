@@ -5,11 +5,12 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../broker/web" || exit 1
 
+mapfile -t files < <(find . -type f)
 bad=0
 never() {
     local what=$1 found
     shift
-    found=$(grep -nE "$@" ./*.js ./*.html ./*.css ./*.svg) || return 0
+    found=$(grep -nE "$@" "${files[@]}") || return 0
     printf 'FAILED: %s:\n%s\n' "$what" "$found" >&2
     bad=1
 }
@@ -21,7 +22,7 @@ never 'a style attribute' '\.setAttribute\( *["'\'']style|cssText|[" ]style="'
 never 'a handler in HTML' '<[a-z][^>]* on[a-z]+='
 never 'another host' '(https?:)?//[a-z0-9-]+\.[a-z.]*(com|org|net|io|dev)'
 never 'a script or style within the page' '<script>|<style'
-for file in ./*; do
+for file in "${files[@]}"; do
     case "$file" in
     *.html | *.css | *.js | *.svg) ;;
     *)

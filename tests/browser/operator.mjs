@@ -61,13 +61,13 @@ export async function tracebacks() {
     equal('the frames come on demand, once', 1, await times('in step_99'));
     await check(page, 'traceback');
     equal('of JavaScript it is the line above the frames', 'TypeError: x', await page.evaluate(
-        async () => (await import('./traceback.js')).lastLine('TypeError: x\n    at f (a.js:1)\n')));
+        async () => (await import('./widgets/traceback.js')).lastLine('TypeError: x\n    at f (a.js:1)\n')));
     equal('a heading gets its next lines', 'ZodError: [ 1 ]', await page.evaluate(
-        async () => (await import('./traceback.js')).lastLine('ZodError: [\n  1\n]\n    at f (a.js:1)')));
+        async () => (await import('./widgets/traceback.js')).lastLine('ZodError: [\n  1\n]\n    at f (a.js:1)')));
     for (const whole of ['Traceback (most recent call last):\n  File "a.py"\nError: x\n',
         'Error: x\n    at f (a.js:1)\n']) {
         equal('printed frames move to the error', {output: 'hello\n', whole},
-            await page.evaluate(async (run) => (await import('./traceback.js')).apart(run),
+            await page.evaluate(async (run) => (await import('./widgets/traceback.js')).apart(run),
                 {error: 'Error: x', output: `hello\n${whole}`}));
     }
 }
@@ -93,8 +93,8 @@ export async function failures() {
 export async function labels() {
     const page = await open('#/nowhere');
     await page.evaluate(async () => {
-        const [{Chart}, {duration}] = await Promise.all([import('./chart.js'),
-            import('./format.js')]);
+        const [{Chart}, {duration}] = await Promise.all([import('./widgets/chart.js'),
+            import('./base/format.js')]);
         const chart = new Chart(duration(1141412.4), [{class: 's1', get: (p) => p.age}],
             {format: duration});
         document.querySelector('main').append(chart.node);

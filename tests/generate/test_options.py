@@ -65,7 +65,7 @@ class NewOption(unittest.TestCase):
                 'lua/base/fields.lua': "madeup = 'made_up'",
                 'core/task/option_table.c': '.rule = "madeup"',
                 'core/task/task_fields.h': 'int64_t made_up;',
-                'client/cli/commands/task_options_help.h': '--made-up N',
+                'client/cli/commands/tasks/task_options_help.h': '--made-up N',
                 'client/python/stint/_base/generated.py': "rule='madeup'",
                 'client/python/stint/_queueing/option_types.py':
                     'made_up: int | None',

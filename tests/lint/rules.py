@@ -167,7 +167,7 @@ def check_itself():
         assert old in GOOD
         bad = GOOD.replace(old, new, 1)
         assert list(lua_faults('verb.lua', bad)), f'not seen: {new}'
-    assert list(layer_faults('task', "local a = require 'features.limits'"))
+    assert list(layer_faults('task', "local a = require 'features.hooks'"))
     assert list(layer_faults('base', "local a = require('task.moves').save"))
     for bad in BAD_C:
         assert list(c_faults('x.c', bad)), f'not seen: {bad}'

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A batch with members in two parts: lua/features/batch_home.lua. A member may add
- * another one to the other part, also after the batch is closed, and may die between
- * join_batch and queue_task. The callback goes on once, when no member is left.
+/* A batch with members in two parts: lua/features/links/batch_home.lua. A member may
+ * add another one to the other part, also after the batch is closed, and may die
+ * between join_batch and queue_task. The callback goes on once, when no member is
+ * left.
  *
  * Messages are bits of `mail`. They arrive in any order, and one arrives twice. */
 #include "rules.pml"

@@ -21,7 +21,7 @@ bit link_sent, ended_sent; /* messages on their way */
 byte twice;
 byte released, failed_by; /* how often */
 
-/* One parent has ended: lua/features/dependencies.lua, parent_ended. */
+/* One parent has ended: lua/features/links/dependencies.lua, parent_ended. */
 inline parent_ended(p) {
     if
     :: status[CHILD] == QUEUED && wait > 0 &&

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Two limits, and four lines that never run empty: one for each limit, and two that name
- * both (lua/features/lines.lua). A worker may look at a ready line or an open limit whenever
- * it suits the others least. No limit gives out more slots than it has, and each line starts
- * tasks again and again. That also holds if the worker that looks parks the task with its
+ * both (lua/features/limits/lines.lua). A worker may look at a ready line or an open limit
+ * whenever it suits the others least. No limit gives out more slots than it has, and each line
+ * starts tasks again and again. That also holds if the worker that looks parks the task with its
  * slots. The pools of functions are not modelled.
  *
  * All weights are equal, so the tags at a limit are a queue. ROOM 1 stands for a rate of

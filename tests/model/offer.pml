@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Hand-overs (lua/features/offers.lua). A worker offers a slot by number, and
+/* Hand-overs (lua/features/fleet/offers.lua). A worker offers a slot by number, and
  * queue_task sends the task on another connection than the worker's calls, so
  * that it may come late, or never. Replies get lost, and the worker may die. No
  * task begins under an assignment that was given back, none begins twice unless

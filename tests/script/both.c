@@ -224,7 +224,8 @@ static void memory_read(enum kind kind, const struct str *key,
     memory_call(both.m, n[kind], reads[kind], &out);
 }
 
-/* The field `walk` of :ended tells how far a scan has come (features/indexes.lua).
+/* The field `walk` of :ended tells how far a scan has come
+ * (features/observing/indexes.lua).
  * Each server has its own cursors, and pages of its own size. */
 static void walk_hide(const char *key, const redisReply *hash)
 {

@@ -10,7 +10,7 @@
 #include "busy.h"
 #include "err.h"
 
-#define RAMP_MS 20000 /* as in lua/features/breaker.lua */
+#define RAMP_MS 20000 /* as in lua/features/limits/breaker.lua */
 
 struct busy_task *busy_find(const struct sim *s, const char *id)
 {

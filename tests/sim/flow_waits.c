@@ -13,7 +13,7 @@
 
 #include "sim.h"
 
-#define NO_DEADLINE_MS 315576000000 /* as in features/workflows.lua */
+#define NO_DEADLINE_MS 315576000000 /* as in features/workflows/workflows.lua */
 
 static struct flow_step *step_at(struct sim_task *t)
 {

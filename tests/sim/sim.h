@@ -696,7 +696,7 @@ struct sim_call_view {
 };
 
 /* ---- sim_bulk.c ---- */
-#define SIM_DOOM_MS 5000 /* as in features/dooms.lua */
+#define SIM_DOOM_MS 5000 /* as in features/ending/dooms.lua */
 /* The memory of a view that sim_bulk_show has rewritten. */
 struct sim_bulk {
     const char *argv[5];

@@ -10,7 +10,7 @@
 #include "err.h"
 #include "sim.h"
 
-#define ABSENT_MS 120000 /* as in lua/features/absences.lua */
+#define ABSENT_MS 120000 /* as in lua/features/links/absences.lua */
 
 /* ---- Parts -------------------------------------------------------------- */
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* With --deployments, the code of each worker declares one of a few sets of
  * schedules, so that starts and reloads are deployments and rollbacks. The rule
- * is that of lua/features/declarers.lua: of the sets that live workers declare,
- * the newest is in force. The sets have no schedules, because the model knows
- * no task that is removed: tests/script/test_moves.c draws those. */
+ * is that of lua/features/schedules/declarers.lua: of the sets that live
+ * workers declare, the newest is in force. The sets have no schedules, because
+ * the model knows no task that is removed: tests/script/test_moves.c draws
+ * those. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

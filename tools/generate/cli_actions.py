@@ -30,7 +30,8 @@ def usage(action: actions.Action) -> list[str]:
 
 def usages(source: Source) -> str:
     return ('/* What --help prints for the commands of the actions. */\n'
-            '#include "change_commands.h"\n#include "matching.h"\n' + ''.join(
+            '#include "change_commands.h"\n'
+            '#include "commands/matching.h"\n' + ''.join(
                 f'\nconst char cmd_{action.verb}_usage[] =\n    ' +
                 '\n    '.join(usage(action)) + ';\n'
                 for action in actions.load(source)))

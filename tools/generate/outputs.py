@@ -52,7 +52,8 @@ OUTPUTS: list[Output] = [
     Output('core/task/public_json.c', c_status.task_json, 'task'),
     Output('core/task/public_json.c', c_status.run_json, 'run'),
     Output('client/lib/look/status.c', c_status.counts, 'counts'),
-    Output('client/cli/commands/task_options_help.h', cli_options.help_text),
+    Output('client/cli/commands/tasks/task_options_help.h',
+           cli_options.help_text),
     Output('docs/stint.1', cli_options.man_page, 'options'),
     Output('client/python/stint/_base/generated.py', python_options.tables),
     Output('client/python/stint/_queueing/option_types.py',
@@ -62,8 +63,8 @@ OUTPUTS: list[Output] = [
     Output('client/node/index.d.cts', node_options.task_status, 'status'),
     Output('client/node/index.d.cts', node_options.run_status, 'run'),
     Output('client/go/generated.go', go_package.write),
-    Output('broker/web/queue.js', web_options.kinds, 'kinds'),
-    Output('broker/web/task.js', web_options.seconds, 'seconds'),
+    Output('broker/web/tasks/queue.js', web_options.kinds, 'kinds'),
+    Output('broker/web/tasks/task.js', web_options.seconds, 'seconds'),
     Output('docs/reference/options.md', docs_options.options_page),
     Output('docs/reference/status.md', docs_options.status_page),
     Output('docs/keys.md', docs_options.record_tables, 'record'),
@@ -85,7 +86,7 @@ OUTPUTS: list[Output] = [
     Output('client/node/lib/control/queued_kinds.js',
            commonjs(queued.for_node)),
     Output('client/node/index.d.cts', queued.typescript, 'kinds'),
-    Output('broker/web/filter.js', queued.for_web, 'kinds'),
+    Output('broker/web/widgets/filter.js', queued.for_web, 'kinds'),
     Output('docs/guides/changing.md', queued.table, 'kinds'),
 
     # From the verbs and the actions:
@@ -105,11 +106,11 @@ OUTPUTS: list[Output] = [
     Output('client/lib/change/change_task.c', c_actions.functions, 'functions'),
     Output(c_actions.SYMBOLS, c_actions.symbols),
     Output('client/cli/change_commands.h', cli_actions.commands),
-    Output('client/cli/commands/change_usage.c', cli_actions.usages),
+    Output('client/cli/commands/tasks/change_usage.c', cli_actions.usages),
     Output('broker/api/api.h', http_actions.declarations, 'actions'),
     Output('broker/api/api_tasks.c', http_actions.handlers, 'actions'),
     Output('broker/server/routes.c', http_actions.routes, 'actions'),
-    Output('broker/web/actions.js', web_actions.write, 'actions'),
+    Output('broker/web/widgets/actions.js', web_actions.write, 'actions'),
     Output('client/python/stint/_control/actions.py', python_actions.table),
     Output('client/python/stint/_client/client.py',
            python_actions.methods, 'actions'),
@@ -126,7 +127,8 @@ OUTPUTS: list[Output] = [
     Output(openapi.PATH, openapi.write),
 
     # From outbox.toml:
-    Output('client/cli/commands/cmd_outbox.c', outbox.for_c, 'tables'),
+    Output('client/cli/commands/operations/cmd_outbox.c',
+           outbox.for_c, 'tables'),
     Output('client/python/stint/_outbox/statements.py', outbox.for_python),
     Output('client/node/lib/outbox/statements.js', commonjs(outbox.for_node)),
 

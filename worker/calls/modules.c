@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Tells a group from which module the worker offers each function:
- * features/namesakes.lua. */
+ * features/fleet/namesakes.lua. */
 #include "calls/calls.h"
 
 #include <string.h>

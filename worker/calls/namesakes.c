@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Looks for a live worker of one of our groups that serves one of our function
  * names from another module of the same name. Redis tells modules apart only by
- * their names (features/namesakes.lua), so each would run the other's tasks. Only
- * workers whose children name their modules look, and only such are found.
+ * their names (features/fleet/namesakes.lua), so each would run the other's
+ * tasks. Only workers whose children name their modules look, and only such are
+ * found.
  *
  * Modules of one name may be two releases or two applications. They count as two
  * applications if they have few functions in common, or if their code differs

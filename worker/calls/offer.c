@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Offers a free slot to a group, and takes the task that is handed over for it:
- * features/offers.lua. An offer keeps its slot until it ends in one of three
- * ways:
+ * features/fleet/offers.lua. An offer keeps its slot until it ends in one of
+ * three ways:
  *
  * - its task comes as a signal;
  * - close_offer is answered, and brings the task if there is one;

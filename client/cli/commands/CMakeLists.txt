@@ -1,50 +1,12 @@
 # SPDX-License-Identifier: MIT
-# The commands that need no folder of their own.
+# What the commands share.
 target_sources(stint-cli PRIVATE
-  change_usage.c
-  cmd_audit.c
-  cmd_backlog.c
-  cmd_batch.c
-  cmd_broker.c
-  cmd_change.c
-  cmd_cron.c
-  cmd_doctor.c
-  cmd_embedded.c
-  cmd_errors.c
-  cmd_events.c
-  cmd_fleet.c
-  cmd_follow.c
-  cmd_fsck.c
-  cmd_graph.c
-  cmd_group.c
-  cmd_healthy.c
-  cmd_key.c
-  cmd_library.c
-  cmd_limit.c
-  cmd_list.c
-  cmd_memory.c
-  cmd_outbox.c
-  cmd_queue_task.c
-  cmd_releases.c
-  cmd_schedules.c
-  cmd_signal.c
-  cmd_spool.c
-  cmd_stats.c
-  cmd_task_status.c
-  cmd_wait.c
-  cmd_why.c
-  cmd_worker.c
-  cmd_workers.c
-  follow.c
-  key_check.c
   matching.c
-  queue_file.c
   record.c
-  schedules_import.c
-  schedules_sync.c
-  stats_functions.c
-  steps_print.c
-  unused.c
-  worker_application.c
-  worker_celery.c
-  worker_child.c)
+  unused.c)
+
+add_subdirectory(fleet)
+add_subdirectory(groups)
+add_subdirectory(operations)
+add_subdirectory(schedules)
+add_subdirectory(tasks)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Looks at batches and changes them: lua/features/batches.lua has the rules. No
- * key lists the members, so a change searches the groups of the batch. */
+/* Looks at batches and changes them: lua/features/links/batches.lua has the
+ * rules. No key lists the members, so a change searches the groups of the
+ * batch. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

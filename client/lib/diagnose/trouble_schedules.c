@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The troubles of schedules. Redis knows which ones are failing, late or overdue
- * (lua/features/schedules.lua), and which ones their owners declare. */
+ * (lua/features/schedules/schedules.lua), and which ones their owners
+ * declare. */
 #include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 #include "names/key_text.h"
 #include "trouble.h"
 
-#define LATE_S 60.0 /* as for schedules, in lua/features/schedules.lua */
+#define LATE_S 60.0 /* as in lua/features/schedules/schedules.lua */
 
 enum { LIMITS_MAX = 2000 }; /* of a group, among which pauses are found */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Events that were read from several streams and are being put in order. An
- * entry of a stream is written by features/events.lua; here it becomes the events
- * that it stands for. */
+ * entry of a stream is written by features/observing/events.lua; here it
+ * becomes the events that it stands for. */
 #ifndef STINT_LIB_EVENT_PAGE_H
 #define STINT_LIB_EVENT_PAGE_H
 

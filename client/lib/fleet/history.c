@@ -16,7 +16,7 @@
 #define RATE_LATE_MS 15000 /* how much older its first sample may be */
 #define RATE_SAMPLES 16    /* These cover more than a minute. */
 
-/* The rings, as in lua/features/measures.lua. */
+/* The rings, as in lua/features/observing/measures.lua. */
 static const struct {
     const char *name;
     int n;
@@ -80,7 +80,8 @@ static int sample_word(struct sample *s, const char *text, const char **rest)
 }
 
 /* Reads a time, followed by the words that sample_of in
- * lua/features/measures.lua writes. Returns -1 if the text is no sample. */
+ * lua/features/observing/measures.lua writes. Returns -1 if the text is no
+ * sample. */
 static int sample_read(struct sample *s, const char *text)
 {
     int64_t *const numbers[] = {&s->at_ms,

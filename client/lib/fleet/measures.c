@@ -184,8 +184,9 @@ static struct function_measure *measures_row(struct measures *m,
     return &m->at[i];
 }
 
-/* Adds one field, which is KIND or KIND FUNCTION: see features/measures.lua. It
- * ignores unknown kinds, which come from a newer version. */
+/* Adds one field, which is KIND or KIND FUNCTION: see
+ * features/observing/measures.lua. It ignores unknown kinds, which come from a
+ * newer version. */
 static void row_add(struct function_measure *f, const char *kind, size_t len,
                     int64_t n)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Counts by buckets of time, as lua/features/measures.lua keeps them. */
+/* Counts by buckets of time, as lua/features/observing/measures.lua keeps
+ * them. */
 #ifndef STINT_LIB_MEASURES_H
 #define STINT_LIB_MEASURES_H
 

@@ -10,8 +10,8 @@
 
 enum { SETTINGS_CAP = 200 + 300 * PARTED_LIMITS_MAX };
 
-/* Those of part 0, as lua/features/settings.lua writes them. The handle knows
- * then how many parts there are. */
+/* Those of part 0, as lua/features/parts/settings.lua writes them. The handle
+ * knows then how many parts there are. */
 int settings_see(struct stint *s, const char *group,
                  char text[static SETTINGS_CAP], struct stint_err *err);
 /* One part takes them over. */

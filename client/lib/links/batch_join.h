@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Before tasks of a batch are queued, its home has to know where they go: see
- * lua/features/batch_home.lua. */
+ * lua/features/links/batch_home.lua. */
 #ifndef STINT_LIB_BATCH_JOIN_H
 #define STINT_LIB_BATCH_JOIN_H
 

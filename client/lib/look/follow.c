@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the stream of a task: lua/features/streams.lua. The call that finds no
- * more entries also begins the watch, so no value falls between the two. */
+/* Reads the stream of a task: lua/features/observing/streams.lua. The call that
+ * finds no more entries also begins the watch, so no value falls between the
+ * two. */
 #include <errno.h>
 #include <hiredis/hiredis.h>
 #include <stdio.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Sleeps until Redis says that a task has ended: lua/features/watch.lua. A
- * wake-up is a hint, and the caller looks at its tasks after each. So nothing
- * here fails: if Redis cannot wake us, the sleep is a short pause. */
+/* Sleeps until Redis says that a task has ended:
+ * lua/features/observing/watch.lua. A wake-up is a hint, and the caller looks
+ * at its tasks after each. So nothing here fails: if Redis cannot wake us, the
+ * sleep is a short pause. */
 #ifndef STINT_LIB_WATCH_H
 #define STINT_LIB_WATCH_H
 

@@ -15,7 +15,7 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local batch_home = require 'features.batch_home'
+local batch_home = require 'features.links.batch_home'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)

@@ -1,5 +1,5 @@
 -- close_breaker: begins to close the open circuit breaker of a function, just as a successful
--- trial run does (features/breaker.lua).
+-- trial run does (features/limits/breaker.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -11,7 +11,7 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local breaker = require 'features.breaker'
+local breaker = require 'features.limits.breaker'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)

@@ -1,7 +1,7 @@
 -- delete_task: deletes a task that is QUEUED or has ended, together with its runs. Its id
 -- is free at once. For the children of a QUEUED task, the deletion counts as a failure. A bulk
--- deletion asks the verb to leave a task that something needs (features/needs.lua). The tasks
--- that a workflow has called are deleted with it (features/deleting.lua).
+-- deletion asks the verb to leave a task that something needs (features/retention/needs.lua). The
+-- tasks that a workflow has called are deleted with it (features/ending/deleting.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -26,10 +26,10 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
-local callers = require 'features.callers'
-local deleting = require 'features.deleting'
+local callers = require 'features.workflows.callers'
+local deleting = require 'features.ending.deleting'
 local hooks = require 'features.hooks'
-local needs = require 'features.needs'
+local needs = require 'features.retention.needs'
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]

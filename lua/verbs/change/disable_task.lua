@@ -17,9 +17,9 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
-local events = require 'features.events'
+local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
+local limits = require 'features.limits.limits'
 
 -- Disables a QUEUED or ASSIGNED task, and moves it to the set of disabled tasks.
 local function disable_waiting(w, id, r, task, now)

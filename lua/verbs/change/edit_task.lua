@@ -33,10 +33,10 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local task_rules = require 'task.rules'
-local declared = require 'features.declared'
-local functions = require 'features.functions'
+local declared = require 'features.schedules.declared'
+local functions = require 'features.fleet.functions'
 local hooks = require 'features.hooks'
-local unique = require 'features.unique'
+local unique = require 'features.limits.unique'
 
 local find, format = string.find, string.format
 

@@ -16,7 +16,7 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
-local events = require 'features.events'
+local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)

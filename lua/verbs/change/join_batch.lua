@@ -20,9 +20,9 @@ local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local batch_home = require 'features.batch_home'
-local batches = require 'features.batches'
-local dependencies = require 'features.dependencies'
+local batch_home = require 'features.links.batch_home'
+local batches = require 'features.links.batches'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
 
 local find, format, match = string.find, string.format, string.match

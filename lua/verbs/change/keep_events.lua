@@ -12,7 +12,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local settings = require 'features.settings'
+local settings = require 'features.parts.settings'
 
 local KEEP_MAX = 10000000
 

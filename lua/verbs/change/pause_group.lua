@@ -16,7 +16,7 @@ local reads = require 'base.reads'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local hooks = require 'features.hooks'
-local settings = require 'features.settings'
+local settings = require 'features.parts.settings'
 
 -- Returns true if the group has had a task, a worker or a setting. Nobody misspells the default group.
 local function is_used(base)

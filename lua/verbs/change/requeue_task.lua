@@ -4,7 +4,7 @@
 -- If its stop_time has passed, the task runs once more, with its retries. If the task ended
 -- between two steps, it goes on waiting for the next step. The task also waits again for its
 -- parents, and for the batch that its option after_batch names. A workflow goes on from the step
--- that has failed (features/workflows.lua).
+-- that has failed (features/workflows/workflows.lua).
 --
 -- A user often requeues many tasks with one command. The client then passes the same number for
 -- all of them, which is called their *mark*. The mark tells old failures from new ones. Suppose
@@ -71,15 +71,15 @@ local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local series = require 'task.series'
-local batches = require 'features.batches'
-local callers = require 'features.callers'
-local dependencies = require 'features.dependencies'
-local dooms = require 'features.dooms'
+local batches = require 'features.links.batches'
+local callers = require 'features.workflows.callers'
+local dependencies = require 'features.links.dependencies'
+local dooms = require 'features.ending.dooms'
 local hooks = require 'features.hooks'
-local journal = require 'features.journal'
-local steps = require 'features.steps'
-local unique = require 'features.unique'
-local workflows = require 'features.workflows'
+local journal = require 'features.workflows.journal'
+local steps = require 'features.workflows.steps'
+local unique = require 'features.limits.unique'
+local workflows = require 'features.workflows.workflows'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 

@@ -11,7 +11,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local writer = require 'base.writer'
 local hooks = require 'features.hooks'
-local settings = require 'features.settings'
+local settings = require 'features.parts.settings'
 
 return function(KEYS, ARGV)
     local base = KEYS[1]

@@ -1,7 +1,7 @@
 -- resume_task: queues a STOPPED schedule for its next planned run. Unlike requeue_task, it causes
 -- no extra run. Only a worker knows when a cronline matches next. So if the record has no such
 -- time, the task is due at once with dropped_due, and its worker skips that run
--- (features/stopping.lua).
+-- (features/ending/stopping.lua).
 --
 -- begin generated: call
 -- FLAGS:
@@ -17,10 +17,10 @@ local writer = require 'base.writer'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local series = require 'task.series'
-local batches = require 'features.batches'
-local dependencies = require 'features.dependencies'
+local batches = require 'features.links.batches'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
-local steps = require 'features.steps'
+local steps = require 'features.workflows.steps'
 
 local function refusal_of(r, task, now)
     if r.stopping and not r.stops_run then

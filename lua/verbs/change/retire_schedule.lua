@@ -1,7 +1,7 @@
 -- retire_schedule: deletes a schedule that its owner does not want in this group any more. A run
 -- that is under way goes on, and the schedule is deleted when the run ends. If the schedule moves,
--- its new group is told at that moment (features/owners.lua). A task of another owner, or of none,
--- is never touched.
+-- its new group is told at that moment (features/schedules/owners.lua). A task of another owner, or
+-- of none, is never touched.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -25,7 +25,7 @@ local reads = require 'base.reads'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
-local owners = require 'features.owners'
+local owners = require 'features.schedules.owners'
 
 return function(KEYS, ARGV)
     local base, id, owner, token, part = KEYS[1], ARGV[3], ARGV[4], ARGV[5], ARGV[6]

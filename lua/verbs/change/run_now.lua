@@ -27,7 +27,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local hooks = require 'features.hooks'
-local workflows = require 'features.workflows'
+local workflows = require 'features.workflows.workflows'
 
 return function(KEYS, ARGV)
     local base, id, mark = KEYS[1], ARGV[3], ARGV[4]
@@ -64,7 +64,7 @@ return function(KEYS, ARGV)
         put(w, 'ZREM', (placement.set_of(base, r, task)), id)
         moves.requeue(w, id, r, now, task, now_us % 1000)
     elseif mark or r.dropped_due then
-        r.dropped_due = nil -- Otherwise the run would be skipped (features/stopping.lua).
+        r.dropped_due = nil -- Otherwise the run would be skipped (features/ending/stopping.lua).
         moves.save(w, id, r)
     end
     writer.flush(w, now)

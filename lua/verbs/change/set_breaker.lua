@@ -1,5 +1,5 @@
 -- set_breaker: sets when the circuit breaker of a group opens for a function. An open breaker
--- holds back the tasks of that function (features/breaker.lua).
+-- holds back the tasks of that function (features/limits/breaker.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -16,9 +16,9 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local put = require('base.writer').put
-local breaker = require 'features.breaker'
+local breaker = require 'features.limits.breaker'
 local hooks = require 'features.hooks'
-local settings = require 'features.settings'
+local settings = require 'features.parts.settings'
 
 local match = string.match
 

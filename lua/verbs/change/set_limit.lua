@@ -1,7 +1,7 @@
 -- set_limit: sets how many tasks that name a limit may run, start and wait.
 --
 -- The new settings hold for every task that has not started. This call reconsiders some of the
--- lines that wait, and later calls the others (features/lines.lua).
+-- lines that wait, and later calls the others (features/limits/lines.lua).
 --
 -- In a group with parts, a client sets NAME in part 0 and then copies that part's settings to the others.
 -- It sets NAME/KEY in the part of the customer. If the settings of part 0 lack the NAME, it then also
@@ -27,13 +27,13 @@ local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
-local customers = require 'features.customers'
+local customers = require 'features.parts.customers'
 local hooks = require 'features.hooks'
-local limit_copies = require 'features.limit_copies'
-local limit_holds = require 'features.limit_holds'
-local limit_settings = require 'features.limit_settings'
-local limits = require 'features.limits'
-local settings = require 'features.settings'
+local limit_copies = require 'features.parts.limit_copies'
+local limit_holds = require 'features.limits.limit_holds'
+local limit_settings = require 'features.limits.limit_settings'
+local limits = require 'features.limits.limits'
+local settings = require 'features.parts.settings'
 
 local LIMITS_MAX = 100000 -- in one group
 

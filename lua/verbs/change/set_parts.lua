@@ -41,9 +41,9 @@ local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local kept_ids = require 'features.kept_ids'
-local limit_copies = require 'features.limit_copies'
-local settings = require 'features.settings'
+local kept_ids = require 'features.retention.kept_ids'
+local limit_copies = require 'features.parts.limit_copies'
+local settings = require 'features.parts.settings'
 
 local match = string.match
 

@@ -1,5 +1,5 @@
 -- set_retention: sets how long a group keeps its ended tasks at most, whatever their own result_ttl
--- says. It also applies to the tasks that have ended already (features/trimming.lua).
+-- says. It also applies to the tasks that have ended already (features/retention/trimming.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -11,7 +11,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local settings = require 'features.settings'
+local settings = require 'features.parts.settings'
 
 return function(KEYS, ARGV)
     local base, seconds = KEYS[1], ARGV[3]

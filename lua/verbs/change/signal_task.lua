@@ -1,7 +1,7 @@
--- signal_task: sends a signal to a task (features/steps.lua). A task that waits for a signal is
--- due now. Any other task that has not ended keeps the signal for its next wait. A signal with
--- a name ends only the wait of a workflow's step with that name (features/signals.lua). Any other name
--- only replays the workflow.
+-- signal_task: sends a signal to a task (features/workflows/steps.lua). A task that waits for a
+-- signal is due now. Any other task that has not ended keeps the signal for its next wait. A signal
+-- with a name ends only the wait of a workflow's step with that name
+-- (features/workflows/signals.lua). Any other name only replays the workflow.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -28,11 +28,11 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
-local events = require 'features.events'
+local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
-local signals = require 'features.signals'
-local steps = require 'features.steps'
-local workflows = require 'features.workflows'
+local signals = require 'features.workflows.signals'
+local steps = require 'features.workflows.steps'
+local workflows = require 'features.workflows.workflows'
 
 local find, sub = string.find, string.sub
 

@@ -21,7 +21,7 @@ local records = require 'base.records'
 local writer = require 'base.writer'
 local recent = require 'task.recent'
 local hooks = require 'features.hooks'
-local stopping = require 'features.stopping'
+local stopping = require 'features.ending.stopping'
 
 return function(KEYS, ARGV)
     local base, id, mark = KEYS[1], ARGV[3], ARGV[4]

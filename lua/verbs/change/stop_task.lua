@@ -15,7 +15,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local writer = require 'base.writer'
 local hooks = require 'features.hooks'
-local stopping = require 'features.stopping'
+local stopping = require 'features.ending.stopping'
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]

@@ -28,7 +28,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local procedure = require 'base.procedure'
 local declaration = require 'declaring.declaration'
-local sources = require 'features.sources'
+local sources = require 'features.schedules.sources'
 local fleet_owner = require 'verbs.fleet.fleet_owner'
 
 local concat, find, format = table.concat, string.find, string.format

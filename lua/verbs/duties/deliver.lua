@@ -1,8 +1,8 @@
 -- deliver: applies messages from other groups and parts to the tasks of this one. No script can
 -- touch two groups, so parents and children in different groups talk by messages
--- (features/dependencies.lua). A message may arrive twice.
+-- (features/links/dependencies.lua). A message may arrive twice.
 --
--- A message whose id is @NAME is about a batch, and goes to features/batch_mail.lua.
+-- A message whose id is @NAME is about a batch, and goes to features/links/batch_mail.lua.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -44,15 +44,15 @@ local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
-local batches = require 'features.batches'
-local call_stops = require 'features.call_stops'
-local callers = require 'features.callers'
-local deleting = require 'features.deleting'
-local dependencies = require 'features.dependencies'
+local batches = require 'features.links.batches'
+local call_stops = require 'features.workflows.call_stops'
+local callers = require 'features.workflows.callers'
+local deleting = require 'features.ending.deleting'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
-local kept_ids = require 'features.kept_ids'
-local needs = require 'features.needs'
-local owners = require 'features.owners'
+local kept_ids = require 'features.retention.kept_ids'
+local needs = require 'features.retention.needs'
+local owners = require 'features.schedules.owners'
 
 local find, match, sub = string.find, string.match, string.sub
 

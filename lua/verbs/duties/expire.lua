@@ -11,7 +11,7 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local expiry = require 'features.expiry'
+local expiry = require 'features.ending.expiry'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)

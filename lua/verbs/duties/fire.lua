@@ -12,7 +12,7 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local broadcasts = require 'features.broadcasts'
+local broadcasts = require 'features.links.broadcasts'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)

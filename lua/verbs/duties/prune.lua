@@ -1,8 +1,8 @@
 -- prune: deletes the ended tasks whose retention is over. If there are none, and the group keeps
--- too many ended tasks, prune deletes the oldest ones (features/maxima.lua). The id of a deleted
--- task stays known for an hour or two after its end, so that a repeated queue_task cannot run the
--- task again (features/kept_ids.lua). A call that has little else to do applies the group's own
--- retention (features/trimming.lua).
+-- too many ended tasks, prune deletes the oldest ones (features/retention/maxima.lua). The id of a
+-- deleted task stays known for an hour or two after its end, so that a repeated queue_task cannot
+-- run the task again (features/retention/kept_ids.lua). A call that has little else to do applies
+-- the group's own retention (features/retention/trimming.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -20,14 +20,14 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local retention = require 'task.retention'
-local batch_home = require 'features.batch_home'
-local batches = require 'features.batches'
-local dependencies = require 'features.dependencies'
+local batch_home = require 'features.links.batch_home'
+local batches = require 'features.links.batches'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
-local kept_ids = require 'features.kept_ids'
-local maxima = require 'features.maxima'
-local needs = require 'features.needs'
-local trimming = require 'features.trimming'
+local kept_ids = require 'features.retention.kept_ids'
+local maxima = require 'features.retention.maxima'
+local needs = require 'features.retention.needs'
+local trimming = require 'features.retention.trimming'
 
 local WARN_PERCENT = 80 -- as FAILED_WARN_PERCENT in core/bounds.h
 local FEW = 20 -- a call that has handled fewer tasks has time for the group's own retention

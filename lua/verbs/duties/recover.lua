@@ -3,7 +3,7 @@
 --
 -- A task that has been lost too often is FAILED (task/series.lua), and one that a user has asked
 -- to stop is STOPPED. The copy of a broadcast cannot go to another worker, so it ends as LOST.
--- For max_crashes=1, see features/cut_off.lua.
+-- For max_crashes=1, see features/ending/cut_off.lua.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -35,14 +35,14 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local recent = require 'task.recent'
 local series = require 'task.series'
-local absences = require 'features.absences'
-local cut_off = require 'features.cut_off'
-local damage = require 'features.damage'
+local absences = require 'features.links.absences'
+local cut_off = require 'features.ending.cut_off'
+local damage = require 'features.ending.damage'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
-local measures = require 'features.measures'
-local namesakes = require 'features.namesakes'
-local offers = require 'features.offers'
+local limits = require 'features.limits.limits'
+local measures = require 'features.observing.measures'
+local namesakes = require 'features.fleet.namesakes'
+local offers = require 'features.fleet.offers'
 
 local find, format = string.find, string.format
 
@@ -109,7 +109,7 @@ end
 local function recover_task(w, id, r, task, lost, now)
     moves.leave(w, id, r, task)
     if r.token == lost.unread_token then
-        -- queue_task has sent the task to the worker's offer (features/offers.lua), but the
+        -- queue_task has sent the task to the worker's offer (features/fleet/offers.lua), but the
         -- worker never read it. So no run began.
         r.status, r.start = 'ASSIGNED', 0
     elseif r.status == 'RUNNING' then

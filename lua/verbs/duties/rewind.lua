@@ -4,7 +4,7 @@
 -- A task that waits for a date goes on waiting for that date. This applies to tasks with a
 -- cronline or with prevent_drift. It also applies to a task that has never run, because its
 -- record does not say whether the user gave a date or a delay. The copies of broadcasts are
--- corrected when their worker asks for them (features/broadcasts.lua).
+-- corrected when their worker asks for them (features/links/broadcasts.lua).
 --
 -- Several processes may report the same jump. That does no harm, because the verb changes only
 -- times that lie too far in the future, and a corrected time no longer lies there.
@@ -30,8 +30,8 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
-local workflows = require 'features.workflows'
+local limits = require 'features.limits.limits'
+local workflows = require 'features.workflows.workflows'
 
 local find, format, match, max = string.find, string.format, string.match, math.max
 
@@ -151,8 +151,8 @@ local function correct_set(w, call, key, fn, room)
     return n, left <= n
 end
 
--- Corrects the leases of a group, and has features/lines.lua check again all tasks that wait for
--- limits. The first call for a group does this. Returns true if there may be more leases.
+-- Corrects the leases of a group, and has features/limits/lines.lua check again all tasks that wait
+-- for limits. The first call for a group does this. Returns true if there may be more leases.
 local function begin_group(w, call)
     if redis.call('EXISTS', w.base .. keys.LINES) == 1 then
         limits.touch(w, '*') -- The times at which the limits have room again follow the old clock.

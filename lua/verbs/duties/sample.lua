@@ -3,9 +3,10 @@
 -- most one sample in each step, and only if the counts have changed. So an idle group writes
 -- nothing.
 --
--- Each call also takes one step of counting the keys of limits (features/limit_totals.lua),
--- and one of indexing the schedules in data of 0.1.0 (features/old_schedules.lua). After that,
--- it takes one of putting the stored tasks into the indexes for searches (features/indexes.lua).
+-- Each call also takes one step of counting the keys of limits (features/limits/limit_totals.lua),
+-- and one of indexing the schedules in data of 0.1.0 (features/schedules/old_schedules.lua). After
+-- that, it takes one of putting the stored tasks into the indexes for searches
+-- (features/observing/indexes.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -23,10 +24,10 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local indexes = require 'features.indexes'
-local limit_totals = require 'features.limit_totals'
-local old_schedules = require 'features.old_schedules'
-local samples = require 'features.samples'
+local indexes = require 'features.observing.indexes'
+local limit_totals = require 'features.limits.limit_totals'
+local old_schedules = require 'features.schedules.old_schedules'
+local samples = require 'features.observing.samples'
 
 local floor, match = math.floor, string.match
 

@@ -1,7 +1,7 @@
 -- settle: tells children that their parent has ended. The call that ends a parent tells only some
 -- of the children. If there are more, that call notes the parent in keys.ENDINGS for this verb.
 -- The verb also goes on stopping and deleting the tasks that a workflow has called
--- (features/call_stops.lua, features/deleting.lua).
+-- (features/workflows/call_stops.lua, features/ending/deleting.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -19,8 +19,8 @@ local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local put = require('base.writer').put
-local callers = require 'features.callers'
-local deleting = require 'features.deleting'
+local callers = require 'features.workflows.callers'
+local deleting = require 'features.ending.deleting'
 local hooks = require 'features.hooks'
 
 local match = string.match

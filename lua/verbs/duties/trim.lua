@@ -1,6 +1,6 @@
 -- trim: deletes ended tasks before their time, or cuts the outcomes of failed runs, because Redis is
 -- short of memory. It also measures what stays, from which the reaper decides what goes next
--- (reaper/shard.c). A call is one step of a sweep (features/trimming.lua).
+-- (reaper/shard.c). A call is one step of a sweep (features/retention/trimming.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -36,8 +36,8 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local hooks = require 'features.hooks'
-local kept_ids = require 'features.kept_ids'
-local trimming = require 'features.trimming'
+local kept_ids = require 'features.retention.kept_ids'
+local trimming = require 'features.retention.trimming'
 
 local KINDS = {completed = true, failed = true, none = true}
 

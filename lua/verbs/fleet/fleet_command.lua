@@ -14,7 +14,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local commands = require 'features.commands'
+local commands = require 'features.fleet.commands'
 
 local COMMANDS = {disable = true, resume = true, terminate = true, kill = true}
 

@@ -25,9 +25,9 @@ local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local send_command = require('features.commands').send
-local declarers = require 'features.declarers'
-local registry = require 'features.registry'
+local send_command = require('features.fleet.commands').send
+local declarers = require 'features.schedules.declarers'
+local registry = require 'features.fleet.registry'
 
 local match = string.match
 

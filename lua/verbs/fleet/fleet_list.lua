@@ -40,7 +40,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local registry = require 'features.registry'
+local registry = require 'features.fleet.registry'
 local inquiry = require 'explaining.inquiry'
 local workers = require 'explaining.workers'
 

@@ -4,14 +4,14 @@
 --   1. begin. The fleet notes the place of each schedule, which is its id and its group. It returns
 --      a token, and the places that the owner has had before and does not want any more.
 --   2. It declares each schedule with queue_task, and passes that token.
---   3. It calls retire_schedule for each unwanted place (features/owners.lua).
+--   3. It calls retire_schedule for each unwanted place (features/schedules/owners.lua).
 --   4. end. The fleet forgets the places that are empty.
 -- A place is noted before a schedule is written there, and forgotten only after the schedule is
 -- gone. So if a client dies, the next one finds all that is left.
 --
 -- A set that is older than the one in force is ignored, unless the workers that have declared that
--- one are all gone (features/declarers.lua). A set keeps its age when it comes back in this way. A
--- worker's set also replaces a newer one that no worker has declared.
+-- one are all gone (features/schedules/declarers.lua). A set keeps its age when it comes back in
+-- this way. A worker's set also replaces a newer one that no worker has declared.
 --
 -- While live workers declare the set in force, a caller that is no worker is a *guest*. It may have
 -- loaded only a part of the application. So it creates and changes schedules, but moves none, and
@@ -19,8 +19,9 @@
 -- caller that lists schedules from its modules is a guest also when those workers are gone, and it
 -- removes nothing at all.
 --
--- Workers of different kinds keep each other's schedules (features/sources.lua). If the set in force
--- is that of another kind, an older set is applied beside it, but for the schedules that both have.
+-- Workers of different kinds keep each other's schedules (features/schedules/sources.lua). If the
+-- set in force is that of another kind, an older set is applied beside it, but for the schedules
+-- that both have.
 --
 -- The hash :owners has these fields for each owner:
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
@@ -58,9 +59,9 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local declarers = require 'features.declarers'
-local owners = require 'features.owners'
-local sources = require 'features.sources'
+local declarers = require 'features.schedules.declarers'
+local owners = require 'features.schedules.owners'
+local sources = require 'features.schedules.sources'
 
 local concat, find, gmatch, match = table.concat, string.find, string.gmatch, string.match
 

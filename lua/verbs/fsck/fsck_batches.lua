@@ -22,7 +22,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
-local batches = require 'features.batches'
+local batches = require 'features.links.batches'
 
 -- The verb fsck reports keys of the wrong type. So this verb reads with pcall, and ignores such
 -- errors.

@@ -13,7 +13,7 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local batches = require 'features.batches'
+local batches = require 'features.links.batches'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)

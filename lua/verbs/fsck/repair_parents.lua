@@ -22,9 +22,9 @@ local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
-local dependencies = require 'features.dependencies'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
-local kept_ids = require 'features.kept_ids'
+local kept_ids = require 'features.retention.kept_ids'
 
 local find, match = string.find, string.match
 

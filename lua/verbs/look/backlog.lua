@@ -23,11 +23,11 @@ local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local reads = require 'base.reads'
 local priorities = require 'task.priorities'
-local breaker = require 'features.breaker'
-local demand = require 'features.demand'
-local limit_totals = require 'features.limit_totals'
-local limits = require 'features.limits'
-local obstacles = require 'features.obstacles'
+local breaker = require 'features.limits.breaker'
+local demand = require 'features.limits.demand'
+local limit_totals = require 'features.limits.limit_totals'
+local limits = require 'features.limits.limits'
+local obstacles = require 'features.limits.obstacles'
 
 local max = math.max
 
@@ -200,7 +200,7 @@ local function find_bystanders(base, now, chosen)
     return is_bystander
 end
 
--- Adds the tasks that wait for limits. The count `c` (features/limit_totals.lua) may be some
+-- Adds the tasks that wait for limits. The count `c` (features/limits/limit_totals.lua) may be some
 -- minutes old. It gives the totals and chooses the limits, whose own numbers are read anew. The
 -- total leaves out the tasks for which the limits have room, but the rows of the limits have them.
 local function add_limits(rows, base, now, c, n_startable)

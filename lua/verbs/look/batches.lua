@@ -26,8 +26,8 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local batch_home = require 'features.batch_home'
-local batches = require 'features.batches'
+local batch_home = require 'features.links.batch_home'
+local batches = require 'features.links.batches'
 
 local CLOSED_MAX, NAMES_MAX = 50, 100
 

@@ -20,7 +20,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local breaker = require 'features.breaker'
+local breaker = require 'features.limits.breaker'
 
 local match = string.match
 

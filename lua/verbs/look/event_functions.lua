@@ -14,7 +14,7 @@ local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local damage = require 'features.damage'
+local damage = require 'features.ending.damage'
 
 local BYTES_MAX = 1048576 -- the most bytes of payloads that one call reads
 

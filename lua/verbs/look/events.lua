@@ -21,7 +21,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local events = require 'features.events'
+local events = require 'features.observing.events'
 
 local find, sub = string.find, string.sub
 

@@ -18,7 +18,7 @@ local keys = require 'base.keys'
 local numbers = require 'base.numbers'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local kept_ids = require 'features.kept_ids'
+local kept_ids = require 'features.retention.kept_ids'
 
 local match = string.match
 

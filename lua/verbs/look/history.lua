@@ -17,7 +17,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local samples = require 'features.samples'
+local samples = require 'features.observing.samples'
 
 return function(KEYS, ARGV)
     local base = KEYS[1]

@@ -1,5 +1,5 @@
 -- kinds: counts some of the QUEUED tasks of a group by their kind (task/kind.lua), or all of
--- its tasks by their status (features/statuses.lua).
+-- its tasks by their status (features/observing/statuses.lua).
 --
 -- Redis keeps no index of kinds, so that no task pays for one. The verb goes through each queue
 -- from its end: a flood is due at once, and hides no schedule, retry or workflow there.
@@ -27,7 +27,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local kind_of = require('task.kind').of
 local walk = require 'task.walk'
-local statuses = require 'features.statuses'
+local statuses = require 'features.observing.statuses'
 
 local PROBES = 100 -- how many sets a call looks into
 local TASKS = 400  -- how many records a call reads

@@ -24,10 +24,10 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local hooks = require 'features.hooks'
-local limit_totals = require 'features.limit_totals'
-local limits = require 'features.limits'
-local obstacles = require 'features.obstacles'
-local rates = require 'features.rates'
+local limit_totals = require 'features.limits.limit_totals'
+local limits = require 'features.limits.limits'
+local obstacles = require 'features.limits.obstacles'
+local rates = require 'features.limits.rates'
 
 local NO_KEYS = {waiting = 0, running = 0}
 

@@ -1,5 +1,5 @@
 -- measures: returns a page of the counters that say how long tasks have waited and run.
--- features/measures.lua explains their names, which are KIND or "KIND FUNCTION".
+-- features/observing/measures.lua explains their names, which are KIND or "KIND FUNCTION".
 --
 -- To save a command, a run that was handed straight to a worker is stored under only one kind: "H"
 -- and the number of its duration's bucket, such as H3. Clients do not know the H kinds. So this
@@ -20,7 +20,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local measures = require 'features.measures'
+local measures = require 'features.observing.measures'
 
 local find, match, sub = string.find, string.match, string.sub
 

@@ -12,7 +12,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local records = require 'base.records'
-local dooms = require 'features.dooms'
+local dooms = require 'features.ending.dooms'
 
 local sub = string.sub
 

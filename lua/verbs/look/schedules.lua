@@ -1,8 +1,9 @@
 -- schedules: returns a page of the schedules of a group, each with its trouble and its last error.
--- Those that may be in trouble come first (features/schedules.lua). A schedule that runs between
--- two calls may come twice, and one that fails between them may be missed.
+-- Those that may be in trouble come first (features/schedules/schedules.lua). A schedule that runs
+-- between two calls may come twice, and one that fails between them may be missed.
 --
--- While the index may lack schedules (features/old_schedules.lua), the first pages search for them.
+-- While the index may lack schedules (features/schedules/old_schedules.lua), the first pages search
+-- for them.
 -- The index is read last, so that it has what the reaper adds meanwhile. A cursor is one of these:
 --   S<cursor of :state> <id>...  the search goes on, after the ids that it has found
 --   I                            the index begins
@@ -40,8 +41,8 @@ local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local recent = require 'task.recent'
-local old_schedules = require 'features.old_schedules'
-local schedules = require 'features.schedules'
+local old_schedules = require 'features.schedules.old_schedules'
+local schedules = require 'features.schedules.schedules'
 
 local find, match = string.find, string.match
 

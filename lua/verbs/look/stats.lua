@@ -57,11 +57,11 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local breaker = require 'features.breaker'
-local census = require 'features.census'
-local measures = require 'features.measures'
-local relays = require 'features.relays'
-local samples = require 'features.samples'
+local breaker = require 'features.limits.breaker'
+local census = require 'features.observing.census'
+local measures = require 'features.observing.measures'
+local relays = require 'features.outbox.relays'
+local samples = require 'features.observing.samples'
 
 -- A task needs a moment to reach even an idle worker. So those behind it count only after this.
 local HANDOVER_MS = 100

@@ -35,9 +35,9 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local outcomes = require 'task.outcomes'
-local kept_ids = require 'features.kept_ids'
-local signals = require 'features.signals'
-local steps = require 'features.steps'
+local kept_ids = require 'features.retention.kept_ids'
+local signals = require 'features.workflows.signals'
+local steps = require 'features.workflows.steps'
 
 local find, match = string.find, string.match
 

@@ -17,7 +17,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local batches = require 'features.batches'
+local batches = require 'features.links.batches'
 
 local find, format = string.find, string.format
 

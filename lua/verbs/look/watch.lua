@@ -1,6 +1,6 @@
 -- watch: asks that the caller be woken when one of the given tasks ends or is deleted. The caller
--- then waits with a blocking read of its own key, its *inbox* (features/watch.lua). It repeats this
--- call within a minute.
+-- then waits with a blocking read of its own key, its *inbox* (features/observing/watch.lua). It
+-- repeats this call within a minute.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -21,7 +21,7 @@ local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local hooks = require 'features.hooks'
-local watch = require 'features.watch'
+local watch = require 'features.observing.watch'
 
 local IDS_MAX = 100
 

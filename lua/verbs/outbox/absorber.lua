@@ -1,4 +1,4 @@
--- absorber: returns the task that had the unique key of a row's task (features/outbox.lua).
+-- absorber: returns the task that had the unique key of a row's task (features/outbox/outbox.lua).
 --
 -- begin generated: call
 -- FLAGS: no-writes

@@ -1,5 +1,5 @@
 -- change_outbox: wakes, pauses or resumes the relays of a group, or forgets their databases
--- (features/relays.lua).
+-- (features/outbox/relays.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -12,7 +12,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local relays = require 'features.relays'
+local relays = require 'features.outbox.relays'
 
 return function(KEYS, ARGV)
     local base, change = KEYS[1], ARGV[3]

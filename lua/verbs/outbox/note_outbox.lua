@@ -1,5 +1,5 @@
 -- note_outbox: stores in the schedule by which workers of 0.3.0 relay an outbox what they have left
--- in its table (features/relays.lua). It does nothing if the group has no such schedule.
+-- in its table (features/outbox/relays.lua). It does nothing if the group has no such schedule.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom

@@ -1,4 +1,4 @@
--- outboxes: returns what the relays of a group have reported (features/relays.lua).
+-- outboxes: returns what the relays of a group have reported (features/outbox/relays.lua).
 --
 -- begin generated: call
 -- FLAGS: no-writes
@@ -11,7 +11,7 @@
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local relays = require 'features.relays'
+local relays = require 'features.outbox.relays'
 
 return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, KEYS[1])

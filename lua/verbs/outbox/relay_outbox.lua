@@ -1,6 +1,7 @@
 -- relay_outbox: gives a process the lease for relaying a database, and stores its report
--- (features/relays.lua). It also drops the databases that nobody relays, and the one that this
--- process has relayed before: a database gets another name when its server restarts or fails over.
+-- (features/outbox/relays.lua). It also drops the databases that nobody relays, and the one that
+-- this process has relayed before: a database gets another name when its server restarts or fails
+-- over.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -26,7 +27,7 @@
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local relays = require 'features.relays'
+local relays = require 'features.outbox.relays'
 
 local N_ARGUMENTS = {hold = 5, leave = 5, fail = 6, note = 10}
 local ERROR_MAX = 300

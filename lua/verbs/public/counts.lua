@@ -12,7 +12,7 @@
 -- Refuses: INVALID
 -- end generated: call
 local num = require('base.numbers').num
-local statuses = require 'features.statuses'
+local statuses = require 'features.observing.statuses'
 local options = require 'public.options'
 local place = require 'public.place'
 local stats = require 'verbs.look.stats'

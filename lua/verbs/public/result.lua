@@ -1,5 +1,5 @@
 -- result: says whether a task has ended, and returns what its last run has left, without reading that. If
--- the task has not ended, it can wake a waiter when it does (features/watch.lua).
+-- the task has not ended, it can wake a waiter when it does (features/observing/watch.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom

@@ -50,8 +50,8 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local breaker = require 'features.breaker'
-local namesakes = require 'features.namesakes'
+local breaker = require 'features.limits.breaker'
+local namesakes = require 'features.fleet.namesakes'
 local assignment = require 'assigning.assignment'
 local hand_out = require 'assigning.hand_out'
 local pick = require 'assigning.pick'

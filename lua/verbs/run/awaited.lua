@@ -25,11 +25,11 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
-local batch_home = require 'features.batch_home'
-local batches = require 'features.batches'
-local census = require 'features.census'
-local dependencies = require 'features.dependencies'
-local steps = require 'features.steps'
+local batch_home = require 'features.links.batch_home'
+local batches = require 'features.links.batches'
+local census = require 'features.observing.census'
+local dependencies = require 'features.links.dependencies'
+local steps = require 'features.workflows.steps'
 
 local find, match = string.find, string.match
 

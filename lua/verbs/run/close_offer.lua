@@ -1,4 +1,4 @@
--- close_offer: takes back a worker's offer to run a task (features/offers.lua). If a task has
+-- close_offer: takes back a worker's offer to run a task (features/fleet/offers.lua). If a task has
 -- taken the offer already, the reply contains that task, even if the worker has received it
 -- before.
 --
@@ -18,7 +18,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
-local offers = require 'features.offers'
+local offers = require 'features.fleet.offers'
 
 local find = string.find
 

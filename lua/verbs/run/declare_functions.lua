@@ -1,5 +1,5 @@
 -- declare_functions: stores the options that are written on a worker's functions, which their tasks
--- inherit (features/functions.lua). A worker calls it before it takes tasks of a part.
+-- inherit (features/fleet/functions.lua). A worker calls it before it takes tasks of a part.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -18,7 +18,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local writer = require 'base.writer'
 local request = require 'task.request'
-local functions = require 'features.functions'
+local functions = require 'features.fleet.functions'
 local hooks = require 'features.hooks'
 
 local CALL_MAX = 256 -- functions in one call

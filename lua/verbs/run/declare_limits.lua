@@ -19,12 +19,12 @@ local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
-local customers = require 'features.customers'
+local customers = require 'features.parts.customers'
 local hooks = require 'features.hooks'
-local limit_copies = require 'features.limit_copies'
-local limit_settings = require 'features.limit_settings'
-local limits = require 'features.limits'
-local settings = require 'features.settings'
+local limit_copies = require 'features.parts.limit_copies'
+local limit_settings = require 'features.limits.limit_settings'
+local limits = require 'features.limits.limits'
+local settings = require 'features.parts.settings'
 
 local CALL_MAX = 20 -- limits in one call
 

@@ -49,11 +49,11 @@ local put = require('base.writer').put
 local line_fence = require 'task.line_fence'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
-local absences = require 'features.absences'
-local damage = require 'features.damage'
+local absences = require 'features.links.absences'
+local damage = require 'features.ending.damage'
 local hooks = require 'features.hooks'
-local namesakes = require 'features.namesakes'
-local offers = require 'features.offers'
+local namesakes = require 'features.fleet.namesakes'
+local offers = require 'features.fleet.offers'
 
 local byte, find, format, match = string.byte, string.find, string.format, string.match
 
@@ -259,8 +259,8 @@ return function(KEYS, ARGV)
     end
     writer.flush(w, now)
     if listed == '1' or leaves then
-        -- A worker withdraws its offer to run a task (features/offers.lua) before it sends its
-        -- list or leaves. So delete what Redis still has of that offer.
+        -- A worker withdraws its offer to run a task (features/fleet/offers.lua) before it sends
+        -- its list or leaves. So delete what Redis still has of that offer.
         offers.forget(base, worker)
     end
     if leaves then

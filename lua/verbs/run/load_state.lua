@@ -1,5 +1,5 @@
 -- load_state: returns the saved state and the signal with which a run begins. A worker calls it
--- if the record has has_state or woken (features/steps.lua).
+-- if the record has has_state or woken (features/workflows/steps.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
@@ -16,7 +16,7 @@
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local steps = require 'features.steps'
+local steps = require 'features.workflows.steps'
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]

@@ -1,5 +1,6 @@
 -- offer: notes that a worker has room for one task, so that queue_task can hand a task straight
--- to that worker (features/offers.lua). The worker may send its later offers along with a report.
+-- to that worker (features/fleet/offers.lua). The worker may send its later offers along with a
+-- report.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -17,7 +18,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local offers = require 'features.offers'
+local offers = require 'features.fleet.offers'
 
 local find, match = string.find, string.match
 

@@ -1,6 +1,6 @@
 -- offer_modules: notes from which module a worker offers each of its functions
--- (features/namesakes.lua). A worker sends it before its first assign under each lease, and after
--- a reload.
+-- (features/fleet/namesakes.lua). A worker sends it before its first assign under each lease, and
+-- after a reload.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -13,7 +13,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local namesakes = require 'features.namesakes'
+local namesakes = require 'features.fleet.namesakes'
 
 return function(KEYS, ARGV)
     local base, worker = KEYS[1], ARGV[3]

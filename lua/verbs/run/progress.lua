@@ -26,7 +26,7 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
-local watch = require 'features.watch'
+local watch = require 'features.observing.watch'
 
 local WAITS = {turn = true, timeout = true, failure = true, cancel = true}
 local ESCAPED = {[' '] = '%20', ['%'] = '%25'} -- in r.open_step

@@ -1,6 +1,6 @@
 -- release: takes back ASSIGNED and RUNNING tasks that a worker gives up. They are QUEUED again,
 -- due as before, and lose no attempt. A task that a user has asked to stop is STOPPED instead.
--- With max_crashes=1, a run that has begun is given up (features/cut_off.lua).
+-- With max_crashes=1, a run that has begun is given up (features/ending/cut_off.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -30,9 +30,9 @@ local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
-local cut_off = require 'features.cut_off'
+local cut_off = require 'features.ending.cut_off'
 local hooks = require 'features.hooks'
-local measures = require 'features.measures'
+local measures = require 'features.observing.measures'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 

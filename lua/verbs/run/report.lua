@@ -58,20 +58,20 @@ local retention = require 'task.retention'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local simple = require 'task.simple'
-local batches = require 'features.batches'
-local breaker = require 'features.breaker'
-local costs = require 'features.costs'
-local events = require 'features.events'
+local batches = require 'features.links.batches'
+local breaker = require 'features.limits.breaker'
+local costs = require 'features.limits.costs'
+local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
-local kept_ids = require 'features.kept_ids'
-local limit_holds = require 'features.limit_holds'
-local limits = require 'features.limits'
-local measures = require 'features.measures'
-local offers = require 'features.offers'
-local signals = require 'features.signals'
-local steps = require 'features.steps'
-local unique = require 'features.unique'
-local workflows = require 'features.workflows'
+local kept_ids = require 'features.retention.kept_ids'
+local limit_holds = require 'features.limits.limit_holds'
+local limits = require 'features.limits.limits'
+local measures = require 'features.observing.measures'
+local offers = require 'features.fleet.offers'
+local signals = require 'features.workflows.signals'
+local steps = require 'features.workflows.steps'
+local unique = require 'features.limits.unique'
+local workflows = require 'features.workflows.workflows'
 local lone = require 'fast.lone'
 
 local find, match, sub = string.find, string.match, string.sub
@@ -142,9 +142,9 @@ local words_of = memo.of(function(text)
 end)
 
 -- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
--- same text share that table, so it also serves as their tally, in which features/measures.lua
--- counts and times the runs. The table's field is_ruled says that the result needs special
--- treatment. Then even a simple task must go through end_run.
+-- same text share that table, so it also serves as their tally, in which
+-- features/observing/measures.lua counts and times the runs. The table's field is_ruled says that
+-- the result needs special treatment. Then even a simple task must go through end_run.
 local function read_result(w, text, i)
     local words = words_of(text)
     local status, fn = words.status, words.fn

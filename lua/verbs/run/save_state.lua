@@ -22,8 +22,8 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
-local steps = require 'features.steps'
-local streams = require 'features.streams'
+local steps = require 'features.workflows.steps'
+local streams = require 'features.observing.streams'
 
 local find, match = string.find, string.match
 

@@ -20,16 +20,16 @@ local records = require 'base.records'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
-local events = require 'features.events'
+local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits'
-local measures = require 'features.measures'
-local obstacles = require 'features.obstacles'
+local limits = require 'features.limits.limits'
+local measures = require 'features.observing.measures'
+local obstacles = require 'features.limits.obstacles'
 
 local match, sub = string.match, string.sub
 
--- Parses "FENCE TOKEN @FUNCTION". Returns a tally (features/measures.lua), which measures how
--- long the function's tasks have waited. The tally's field `ticket` holds "FENCE TOKEN". Tasks
+-- Parses "FENCE TOKEN @FUNCTION". Returns a tally (features/observing/measures.lua), which measures
+-- how long the function's tasks have waited. The tally's field `ticket` holds "FENCE TOKEN". Tasks
 -- that were assigned together mostly have the same text, so `tallies` caches the tally for each
 -- text.
 local function read_ticket(w, tallies, text)

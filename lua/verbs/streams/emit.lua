@@ -1,4 +1,5 @@
--- emit: adds values to the stream of a running task (features/streams.lua), and wakes its followers.
+-- emit: adds values to the stream of a running task (features/observing/streams.lua), and wakes its
+-- followers.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -24,8 +25,8 @@ local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
-local steps = require 'features.steps'
-local streams = require 'features.streams'
+local steps = require 'features.workflows.steps'
+local streams = require 'features.observing.streams'
 
 local find = string.find
 

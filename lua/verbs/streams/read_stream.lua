@@ -1,5 +1,6 @@
--- read_stream: returns entries of a task's stream (features/streams.lua). A follower begins with this
--- call, so that it can read the stream of an ended task while Redis takes no writes.
+-- read_stream: returns entries of a task's stream (features/observing/streams.lua). A follower
+-- begins with this call, so that it can read the stream of an ended task while Redis takes no
+-- writes.
 --
 -- begin generated: call
 -- FLAGS: no-writes
@@ -14,7 +15,7 @@
 -- Refuses: INVALID, NOTFOUND
 -- end generated: call
 local protocol = require 'base.protocol'
-local streams = require 'features.streams'
+local streams = require 'features.observing.streams'
 
 return function(KEYS, ARGV)
     local _, now_us = protocol.enter(ARGV, KEYS[1])

@@ -1,5 +1,5 @@
 -- watch_stream: does what read_stream does. If the caller then has all entries, the same call asks
--- that it be woken when more come (features/watch.lua).
+-- that it be woken when more come (features/observing/watch.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -19,8 +19,8 @@ local protocol = require 'base.protocol'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local hooks = require 'features.hooks'
-local streams = require 'features.streams'
-local watch = require 'features.watch'
+local streams = require 'features.observing.streams'
+local watch = require 'features.observing.watch'
 
 return function(KEYS, ARGV)
     local base, id, waiter = KEYS[1], ARGV[3], ARGV[5] or ''

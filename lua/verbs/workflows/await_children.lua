@@ -1,6 +1,6 @@
 -- await_children: makes a running workflow wait for tasks that it has called. It is linked to them
--- as a child is to its parents (features/dependencies.lua). The links are made here, so that the
--- report of the pause has little to do.
+-- as a child is to its parents (features/links/dependencies.lua). The links are made here, so that
+-- the report of the pause has little to do.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -31,9 +31,9 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local put = require('base.writer').put
-local dependencies = require 'features.dependencies'
-local step_verbs = require 'features.step_verbs'
-local workflows = require 'features.workflows'
+local dependencies = require 'features.links.dependencies'
+local step_verbs = require 'features.workflows.step_verbs'
+local workflows = require 'features.workflows.workflows'
 
 local find = string.find
 

@@ -32,11 +32,11 @@
 -- end generated: call
 local read_time = require('base.numbers').read_time
 local protocol = require 'base.protocol'
-local journal = require 'features.journal'
-local signals = require 'features.signals'
-local step_verbs = require 'features.step_verbs'
-local steps = require 'features.steps'
-local workflows = require 'features.workflows'
+local journal = require 'features.workflows.journal'
+local signals = require 'features.workflows.signals'
+local step_verbs = require 'features.workflows.step_verbs'
+local steps = require 'features.workflows.steps'
+local workflows = require 'features.workflows.workflows'
 
 local verb = {name = 'await_signal', kind = 'signal'}
 

@@ -22,7 +22,7 @@
 -- Refuses: INVALID, TOOBIG
 -- end generated: call
 local protocol = require 'base.protocol'
-local step_verbs = require 'features.step_verbs'
+local step_verbs = require 'features.workflows.step_verbs'
 local new_step = require 'fast.new_step'
 
 local verb = {name = 'complete_step', kind = 'step', ends = true}

@@ -2,8 +2,8 @@
 -- step is RETRYING, and the next run repeats it. Otherwise it is FAILED, and every later run gets
 -- the same error from it.
 --
--- A step with `retry=` waits for its retry as a sleep does (features/workflows.lua). If the run has
--- timed out or crashed in a step that has ended, the function has not seen that. Then
+-- A step with `retry=` waits for its retry as a sleep does (features/workflows/workflows.lua). If
+-- the run has timed out or crashed in a step that has ended, the function has not seen that. Then
 -- r.must_replay tells report to let it run again at once.
 --
 -- begin generated: call
@@ -41,11 +41,11 @@
 -- end generated: call
 local protocol = require 'base.protocol'
 local series = require 'task.series'
-local breaker = require 'features.breaker'
-local journal = require 'features.journal'
-local limit_holds = require 'features.limit_holds'
-local step_verbs = require 'features.step_verbs'
-local workflows = require 'features.workflows'
+local breaker = require 'features.limits.breaker'
+local journal = require 'features.workflows.journal'
+local limit_holds = require 'features.limits.limit_holds'
+local step_verbs = require 'features.workflows.step_verbs'
+local workflows = require 'features.workflows.workflows'
 
 local match = string.match
 

@@ -1,5 +1,5 @@
--- load_steps: returns a page of a workflow's steps (features/journal.lua), for a run that replays
--- them or for a client that shows them.
+-- load_steps: returns a page of a workflow's steps (features/workflows/journal.lua), for a run that
+-- replays them or for a client that shows them.
 --
 -- begin generated: call
 -- FLAGS: no-writes
@@ -21,9 +21,9 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local journal = require 'features.journal'
-local signals = require 'features.signals'
-local steps = require 'features.steps'
+local journal = require 'features.workflows.journal'
+local signals = require 'features.workflows.signals'
+local steps = require 'features.workflows.steps'
 
 return function(KEYS, ARGV)
     local base, id, ticket, from = KEYS[1], ARGV[3], ARGV[4], ARGV[5] or ''

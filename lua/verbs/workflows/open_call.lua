@@ -1,5 +1,6 @@
 -- open_call: adds the step for some tasks that a workflow is about to call, or takes a REQUEUED
--- call up again. The reply has the option `caller` for those tasks (features/callers.lua).
+-- call up again. The reply has the option `caller` for those tasks
+-- (features/workflows/callers.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -24,8 +25,8 @@
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local journal = require 'features.journal'
-local step_verbs = require 'features.step_verbs'
+local journal = require 'features.workflows.journal'
+local step_verbs = require 'features.workflows.step_verbs'
 
 local verb = {name = 'open_call', kind = 'call', read = step_verbs.no_detail}
 

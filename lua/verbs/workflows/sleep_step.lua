@@ -26,9 +26,9 @@
 -- end generated: call
 local read_time = require('base.numbers').read_time
 local protocol = require 'base.protocol'
-local journal = require 'features.journal'
-local step_verbs = require 'features.step_verbs'
-local workflows = require 'features.workflows'
+local journal = require 'features.workflows.journal'
+local step_verbs = require 'features.workflows.step_verbs'
+local workflows = require 'features.workflows.workflows'
 
 local verb = {name = 'sleep_step', kind = 'sleep'}
 

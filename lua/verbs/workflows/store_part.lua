@@ -24,8 +24,8 @@
 -- Refuses: INVALID, TOOBIG
 -- end generated: call
 local protocol = require 'base.protocol'
-local journal = require 'features.journal'
-local step_verbs = require 'features.step_verbs'
+local journal = require 'features.workflows.journal'
+local step_verbs = require 'features.workflows.step_verbs'
 
 local verb = {name = 'store_part', kind = 'part', read = step_verbs.no_detail}
 

@@ -94,7 +94,7 @@ function idJoin(id, key) {
 }
 
 /** Returns the key of NAME/KEY up to its first @, or null without a key. It decides the part of a
- * task: see lua/features/customers.lua.
+ * task: see lua/features/parts/customers.lua.
  * @param {string | undefined} limit */
 function customerOf(limit) {
     return /\/([^@]*)/.exec(limit ?? '')?.[1] ?? null;

@@ -106,7 +106,8 @@ async function declare(groups, task) {
 /** See Client.syncSchedules in index.d.cts.
  * @param {Groups} groups @param {string} owner
  * @param {Iterable<Record<string, any>>} schedules @param {Record<string, any>} options
- * @param {string} [kind] of a process that lists its functions: see lua/features/sources.lua */
+ * @param {string} [kind] of a process that lists its functions: see
+ * lua/features/schedules/sources.lua */
 async function synchronize(groups, owner, schedules, options, kind) {
     if (typeof owner !== 'string')
         throw new TypeError('syncSchedules: the name of an owner is wanted');

@@ -14,7 +14,7 @@ const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
 const EVIDENCE = ['error_class', 'exit_status', 'signal', 'max_rss_kb', 'stderr',
                   'worker_end'];
-const AWAITS_SIGNAL = 2; // as in lua/features/steps.lua
+const AWAITS_SIGNAL = 2; // as in lua/features/workflows/steps.lua
 const CAST_MAX = 1000; // parts of a broadcast, as in lua/base/bounds.lua
 
 function hasEnded(status) {

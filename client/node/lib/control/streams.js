@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Reads the stream of a task: lua/features/streams.lua.
+// Reads the stream of a task: lua/features/observing/streams.lua.
 'use strict';
 const {abortable} = require('../base/abort.js');
 const {StintError} = require('../base/errors.js');

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sleeps until Redis says that a task has ended: lua/features/watch.lua. The
+// Sleeps until Redis says that a task has ended: lua/features/observing/watch.lua. The
 // program's connection must not block, so all that wait in one part of a group
 // share a listener: one more connection, and one inbox. A wake-up is a hint,
 // and the caller looks at its tasks after each. If Redis cannot wake us, the

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What a process of a worker does for one outbox: it asks for the lease of the database
-// (lua/features/relays.lua), and makes passes while it has that. _outbox/duty.py does the same in
-// Python.
+// (lua/features/outbox/relays.lua), and makes passes while it has that. _outbox/duty.py does the
+// same in Python.
 'use strict';
 const {randomBytes} = require('node:crypto');
 

@@ -3,8 +3,8 @@
 // same in Python.
 //
 // The rule that must not break: a row is deleted only if Redis still has its receipt
-// (lua/features/outbox.lua) AGAIN_MS after the row was sent. So a pass may end anywhere, and Redis
-// may lose its last writes.
+// (lua/features/outbox/outbox.lua) AGAIN_MS after the row was sent. So a pass may end anywhere, and
+// Redis may lose its last writes.
 'use strict';
 const {createHash} = require('node:crypto');
 const {hostname} = require('node:os');

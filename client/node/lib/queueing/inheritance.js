@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The options that a task has from its function, however it is queued. Workers declare them, and
-// lua/features/functions.lua gives them to tasks.
+// lua/features/fleet/functions.lua gives them to tasks.
 'use strict';
 const {DECLINED, INHERITED} = require('../base/generated.js');
 const {valuesRead} = require('./options.js');

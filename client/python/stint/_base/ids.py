@@ -133,7 +133,7 @@ def id_join(id: str, key: str) -> str:
 
 def customer_of(limit: str) -> str | None:
     """Returns the key of NAME/KEY up to its first @, or None without a key. It
-    decides the part of a task: see lua/features/customers.lua."""
+    decides the part of a task: see lua/features/parts/customers.lua."""
     _, slash, key = limit.partition("/")
     return key.partition("@")[0] if slash else None
 

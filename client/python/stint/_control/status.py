@@ -20,7 +20,7 @@ from .queued_kinds import kind_of
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
 CAST_MAX = 1000  # parts of a broadcast, as in lua/base/bounds.lua
-_AWAITS_SIGNAL = 2  # as in lua/features/steps.lua
+_AWAITS_SIGNAL = 2  # as in lua/features/workflows/steps.lua
 _EVIDENCE = ("error_class", "exit_status", "signal", "max_rss_kb", "stderr",
              "worker_end")
 

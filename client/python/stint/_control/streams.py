@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Reads the stream of a task: lua/features/streams.lua."""
+"""Reads the stream of a task: lua/features/observing/streams.lua."""
 from __future__ import annotations
 
 import time

@@ -29,7 +29,7 @@ def _key(function: str, call: Arguments, as_spelled: bool = False) -> str:
 
 
 def _is_held(link: Link, group: str, key: str) -> bool:
-    """Tells what unique.owner_of in lua/features/unique.lua does."""
+    """Tells what unique.owner_of in lua/features/limits/unique.lua does."""
     link.refresh(group)
     id = None
     with contextlib.suppress(Failed):  # queueing will tell what is wrong

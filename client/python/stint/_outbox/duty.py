@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """What a process of a worker does for one outbox: it asks for the lease of the
-database (lua/features/relays.lua), and makes passes while it has that.
+database (lua/features/outbox/relays.lua), and makes passes while it has that.
 lib/outbox/duty.js does the same in Node.js."""
 from __future__ import annotations
 

@@ -3,8 +3,8 @@
 lib/outbox/relay.js does the same in Node.js.
 
 The rule that must not break: a row is deleted only if Redis still has its
-receipt (lua/features/outbox.lua) AGAIN_MS after the row was sent. So a pass may
-end anywhere, and Redis may lose its last writes."""
+receipt (lua/features/outbox/outbox.lua) AGAIN_MS after the row was sent. So a
+pass may end anywhere, and Redis may lose its last writes."""
 from __future__ import annotations
 
 import contextlib

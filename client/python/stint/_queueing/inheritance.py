@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The options that a task has from its function, however it is queued. Workers
-declare them, and lua/features/functions.lua gives them to tasks."""
+declare them, and lua/features/fleet/functions.lua gives them to tasks."""
 from __future__ import annotations
 
 from collections.abc import Mapping

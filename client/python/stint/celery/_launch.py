@@ -2,7 +2,7 @@
 """What `celery worker` hands over to the worker that it starts (_launcher.py),
 and how that worker gets the same application.
 
-It is JSON in one variable. client/cli/commands/worker_celery.c reads the
+It is JSON in one variable. client/cli/commands/fleet/worker_celery.c reads the
 members that `describe` would print, and the process that loads the application
 reads `launch`."""
 from __future__ import annotations

@@ -86,7 +86,7 @@ def shares_of(app: Any, names: Sequence[str]) -> list[str]:
 
 def described(app: Any, queues: Sequence[str],
               overrides: dict[str, Any]) -> dict[str, Any]:
-    """Returns what client/cli/commands/worker_celery.c has to know of the
+    """Returns what client/cli/commands/fleet/worker_celery.c has to know of the
     settings."""
     def setting(name: str) -> Any:
         return overrides.get(name, app.conf.get(name))

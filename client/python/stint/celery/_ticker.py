@@ -29,8 +29,8 @@ class Ticker:
     def __init__(self, node: Node) -> None:
         """Call this only in the listener, which runs no other function."""
         self._node = node
-        # client/cli/commands/worker_celery.c names the first worker's program,
-        # and the options that the two share.
+        # client/cli/commands/fleet/worker_celery.c names the first worker's
+        # program, and the options that the two share.
         self._program, *self._options = json.loads(
             os.environ.get("STINT_CELERY_WORKER", "[null]"))
         self._worker: Worker | None = None

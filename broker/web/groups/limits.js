@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: MIT */
+/* The limits of a group: a table, and a form that sets one. */
+import {h, toast} from '../base/dom.js';
+import {call, get, remove, seg} from '../base/api.js';
+import {countNote, isKey, lateLink} from './backlog.js';
+import {confirm} from '../widgets/dialog.js';
+import {formDialog, input, valuesOf} from '../widgets/form.js';
+import {count, duration} from '../base/format.js';
+import {badge, button, field, text} from '../widgets/parts.js';
+import {limitButton} from '../widgets/remedies.js';
+import {Table} from '../widgets/table.js';
+import {readNumber} from '../base/values.js';
+
+const VALUES = {running: 'May run at once', rate: 'May start', per: 'Within, s',
+    burst: 'May start at once', waiting: 'May wait', weight: 'Weight', hold: 'Hold for, s'};
+const SPENDERS_MAX = 10; /* of how many busy keys the page reads what they have spent */
+
+const setting = (value) => (value === 'none' ? value : count(value));
+
+/* Resolves when the limit is set, or the form was left. */
+function edit(path, was) {
+    const isNew = !was.limit;
+    const limit = input('limit', {required: true, readonly: !isNew, value: was.limit});
+    const inputs = Object.keys(VALUES).map((name) => input(name, {value: String(was[name] ?? '')}));
+    const read = ({name, value}) => {
+        const typed = value.trim();
+        if (typed !== '') return typed === 'none' ? typed : readNumber(typed);
+        if (String(was[name] ?? '') === '') return undefined;
+        throw new Error('An empty field would keep its value. Type a value, or none.');
+    };
+    return formDialog(isNew ? 'Set a limit' : 'Change a limit', 'Set', [
+        h('p', null, '0 allows nothing, and the word none lifts a restriction. ', isNew
+            ? 'If the limit exists, an empty field keeps its value.'
+            : 'For another name, add a new limit and delete this one.'),
+        h('div', {class: 'fields'}, field('Name', limit, {hint: isNew && 'NAME or NAME/KEY'}),
+            inputs.map((one) => field(VALUES[one.name], one))),
+    ], async () => {
+        const given = valuesOf(inputs, read);
+        if (Object.keys(given).length === 0) throw new Error('Fill in at least one value.');
+        await call('PUT', `/api/v1${path}`, {body: {limit: limit.value.trim(), ...given}});
+        toast('The limit is set.');
+    });
+}
+
+async function forget(path, {limit}) {
+    const [{paused, held}] = (await get(path, {limit})).limits;
+    const lifted = [paused && 'its pause', held > 0 && 'its hold'].filter(Boolean).join(' and ');
+    if (!await confirm(`Delete the limit ${limit}?`, `${lifted && `This also lifts ${lifted}. `
+    }Tasks that wait for it may start at once.`, 'Delete', {danger: true})) return;
+    await remove(path, {limit});
+    toast(`The limit is deleted${lifted && `, with ${lifted}`}.`);
+}
+
+/* Returns the limit with `inForce`: its settings, and those of its name that it does not override. */
+function withInherited(limit, byName) {
+    const ofName = byName.get(limit.limit.split('/')[0]);
+    const inForce = Object.fromEntries(Object.keys(VALUES).map((v) => [v, limit[v] ?? ofName?.[v] ?? null]));
+    return {...limit, inForce: {...limit, ...inForce}};
+}
+
+/* Returns the card, which is hidden while no limit is set, and the button that
+ * adds one. */
+export function limits(ctx, group) {
+    const path = `/groups/${seg(group)}/limits`;
+    const counted = (label, name, cls = 'num') => ({label, class: cls,
+        cell: (l) => setting(l.inForce[name])});
+    const act = (label, fn, l, props) => button(label, 'admin', async () => {
+        await fn(path, l);
+        await look();
+    }, props);
+    const table = new Table('Limits; a name counts the tasks of all its keys', [
+        {label: 'Limit', head: true, cell: (l) => [text(l.limit), ' ', l.paused && badge('paused'),
+            l.held > 0 && ` held for ${duration(l.held)}`]},
+        counted('May run', 'running'),
+        {label: 'May start', class: 'num', cell: ({inForce: l}) => (l.rate > 0
+            ? `${count(l.rate)} in ${duration(l.per)}` : setting(l.rate))},
+        counted('Burst', 'burst', 'num opt'),
+        counted('May wait', 'waiting', 'num opt'),
+        counted('Running', 'tasks_running'),
+        counted('Waiting', 'tasks_waiting'),
+        counted('Spent', 'tasks_started', 'num opt'),
+        counted('Weight', 'weight', 'num opt'),
+        {say: 'Actions', cell: (l) => h('div', {class: 'row'},
+            limitButton(group, l.limit, l.paused, look, true),
+            act('Change…', edit, l, {class: 'small'}), act('Delete', forget, l, {class: 'small danger'}))},
+    ], {key: (l) => l.limit, shownCaption: true});
+    const keys = new Table('The busiest keys', [
+        {label: 'Key', head: true, cell: (l) => text(l.name)},
+        {label: 'Due', class: 'num half', cell: lateLink},
+        {label: 'Longest wait', class: 'num half', cell: (l) => duration(l.wait_s)},
+        {label: 'Spent', class: 'num opt', cell: (l) => count(l.spent)},
+    ], {key: (l) => l.name, shownCaption: true});
+    const note = h('p', {class: 'empty', hidden: true});
+    keys.node.hidden = true;
+    const card = h('div', {class: 'card flush', hidden: true}, table.node, keys.node, note);
+    async function look() {
+        const told = await get(path, null, ctx.signal);
+        const byName = new Map(told.limits.map((l) => [l.limit, l]));
+        table.show(told.limits.map((l) => withInherited(l, byName))
+            .sort((a, b) => a.limit.localeCompare(b.limit)));
+        card.hidden = told.limits.length === 0;
+        const {backlog} = card.hidden ? {backlog: []}
+            : await get('/backlog', {group_name: group}, ctx.signal);
+        keys.show(await Promise.all(backlog.filter(isKey).map(async (l, i) => ({...l,
+            spent: i < SPENDERS_MAX && byName.get(l.name.split('/')[0])?.rate > 0
+                ? (await get(path, {limit: l.name}, ctx.signal)).limits[0].tasks_started : null}))));
+        keys.node.hidden = !backlog.some(isKey);
+        note.textContent = countNote(backlog);
+        note.hidden = !note.textContent;
+    }
+    ctx.every(5000, look);
+    return {card, add: act('Limit…', edit, {limit: ''})};
+}

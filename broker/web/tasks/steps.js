@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: MIT */
+/* The steps of a workflow and their children on a timeline, and the buttons
+ * that send a signal or repeat the workflow from a step. */
+import {h, toast} from '../base/dom.js';
+import {get, now} from '../base/api.js';
+import {act, undoneText} from '../widgets/actions.js';
+import {Children, refParts} from './children.js';
+import {confirm} from '../widgets/dialog.js';
+import {count, duration, pretty, short, time} from '../base/format.js';
+import {ENDED, badge, button, taskLink, taskPath, text, when} from '../widgets/parts.js';
+import {signalOne} from './signal.js';
+import {Table} from '../widgets/table.js';
+import {lastLine} from '../widgets/traceback.js';
+
+const STEPS_SHOWN = 200;     /* the last ones, until the reader asks for all */
+const VALUE_SHOWN = 80;      /* characters, likewise */
+const REST_FACTOR = 10;      /* between two looks, times how long the first took */
+
+/* A link to GROUP/ID. */
+export function refLink(ref) {
+    return refParts(ref).id ? taskLink(refParts(ref)) : text(ref);
+}
+
+/* Builds its content when the reader opens it. */
+function folded(summary, make) {
+    const node = h('details', {on: {toggle: () => {
+        if (node.children.length === 1) node.append(make());
+    }}}, h('summary', null, summary));
+    return node;
+}
+
+function value(step) {
+    if (step.isGone) return h('span', {class: 'muted'}, 'This task has been deleted.');
+    if (step.error !== null) {
+        return [h('span', {class: 'bad-text'}, text(step.error, 1000)),
+            step.error_class && h('span', {class: 'sub'}, text(step.error_class))];
+    }
+    if (step.locked) return text(step.locked, 300);
+    if (step.timed_out) return 'No signal came.';
+    if (step.status === 'WAITING' && step.until) return ['Ends ', when(step.until)];
+    if (step.result === null) return null;
+    const json = JSON.stringify(step.result);
+    const start = h('code', null, short(json, VALUE_SHOWN));
+    return json.length <= VALUE_SHOWN ? start : folded(start, () => h('pre',
+        {tabindex: 0, 'aria-label': `Value of ${step.name ?? step.function}`}, pretty(step.result)));
+}
+
+/* `place` is where the row begins and ends, in percent of the whole workflow. */
+function span({status, kind, place: [left, right], start_time: start}) {
+    const filled = h('span', {class: `${/^[A-Z]+$/.test(status) ? status : ''} ${
+        kind === 'sleep' || kind === 'signal' ? 'wait' : ''}`});
+    filled.style.left = `${left}%`;
+    filled.style.width = `${right - left}%`;
+    return h('span', {class: 'span', role: 'img', title: `Began ${time(start, true)}`,
+        'aria-label': `Began ${time(start, true)}`}, filled);
+}
+
+/* A child as a row like that of a step. `task` is undefined until it is read, and null if it is gone. */
+function childRow(step, ref, task) {
+    const {start_time: start, stop_time: stop} = task?.runs?.at(-1) ?? {};
+    const begun = start ?? task?.last_run_time ?? step.start_time;
+    const ended = ENDED.includes(task?.status) ? task.runs?.[0]?.stop_time ?? stop ?? begun : null;
+    return {key: `${step.name} ${ref}`, ref, function: task?.function, isGone: task === null,
+        status: task?.status, start_time: begun, stop_time: task ? ended : begun,
+        duration: ended && (Date.parse(ended) - Date.parse(begun)) / 1000,
+        attempts: task && task.times_run + task.times_failed,
+        error: task?.error ? lastLine(task.error) : null, result: task?.result ?? null};
+}
+
+/* Returns the steps, each followed by its children, and the times at which the first begins and
+ * the last ends. Places are rounded, so that a row is seldom drawn again while the workflow waits. */
+function rowsOf(steps, children, hasEnded) {
+    const rows = steps.flatMap((step) => {
+        const refs = children.shown(step);
+        return [{...step, key: step.name, children: step.children.length, hasEnded,
+            hidden: step.children.length - refs.length},
+        ...refs.map((ref) => childRow(step, ref, children.tasks.get(ref)))];
+    });
+    const ends = rows.map((row) => {
+        const start = Date.parse(row.start_time) || 0;
+        const stop = Date.parse(row.stop_time) || (hasEnded ? start : now());
+        return [start, Math.max(start, stop)];
+    });
+    const first = Math.min(...ends.map(([start]) => start));
+    const whole = Math.max(...ends.map(([, stop]) => stop)) - first + 1;
+    return {first, whole, rows: rows.map((row, i) => ({...row,
+        place: ends[i].map((ms) => Math.floor(((ms - first) / whole) * 99))}))};
+}
+
+function name(row) {
+    if (row.ref) {
+        return h('span', {class: 'child'}, row.function
+            ? h('a', {href: taskPath(refParts(row.ref))}, text(row.function, 60)) : refLink(row.ref));
+    }
+    return [text(row.name), row.kind !== 'step' && [' ', h('span', {class: 'kind'},
+        row.children > 0 ? `${count(row.children)} ${row.children === 1 ? 'child' : 'children'}`
+            : text(row.kind))]];
+}
+
+async function retryFrom(task, step) {
+    if (!await confirm(`Retry from ${short(step.name, 60)}?`,
+        'The workflow forgets this step and all later ones, and runs them again, with all their '
+            + 'children, even the completed ones. To repeat only what has failed, use Requeue. If the '
+            + 'workflow has compensated for earlier steps, retry from the first of those.',
+        'Retry', {danger: true})) return false;
+    const told = await act('requeue', task, {from_step: step.name});
+    toast(`The workflow was requeued.${undoneText(told)}`);
+    return true;
+}
+
+export class Steps {
+    /* changed(): the reader has changed the task. */
+    constructor(changed) {
+        this.changed = changed;
+        this.steps = [];
+        this.children = new Children();
+        this.most = STEPS_SHOWN;
+        this.restsUntil = 0;
+        this.table = new Table('Steps, in the order in which they began', [
+            {label: 'Step', head: true, cell: name},
+            {label: 'State', cell: (row) => row.status && badge(row.status)},
+            {label: 'Timeline', class: 'lane', cell: span},
+            {label: 'Duration', class: 'num', cell: (row) => duration(row.duration)},
+            {label: 'Attempts', class: 'num', cell: (row) => h('span',
+                {class: row.attempts > 1 ? 'warn-text' : null}, count(row.attempts || null))},
+            {label: 'Result', class: 'wordy', cell: (row) => [value(row),
+                row.hidden > 0 && this.moreButton(row)]},
+            {say: 'Actions', cell: (row) => !row.ref && this.button(row)},
+        ], {key: (row) => row.key});
+        this.scale = h('span', {class: 'muted'});
+        this.earlier = h('button', {type: 'button', class: 'small', on: {click: () => {
+            this.most = Infinity;
+            this.draw(true);
+            this.table.region.focus();
+        }}});
+        this.pager = h('div', {class: 'pager'}, this.earlier);
+        this.node = h('section', {class: 'card flush steps', hidden: true},
+            h('div', {class: 'head'}, h('h2', null, 'Steps'), this.scale), this.table.node, this.pager);
+    }
+
+    moreButton(step) {
+        return h('div', null, h('button', {type: 'button', class: 'small', on: {click: async () => {
+            this.children.showMore(step);
+            this.draw(true);
+            await this.changed();
+        }}}, `Show more children (${count(step.hidden)})`));
+    }
+
+    button(step) {
+        const make = (label, role, change) => button([label,
+            h('span', {class: 'unseen'}, ` (${step.name})`)], role, async () => {
+            if (!await change()) return;
+            this.restsUntil = 0;
+            await this.changed();
+        }, {class: 'small nowrap'});
+        if (step.hasEnded)
+            return make('Retry from here', 'admin', () => retryFrom(this.task, step));
+        return step.kind === 'signal' && step.status === 'WAITING'
+            && make('Send signal', 'queue', () => signalOne(this.task, step));
+    }
+
+    draw(anew = false) {
+        const {length} = this.steps;
+        const {rows, first, whole} = rowsOf(this.steps.slice(-this.most), this.children,
+            ENDED.includes(this.task.status));
+        /* New steps come last, so they move no row that the reader points at. */
+        const grows = length <= this.most && rows.length > this.table.items.length;
+        this.table.show(rows, {anew: anew || grows});
+        this.scale.textContent = length ? `${duration(Math.round(whole / 100) / 10)} from ${
+            time(first)}` : '';
+        this.earlier.textContent = `Show all ${count(length)} steps`;
+        this.pager.hidden = length <= this.most;
+        this.node.hidden = !length;
+    }
+
+    /* Steps change only while the task runs, or when its `state` changes. */
+    async look(task, state, path, signal) {
+        this.task = task;
+        const began = performance.now();
+        if ((state !== this.state || task.status === 'RUNNING') && began >= this.restsUntil) {
+            this.steps = (await get(path, {group_name: task.group_name}, signal)).steps;
+            this.state = state;
+            this.restsUntil = began + REST_FACTOR * (performance.now() - began);
+        }
+        this.draw();
+        if (await this.children.look(this.steps.slice(-this.most), state, signal)) this.draw();
+    }
+}

@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: MIT */
+/* What can be done with one task, with those that were chosen, and with all that
+ * a filter matches. The last is counted first, and goes by bounded steps. */
+import {h, say, toast} from '../base/dom.js';
+import {post, remove, seg} from '../base/api.js';
+import {confirm, number, progress} from './dialog.js';
+import {count, short, tasks, time} from '../base/format.js';
+import {zone} from '../base/zone.js';
+
+const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
+const DEPENDENTS = 'the tasks that failed because of them';
+
+const moment = (text) => (/^\d{4}-/.test(text) ? `${time(text)} ${zone()}` : text);
+/* How a dialog names each part of a filter. */
+const FILTER_WORDS = {group_name: 'Group', function: 'Function', limit_key: 'Limit', status: 'State',
+    kind: 'Kind', waits_for: 'Waiting for', error_digest: 'Error', error: 'Error contains',
+    text: 'Contains', id: 'Id', id_prefix: 'Id begins with', task_name: 'Label', tag: 'Tag',
+    batch: 'Batch', scheduled: 'Schedules', from: 'From', until: 'Until'};
+
+/* The actions by name, in the order of their buttons. */
+export const ACTIONS = {
+    /* begin generated: actions (schema/actions.toml) */
+    'stop-run': {
+        label: 'Stop this run',
+        past: 'told to stop its run',
+        method: 'POST',
+        states: ['RUNNING'],
+        skips: {},
+    },
+    'resume': {
+        label: 'Resume',
+        past: 'resumed',
+        method: 'POST',
+        states: ['STOPPED'],
+        skips: {},
+    },
+    'requeue': {
+        label: 'Requeue',
+        past: 'requeued',
+        method: 'POST',
+        states: ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],
+        skips: {},
+    },
+    'run-now': {
+        label: 'Run now',
+        past: 'made due now',
+        method: 'POST',
+        states: ['QUEUED'],
+        skips: {disabled: true},
+    },
+    'stop': {
+        label: 'Stop',
+        past: 'stopped',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {},
+        warning: 'What is running gets SIGTERM, then SIGKILL, and is not tried again.',
+    },
+    'enable': {
+        label: 'Enable',
+        past: 'enabled',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {disabled: false},
+    },
+    'disable': {
+        label: 'Disable',
+        past: 'disabled',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {disabled: true},
+    },
+    'priority': {
+        label: 'Priority…',
+        past: 'given the priority',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {},
+    },
+    'delete': {
+        label: 'Delete',
+        past: 'deleted',
+        method: 'DELETE',
+        states: ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],
+        skips: {},
+        warning: 'Runs, output and results go with it.',
+    },
+    /* end generated: actions */
+};
+
+/* Can the action be done with a task in this state? */
+export function fits(action, status) {
+    return ACTIONS[action].states.includes(status);
+}
+
+/* One task, without a question. `action` may also be 'signal'. */
+export function act(action, task, {dependents, dry_run, ...extra} = {}) {
+    const fields = {group_name: task.group_name, dependents, dry_run};
+    const path = `/tasks/${seg(task.id)}`;
+    if (ACTIONS[action]?.method === 'DELETE') return remove(path, fields);
+    return post(`${path}/${action}`, extra, fields);
+}
+
+/* Returns the filter in words. `error` is the line that its error_digest stands for. */
+function filterList(filter, error) {
+    const words = {...filter, group_name: filter.group_name ?? 'all groups',
+        status: filter.status?.replaceAll(',', ', '), scheduled: filter.scheduled && 'only',
+        error_digest: filter.error_digest && (error || `the one with the digest ${filter.error_digest}`),
+        from: filter.from && moment(filter.from), until: filter.until && moment(filter.until)};
+    return h('ul', {'aria-label': 'Filter'}, Object.entries(FILTER_WORDS).filter(([name]) => words[name])
+        .map(([name, label]) => h('li', null, `${label}: `, h('b', null, short(words[name], 200)))));
+}
+
+/* What the action needs to know: null if the reader left. `offer`: the words for
+ * the dependents that a requeue can include. `note` says what else a count has found, and
+ * `scope` is the filter in words. */
+async function ask(action, what, sure, many = 1, {offer, note = '', scope} = {}) {
+    const {label, warning} = ACTIONS[action];
+    if (action === 'priority') {
+        const n = await number(`Priority of ${what}`,
+            'Priority, from -100 to 100; higher goes first', 0, -100, 100, 'Set');
+        return n === null ? null : {priority: n};
+    }
+    const verb = label.replace('…', '');
+    if (action === 'requeue') {
+        const reset = h('input', {type: 'checkbox', name: 'reset'});
+        const also = h('input', {type: 'checkbox', name: 'dependents'});
+        const more = [scope, offer && h('p', null, h('label', {class: 'check'}, also,
+            `Also requeue ${offer}`)),
+        h('label', {class: 'check'}, reset,
+            'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
+        const yes = await confirm(`Requeue ${what}?`,
+            'Goes back to QUEUED and runs again. A workflow goes on where it has stopped, but a '
+            + `COMPLETED one repeats all its steps.${note}`, verb, {more});
+        return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
+    }
+    if (!warning && !sure) return {};
+    const danger = Boolean(warning);
+    const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
+    const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}${note}`, verb,
+        {danger, more: scope, typed: danger && many >= TYPED_FROM ? String(many) : null});
+    return yes ? {} : null;
+}
+
+/* Takes the answer to a requeue. Returns a blank and two sentences, or nothing. */
+export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
+    if (forgotten) {
+        return ' It does not repeat its earlier steps, although the steps after the failure of '
+            + `${forgotten} may have undone their work. If so, stop it, and retry from its first step.`;
+    }
+    return step ? ` It keeps the failure of step ${step}, because later steps may have undone `
+        + 'the work. It does retry a failure that no step has followed. '
+        + 'To do the work again, use "Retry from here" at the first step that was undone, '
+        + 'or at the failed step if none was. The later steps of all branches then run again too, with new keys. '
+        + 'A wait among them needs a new signal, and a map repeats even its completed children.'
+        : '';
+}
+
+/* One task, with a question where it takes something away. True if it was done. */
+export async function actOnOne(action, task) {
+    /* With too many dependents to count, the task can still be requeued alone. */
+    const {dependents} = action === 'requeue'
+        ? await act(action, task, {dependents: true, dry_run: true}).catch((e) => {
+            toast(e.message, true);
+            return {};
+        }) : {};
+    const extra = await ask(action, 'this task', false, 1,
+        {offer: dependents > 0 && `the ${tasks(dependents)} that failed because of it`});
+    if (!extra) return false;
+    const told = await act(action, task, extra);
+    const {past} = ACTIONS[action];
+    toast(action === 'stop' && told.running
+        ? 'Its worker was told to stop it.'
+        : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
+            told?.runs_once ? ' Its stop_time has passed, so it does not repeat.' : ''}${
+            told.warning ? ` Warning: ${told.warning}.` : ''}${undoneText(told)}${
+            told.skips_runs_since
+                ? ` It skips the runs that have been due since ${time(told.skips_runs_since)}.` : ''}${
+            told.dependents ? ` ${tasks(told.dependents)} will follow it.` : ''}`);
+    return true;
+}
+
+/* Those that were chosen in a list. One call changes them all, so that none runs or
+ * fails because another one was changed first. */
+export async function actOnSome(action, chosen) {
+    const extra = await ask(action, tasks(chosen.length), true, chosen.length, {offer: DEPENDENTS});
+    if (!extra) return false;
+    const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
+    const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: ${tasks(ids.length)}`,
+        '/tasks/actions', {action, ids, ...extra}, ids.length);
+    tell(action, sum, ids.length);
+    return true;
+}
+
+/* Says which tasks an action leaves out, and which others it would end. */
+export function othersText({lone_children: lone, skipped, others_ended: others}, isPurge = false) {
+    const why = isPurge ? 'they are schedules, workflows that have begun, or their children' : 'they wait for a signal';
+    return (lone ? ` Left out, because their workflows have gone on without them: ${tasks(lone)}.` : '')
+        + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '')
+        + (others ? ` This also ends or deletes ${tasks(others)} that depend on them or were called by them.` : '');
+}
+
+/* Says why an action has reached fewer or more tasks than were counted for it. */
+function differenceText({done, failed, isStopped}, counted) {
+    const missed = counted - done - failed;
+    if (isStopped) return ` You stopped it before it had gone through all ${count(counted)}.`;
+    if (missed < 0) return ` That is ${count(-missed)} more than the ${count(counted)} that were counted.`;
+    return missed > 0 ? ` Of the ${count(counted)} that were counted, ${count(missed)} had `
+        + 'started, ended or changed meanwhile.' : '';
+}
+
+function tell(action, sum, counted) {
+    const {done, failed, why, needed, kept_failures: kept} = sum;
+    const text = `${tasks(done)} ${ACTIONS[action].past}`
+        + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
+        + differenceText(sum, counted)
+        + neededText(needed)
+        + othersText(sum)
+        + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
+            + 'may have undone the work.' : '');
+    toast(text, failed > 0);
+    say(text);
+}
+
+/* Steps the cursor of `path` until it is null; false if the reader stopped it. */
+async function steps(title, path, body, sum, told) {
+    let cursor = null;
+    return progress(title, async () => {
+        const got = await post(path, cursor ? {...body, cursor} : body);
+        for (const name of ['matched', 'done', 'failed', 'scanned', 'needed', 'kept_failures',
+            'lone_children', 'skipped', 'others_ended'])
+            sum[name] += got[name] ?? 0;
+        for (const [kind, n] of Object.entries(got.kinds ?? {}))
+            sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
+        sum.why = got.reason ?? sum.why;
+        cursor = got.cursor ?? null;
+        return {...told(sum), more: cursor !== null};
+    });
+}
+
+const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept_failures: 0,
+    lone_children: 0, skipped: 0, others_ended: 0, why: null, kinds: {}});
+
+/* What a deletion by status has left, or nothing. */
+export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
+
+/* The counts as they would be: nothing is changed. null if the reader stopped it.
+ * A purge also adds its counts to `kinds`. */
+export async function countFirst(path, body, kinds = {}) {
+    const sum = {...none(), kinds};
+    const through = await steps('Counting', path, {...body, dry_run: true}, sum,
+        (n) => ({text: `${tasks(n.matched)} of ${count(n.scanned)} looked at`,
+            share: null}));
+    return through ? sum : null;
+}
+
+/* The work itself, with a bar against what was counted. */
+export async function carryOut(title, path, body, counted) {
+    const sum = none();
+    sum.isStopped = !await steps(title, path, body, sum, (n) => ({
+        text: `${count(n.done)} of about ${count(counted)} done`
+            + (n.failed ? `, ${count(n.failed)} could not be` : ''),
+        share: Math.min(1, (n.done + n.failed) / Math.max(1, counted)),
+    }));
+    return sum;
+}
+
+/* All that the filter matches. True if something may have changed. */
+export async function actOnAll(action, filter, error = null) {
+    const body = {action, filter: {...filter}};
+    if (Object.keys(filter).length === 0) body.filter.from = '0'; /* every task */
+    if (filter.scheduled) body.filter.scheduled = true;
+    let extra = null;
+    if (action === 'priority') { /* those that have it already do not count */
+        extra = await ask(action, 'all that match', true);
+        if (!extra) return false;
+        Object.assign(body, extra);
+    }
+    const found = await countFirst('/tasks/actions', body);
+    if (found === null) return false;
+    const counted = found.matched;
+    const note = (action === 'requeue' && !filter.status && !filter.id
+        ? ' A filter without a state requeues only failed tasks.' : '')
+        + neededText(found.needed) + othersText(found);
+    if (counted === 0) {
+        toast(`No task matches that this could be done with.${note}`);
+        return false;
+    }
+    const what = `all ${tasks(counted)} that match`;
+    const scope = filterList(filter, error);
+    if (!extra) extra = await ask(action, what, true, counted, {offer: DEPENDENTS, note, scope});
+    else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
+        extra.priority}.`, 'Change', {more: scope})) return false;
+    if (!extra) return false;
+    const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: all that match`,
+        '/tasks/actions', {...body, ...extra}, counted);
+    tell(action, sum, counted);
+    return true;
+}

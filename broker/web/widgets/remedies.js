@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+/* The buttons that fix a problem. Each takes done(), which brings its page up to date. */
+import {h, toast} from '../base/dom.js';
+import {get, post, seg} from '../base/api.js';
+import {actOnAll} from './actions.js';
+import {confirm} from './dialog.js';
+import {short} from '../base/format.js';
+import {button} from './parts.js';
+
+const GROUPS_MAX = 12; /* whose limits a page reads */
+
+/* change() returns false if it has changed nothing. `about` tells a screen reader which row it is. */
+function remedy(label, about, change, done, danger = false) {
+    return button([label, about && h('span', {class: 'unseen'}, ` ${about}`)], 'admin', async () => {
+        if (await change()) await done();
+    }, {class: danger ? 'small danger' : 'small'});
+}
+
+/* Counts the tasks of a filter, asks, and acts on them. `error` is the line of its error_digest. */
+export const actionButton = (label, action, filter, about, done, error = null) =>
+    remedy(label, about, () => actOnAll(action, filter, error), done, ['stop', 'delete'].includes(action));
+
+/* Returns isPaused(group, limit) for the limits of these groups. */
+export async function pausesOf(groups, signal) {
+    const paused = new Set();
+    for (const group of [...new Set(groups)].slice(0, GROUPS_MAX)) {
+        const {limits} = await get(`/groups/${seg(group)}/limits`, null, signal);
+        for (const one of limits) if (one.paused) paused.add(`${group} ${one.limit}`);
+    }
+    return (group, limit) => paused.has(`${group} ${limit}`);
+}
+
+/* Says that a limit is resumed, and which pause still holds its tasks. */
+async function resumedText(group, limit) {
+    const [{paused}, {limits}] = await Promise.all([get(`/groups/${seg(group)}`),
+        get(`/groups/${seg(group)}/limits`)]);
+    const holds = limits.filter((l) => l.paused
+        && (limit.startsWith(`${l.limit}/`) || l.limit.startsWith(`${limit}/`)))
+        .map((l) => `the limit ${short(l.limit, 40)}`);
+    if (paused) holds.unshift(`the group ${group}`);
+    const others = holds.length > 1 ? `and ${holds.length - 1} more are` : 'is';
+    return `${short(limit, 40)} is resumed${holds.length ? `, but ${holds[0]} ${others} still paused` : ''}.`;
+}
+
+/* Pauses a limit, such as one customer, or resumes it. `isNamed`: its row shows the limit already. */
+export function limitButton(group, limit, isPaused, done, isNamed = false) {
+    const [verb, name] = [isPaused ? 'Resume' : 'Pause', short(limit, 40)];
+    return remedy(isNamed ? verb : `${verb} ${name}`, isNamed && name, async () => {
+        if (!isPaused && !await confirm(`Pause ${name}?`, `No task of group ${group} that has this `
+            + 'limit starts until you resume it, whatever its function. Running tasks go on.',
+        'Pause')) return false;
+        await post(`/groups/${seg(group)}/limits/${verb.toLowerCase()}`, {limit});
+        toast(isPaused ? await resumedText(group, limit) : `${name} is paused in group ${group}.`);
+        return true;
+    }, done);
+}
+
+export const resumeGroupButton = (group, done) => remedy('Resume', group, async () => {
+    await post(`/groups/${seg(group)}/resume`);
+    toast(`The group ${group} is resumed.`);
+    return true;
+}, done);
+
+export const closeBreakerButton = (group, name, done) =>
+    remedy('Close the breaker', name, async () => {
+        await post(`/groups/${seg(group)}/breaker/close`, {function: name});
+        toast(`The breaker of ${name} is closed.`);
+        return true;
+    }, done);

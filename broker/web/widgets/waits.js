@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+/* What a workflow waits for. While it waits, its next_run_time is the end of that wait. */
+import {get, seg} from '../base/api.js';
+import {confirm} from './dialog.js';
+
+/* Returns the steps at which the task waits now. Only a workflow has any. */
+export async function waitingSteps({id, group_name: group}) {
+    const {steps} = await get(`/tasks/${seg(id)}/steps`, {group_name: group});
+    return steps.filter((step) => step.status === 'WAITING');
+}
+
+/* Call it before "Run now". It asks if the task waits for a signal, because it would go on
+ * without one. Returns false if the reader declines. */
+export async function mayRunNow(task) {
+    return !(await waitingSteps(task)).some((step) => step.kind === 'signal')
+        || Boolean(await confirm('Go on without the signal?', 'The wait ends as if it had timed '
+            + 'out. To approve something, send its signal instead.', 'Run now', {danger: true}));
+}

@@ -1,0 +1,59 @@
+-- Ends the tasks that have not started by their stop_time. The set :expiry has the stop_time
+-- of each QUEUED or ASSIGNED task that has one. task/moves.lua keeps that set up to date.
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local reads = require 'base.reads'
+local records = require 'base.records'
+local put = require('base.writer').put
+local moves = require 'task.moves'
+local events = require 'features.observing.events'
+local limits = require 'features.limits.limits'
+
+local expiry = {}
+
+-- Makes at most `limit` overdue tasks EXPIRED. Returns their ids as a set, and a count of
+-- the overdue entries. If the count equals `limit`, or if the call has used up its budget of work
+-- (`w.is_spent`), there may be more.
+function expiry.expire_due(w, now, limit)
+    local ids = redis.call('ZRANGEBYSCORE', w.base .. keys.EXPIRY, '-inf',
+                           '(' .. num(now), 'LIMIT', '0', num(limit))
+    local expired = {}
+    if #ids == 0 then
+        return expired, 0
+    end
+    local verb = events.tell_as(w, 'expire')
+    local states = reads.fetch(w.base .. keys.STATE, ids)
+    local tasks, bytes, n = reads.fetch_heads(w.base, ids), 0, #ids
+    for i, id in ipairs(ids) do
+        local r = states[i] and records.decode(states[i])
+        if w.is_spent then
+            n = i - 1
+            break
+        elseif r and r.limits then
+            limits.charge(w, r.limits)
+        end
+        if r and r.parked and tasks[i] == reads.HEAD then
+            -- The task is parked, so its queue is named after its function. Read the large
+            -- payload after all, to learn that function.
+            tasks[i] = redis.call('HGET', w.base .. keys.TASK, id)
+            bytes = bytes + #tasks[i]
+            if bytes > bounds.PAYLOAD_MAX then
+                break -- The next call expires the others.
+            end
+        end
+        if r and tasks[i]
+            and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
+            moves.leave(w, id, r, tasks[i])
+            r.token, r.worker = '-', '-'
+            moves.finish(w, id, r, 'EXPIRED', now)
+            expired[id] = true
+        else -- The task has started, ended or gone, so it does not belong in :expiry.
+            put(w, 'ZREM', w.base .. keys.EXPIRY, id)
+        end
+    end
+    events.tell_as(w, verb)
+    return expired, n
+end
+
+return expiry

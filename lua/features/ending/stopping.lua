@@ -1,0 +1,97 @@
+-- Stops tasks, for the verbs stop_task and stop_run.
+--
+-- A RUNNING task gets the field `stopping`, and its worker ends the run. If only that run is to be
+-- stopped, the task also gets stops_run. It is then queued for its next run where it would have
+-- become STOPPED.
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local reads = require 'base.reads'
+local writer = require 'base.writer'
+local put = require('base.writer').put
+local moves = require 'task.moves'
+local series = require 'task.series'
+local events = require 'features.observing.events'
+local limits = require 'features.limits.limits'
+local signals = require 'features.workflows.signals'
+local steps = require 'features.workflows.steps'
+
+local stopping = {}
+
+-- Marks a RUNNING task as stopping, and tells its worker. A broadcast has no worker of its own.
+local function stop_running(w, id, r, task, now, only_run)
+    if r.stopping and (only_run or not r.restart_at and not r.stops_run) then
+        return
+    end
+    r.stopping, r.stops_run = '1', only_run and '1' or nil
+    r.restart_at = only_run and r.restart_at or nil
+    moves.save(w, id, r)
+    events.tell(w, id, r, payloads.function_of(task))
+    if not r.broadcast then
+        put(w, 'ZADD', w.base .. keys.STOPS_OF .. r.worker, num(now), id)
+        writer.signal(w, r.worker)
+    end
+end
+
+-- Stops a task or the copy of a broadcast. Returns true if it is still RUNNING.
+local function stop_one(w, id, r, task, now, only_run)
+    if r.status == 'RUNNING' then
+        stop_running(w, id, r, task, now, only_run)
+        return true
+    end
+    moves.leave(w, id, r, task)
+    r.token = '-'
+    if not r.copy_of then
+        r.worker = '-'
+    end
+    moves.finish(w, id, r, 'STOPPED', now)
+    return false
+end
+
+-- Stops a task that has not ended, and all its copies. With `only_run`, a RUNNING task goes on with
+-- its next run. Returns true if a run has still to end.
+function stopping.stop(w, id, r, task, now, only_run)
+    local is_running = false
+    for i = 1, tonumber(r.copies or 0) do
+        local copy_id = id .. '@' .. num(i)
+        local copy, copy_task = reads.look_up(w.base, copy_id)
+        is_running = copy and stop_one(w, copy_id, copy, copy_task, now) or is_running
+    end
+    return stop_one(w, id, r, task, now, only_run) or is_running
+end
+
+-- Drops what a schedule has of its unfinished run, and queues it for `due`.
+function stopping.leave_run(w, id, r, now, due)
+    steps.restart(w, id, r)
+    signals.drop_unread(w, id, r)
+    if r.limits then
+        limits.free_slots(w, id, r)
+    end
+    r.stop = now
+    moves.requeue(w, id, r, due)
+end
+
+-- Queues a task with stops_run for its next run. Only a worker knows when a cronline matches next.
+-- If none has reported that, as when the worker was lost, the task is due at once with dropped_due,
+-- and the worker that gets it skips the run. The copies of a broadcast are all skipped.
+-- Returns false if the task ends with another `status` than STOPPED, as after its last run.
+function stopping.go_on(w, id, r, status, now, outcome, next_match)
+    r.stops_run = nil
+    if status ~= 'STOPPED' then
+        r.continued_since = nil
+        return false
+    elseif not r.is_in_history and not r.broadcast then
+        moves.add_to_history(w, id, r, 'STOPPED', now, outcome)
+    end
+    local due = now
+    if next_match or r.moved_due or not r.has_cronline then
+        due = series.next_run(r, now, next_match)
+        r.times_failed, r.planned, r.free_failures = r.earlier_failures, false, nil
+    else
+        r.dropped_due = num(now)
+    end
+    stopping.leave_run(w, id, r, now, due)
+    return true
+end
+
+return stopping

@@ -1,0 +1,78 @@
+-- What a run tells its limits: that no task should start for a while, which is a *hold*, and what
+-- the run has really cost. The sorted set :holds has the end of each hold. The hold of a NAME
+-- holds all its keys.
+local keys = require 'base.keys'
+local DAY = require('base.numbers').DAY
+local num = require('base.numbers').num
+local put = require('base.writer').put
+local placement = require 'task.placement'
+local costs = require 'features.limits.costs'
+local limits = require 'features.limits.limits'
+local rates = require 'features.limits.rates'
+
+local CLAIMS_READ = 20
+
+local limit_holds = {}
+
+limit_holds.MS_MAX = 31 * DAY
+limit_holds.FREE_MAX = 100 -- how many runs in a row may hold a limit without costing an attempt
+
+-- Lets the hold of a limit end at `ends`. With a time that has passed, it ends now.
+function limit_holds.set(w, name, ends)
+    local base = w.base
+    w.holds = w.holds or {}
+    w.holds[name] = ends
+    put(w, 'ZADD', base .. keys.HOLDS, num(ends), name)
+    limits.touch(w, '+' .. name)
+    -- A line that waits for a hold must keep no room of its other limits free.
+    for _, line in ipairs(redis.call('ZRANGE', base .. keys.CLAIMS_OF .. name, '0',
+                                     num(CLAIMS_READ - 1))) do
+        limits.touch(w, '=' .. line)
+    end
+end
+
+local function extend(w, name, ends)
+    local was = w.holds and w.holds[name] or redis.call('ZSCORE', w.base .. keys.HOLDS, name) or 0
+    if ends > was + 0 then
+        limit_holds.set(w, name, ends)
+    end
+end
+
+-- Holds the limits of the RUNNING task that `given` means, for `ms`. If the task has none of that
+-- name, this holds `given` itself. Returns true if the task has one.
+function limit_holds.by_run(w, r, given, ms, now)
+    local ends, is_own = now + math.min(ms, limit_holds.MS_MAX), false
+    for _, name in ipairs(limits.names(r.limits or '')) do
+        if costs.means(given, name) then
+            extend(w, name, ends)
+            is_own = true
+        end
+    end
+    if not is_own then
+        extend(w, given, ends)
+    end
+    return is_own
+end
+
+-- Corrects what the start of the RUNNING task has booked. `spent` maps a NAME or NAME/KEY to what
+-- the run has cost in all. An extra cost is booked now, and a refund changes the start's slice.
+function limit_holds.correct_costs(w, r, spent, now)
+    for i, name in ipairs(limits.names(r.limits)) do
+        local limit, cost = limits.of(w, name), spent[name] or spent[limits.plain_name(name)]
+        local booked = r.is_unbooked and 0 or costs.of(r.costs, i)
+        if cost and cost ~= booked and limit.rate then
+            local rate = rates.of(w, name, limit, now)
+            if cost > booked then
+                rates.book(rate, cost - booked, now)
+            else
+                rates.refund(rate, booked - cost, r.start, now)
+            end
+            local line = placement.line_name({limits = r.limits, line_priority = r.priority})
+            w.corrections = w.corrections or {}
+            w.corrections[#w.corrections + 1] = {limits.parse_line(line), name, booked, cost}
+            limits.touch(w, '+' .. name)
+        end
+    end
+end
+
+return limit_holds

@@ -1,0 +1,114 @@
+-- The index of tasks by tag. features/observing/indexes.lua keeps it up to date, and says when a
+-- search may rely on it.
+--
+--   :tags    zset: "ID TAG" -> a digest of TAG. So the tasks of a tag stand together, sorted by id
+--   :tagged  hash: ID -> its tags, with blanks between them. With it, deleting a task reads no payload
+--
+-- The index may name too many tasks, but never too few: a search checks each candidate. A task
+-- whose tags would take long to tell from its arguments gets the tag ANY, and is a candidate of
+-- every search.
+local keys = require 'base.keys'
+local memo = require 'base.memo'
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local reads = require 'base.reads'
+
+local find, gmatch, gsub, match, sub = string.find, string.gmatch, string.gsub, string.match, string.sub
+
+local TAGS_MAX = 16
+local LIST_MAX = 2048 -- bytes: the longest list of tags, with room for blanks
+local LISTS_MAX = 4   -- how many members with the name "tags" are read in one payload
+local TAIL_MAX = 1024 -- bytes: how much JSON after such a member is read
+
+local tags = {}
+
+tags.ANY = '*'
+
+-- Returns the score that the tasks of a tag have in :tags.
+tags.score_of = memo.of(function(tag)
+    return num(payloads.digest_in(redis.sha1hex(tag)))
+end)
+
+-- Returns true if the JSON from `at` on closes more than one object, so that what stands before
+-- `at` belongs to the task's arguments or context. If that JSON is long, the answer is false.
+local function is_nested(task, at)
+    if #task - at > TAIL_MAX then
+        return false
+    end
+    local brackets = gsub(gsub(gsub(sub(task, at), '\\.', ''), '"[^"]*"', ''), '%b{}', '')
+    return find(brackets, '}.*}') ~= nil
+end
+
+-- Adds the words of the JSON array that opens at `at` to `words`, unless the array is nested.
+-- Returns false if it is not a plain list of tags.
+local function read_list(task, at, words)
+    local list = not is_nested(task, at) and match(sub(task, at + 1, at + LIST_MAX), '^[^]]*')
+    for word in gmatch(list and gsub(list, '\\/', '/') or '', '"([^"]*)"') do
+        if #words == TAGS_MAX or not find(word, '^[%w_.:/-]+$') then
+            return false
+        end
+        words[#words + 1] = word
+    end
+    return not list or #list < LIST_MAX
+end
+
+-- Returns the tags of a payload with blanks between them, or nil if it has none.
+function tags.of(task)
+    local at = find(task, 'tags"', 1, true) -- A payload has fewer t's than quotes.
+    if not at then
+        return nil
+    end
+    local words = {}
+    for _ = 1, LISTS_MAX do
+        local list = match(task, '^"tags"%s*:%s*()%[', at - 1)
+        if list and not read_list(task, list, words) then
+            return tags.ANY
+        end
+        at = find(task, 'tags"', at + 1, true)
+        if not at then
+            return words[1] and table.concat(words, ' ')
+        end
+    end
+    return tags.ANY
+end
+
+-- Sends a command with any number of arguments. Returns false if Redis refuses it.
+local function send(command, key, arguments)
+    for i = 1, #arguments, 1000 do
+        local reply = redis.pcall(command, key, unpack(arguments, i, math.min(i + 999, #arguments)))
+        if type(reply) ~= 'number' then
+            return false
+        end
+    end
+    return true
+end
+
+-- Gives each task ids[i] the tags texts[i], as tags.of returns them, in place of those that the index
+-- has. Returns false if a key has a wrong type, so that the index lacks some.
+function tags.write(base, ids, texts)
+    local hash, set = base .. keys.TAGGED, base .. keys.TAGS
+    local kind = redis.call('TYPE', hash).ok
+    if kind ~= 'hash' and (kind ~= 'none' or not next(texts)) then
+        return not next(texts)
+    end
+    local old_entries, untagged, entries, tagged = {}, {}, {}, {}
+    for i, old in ipairs(reads.fetch(hash, ids)) do
+        local id, text = ids[i], texts[i]
+        if old and old ~= text then
+            untagged[#untagged + 1] = id
+            for tag in gmatch(old, '%S+') do
+                old_entries[#old_entries + 1] = id .. ' ' .. tag
+            end
+        end
+        if text then
+            tagged[#tagged + 1], tagged[#tagged + 2] = id, text
+            for tag in gmatch(text, '%S+') do
+                entries[#entries + 1], entries[#entries + 2] = tags.score_of(tag), id .. ' ' .. tag
+            end
+        end
+    end
+    return send('ZREM', set, old_entries) and send('HDEL', hash, untagged)
+        and send('HSET', hash, tagged) and send('ZADD', set, entries)
+end
+
+return tags
