@@ -20,7 +20,7 @@ enum { WARNING, FAULT };
 #define FIX_ERROR "fix the error that `stint errors --group {group}` shows."
 #define RETRY_NOW                                                              \
     FIX_ERROR                                                                  \
-        "[ Then retry at once: `stint run-now --matching {filter} --yes`.]"
+    "[ Then retry at once: `stint run-now --matching {filter} --yes`.]"
 #define RESUME_LIMIT                                                           \
     "[`stint limit {word} --group {group} --resume` ends the pause, and ]"     \
     "`stint audit` says who began it"
