@@ -180,11 +180,11 @@ static int key_is_among(const char *key, const char *const *patterns, size_t n)
 static int key_is_known(const char *key)
 {
     static const char *const known[] = {
-        ":task",       ":state",     ":finished", ":ids",       ":run",
-        ":run:*",      ":ended",     ":wake",     ":wake:*",    ":large",
-        ":children:*", ":levels",    ":measures", ":history:*", ":kept:*",
-        ":settings",   ":batch*",    ":after:*",  ":schedules", ":failed",
-        ":functions",  ":parameters"};
+        ":task",       ":state",      ":finished", ":ids",       ":run",
+        ":run:*",      ":ended",      ":wake",     ":wake:*",    ":large",
+        ":children:*", ":levels",     ":measures", ":history:*", ":kept:*",
+        ":settings",   ":batch*",     ":after:*",  ":schedules", ":failed",
+        ":functions",  ":parameters", ":absent"};
     /* Starts of the last moments count for the rate; a breaker closes slowly.
      * fsck checks that each journal and set of children has its workflow. */
     static const char *const of_rounds[] = {
