@@ -154,8 +154,10 @@ function commands.PROGRESS(name, payload)
     call('progress', run.base, WORKER, run.id, run.record.ticket, payload)
 end
 
+-- Another thread may have ended the run since the caller looked at it.
 function commands.STOPPING(name)
-    return commands.ZSCORE(held[name].base .. ':stops:' .. WORKER, held[name].id)
+    local run = held[name]
+    return run ~= nil and commands.ZSCORE(run.base .. ':stops:' .. WORKER, run.id)
 end
 
 -- parent: ID or GROUP/ID. Returns its status, and what came of it; null: the run misses that.

@@ -204,6 +204,10 @@ class Applications(unittest.TestCase):
         with stint.testing() as t:
             self.assertEqual(asyncio.run(main()), [0, 1, 2])
 
+    def test_a_thread_may_ask_about_a_run_that_has_just_ended(self):
+        with stint.testing() as t:
+            self.assertFalse(t._server.call("STOPPING", "ended"))
+
     def test_why_knows_the_worker_of_the_test(self):
         with stint.testing() as t:
             self.assertEqual(t.client.why(echo.delay(1).id)["reason"],
