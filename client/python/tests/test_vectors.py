@@ -2,6 +2,7 @@
 """The vectors that all clients share (tests/vectors)."""
 import json
 import os
+import sys
 import unittest
 from unittest import mock
 
@@ -158,6 +159,25 @@ class Vectors(unittest.TestCase):
                 self.assertEqual(caught.exception.errors, {"args": text})
         self.assertEqual(Task({"function": "f", "args": (1, (2,))}).text,
                          b'f {"args":[1,[2]]}')
+
+    def test_only_numbers_get_short_exponents(self):
+        args = ['1e-05,', 1e-05, '\\', {'"e+16]': 1e16}, '\\"e-07}', -2.5e-07,
+                "\\u001f\x1f", 1e-10]
+        self.assertEqual(
+            Task({"function": "f", "args": args}).text.decode(),
+            r'f {"args":["1e-05,",1e-5,"\\",{"\"e+16]":1e16},"\\\"e-07}",'
+            r'-2.5e-7,"\\u001f\u001F",1e-10]}')
+
+    def test_a_row_costs_a_few_calls_whatever_its_strings_hold(self):
+        rows = [{"id": "0e-0123e-4e-%d" % i, "name": "x", "n": i, "price": 1.5}
+                for i in range(500)]
+        calls = []
+        sys.setprofile(lambda _, event, __: calls.append(event == "call"))
+        try:
+            Task({"function": "f", "args": [rows]})
+        finally:
+            sys.setprofile(None)
+        self.assertLess(sum(calls), 2 * len(rows))
 
 
 if __name__ == "__main__":

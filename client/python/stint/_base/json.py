@@ -6,18 +6,19 @@ from __future__ import annotations
 import json
 import math
 import re
+from collections.abc import Iterable
 from json.encoder import encode_basestring
 from typing import Any
 
 from .generated import JSON_DEPTH_MAX
 
 # Python writes e+16, e-05 and \u001f; the C library e16, e-5 and \u001F.
-_DIFFERENT = ("e+", "e-", "\\u")
-_TOKEN = re.compile(r'("(?:[^"\\]|\\.)*")|e[+-][0-9]+')
-_encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+_EXPONENT = re.compile(r"(e(?:\+|-0)[0-9]+)(?![^,\]}])")
+_ESCAPE = re.compile(r"\\(?:\\|u00([01][a-f]))")
+_encode = json.JSONEncoder(ensure_ascii=False, check_circular=False,
+                           separators=(",", ":")).encode
 _scan = vars(json.JSONDecoder())["scan_once"]
 _SHORT = 8  # items of a list
-_ESCAPE = re.compile(r"\\(?:u(....)|.)")
 
 
 class StandIn:
@@ -29,47 +30,80 @@ class Unfit(ValueError):
     behind a name: "holds a set"."""
 
 
-def _check(v: Any, room: int) -> None:
-    if isinstance(v, str):
-        if "\0" in v:
-            raise Unfit("holds text with a NUL")
-        if not v.isascii() and re.search("[\ud800-\udfff]", v):
-            raise Unfit("holds text that is not Unicode")
-    elif isinstance(v, int):
-        if not -2**63 <= v < 2**63:
-            raise Unfit("holds an integer of more than 64 bits")
-    elif isinstance(v, float):
-        if not math.isfinite(v):
-            raise Unfit("holds a number that is not finite")
-    elif isinstance(v, (list, tuple, dict)):
-        if room == 0:
-            raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
-        for child in v:
-            if type(child) is str and child.isascii() and "\0" not in child:
-                continue  # the usual case, without a call
-            if isinstance(v, dict) and not isinstance(child, str):
-                raise Unfit("holds a key that is not a string: "
-                            "%.40r" % (child,))
-            _check(child, room - 1)
-        if isinstance(v, dict):
-            for child in v.values():
-                _check(child, room - 1)
-    elif isinstance(v, StandIn):
+def _walk(values: Iterable[Any], room: int, texts: list[Any]) -> None:
+    """Checks all but the strings and the keys, which it adds to `texts`. It
+    makes no call for the usual scalars."""
+    for v in values:
+        kind = type(v)
+        if kind is str:
+            texts.append(v)
+        elif kind is int:
+            if not -2**63 <= v < 2**63:
+                raise Unfit("holds an integer of more than 64 bits")
+        elif kind is float:
+            if not math.isfinite(v):
+                raise Unfit("holds a number that is not finite")
+        elif kind is bool or v is None:
+            pass
+        elif (kind is dict or isinstance(v, dict)) and room:
+            texts += v
+            _walk(v.values(), room - 1, texts)
+        elif isinstance(v, (list, tuple, dict)):
+            if room == 0:
+                raise Unfit("must not be nested deeper than %d"
+                            % JSON_DEPTH_MAX)
+            _walk(v, room - 1, texts)
+        else:
+            _walk((_scalar(v),), room, texts)
+
+
+def _scalar(v: Any) -> str | int | float:
+    """Returns what json writes for an instance of a subclass, as of an enum."""
+    if issubclass(type(v), str):
+        return str.__str__(v)
+    if issubclass(type(v), int):
+        return int.__int__(v)
+    if issubclass(type(v), float):
+        return float.__float__(v)
+    if isinstance(v, StandIn):
         raise Unfit("holds %r" % (v,))
-    elif v is not None:
-        raise Unfit("holds a %s, which JSON cannot "
-                    "represent" % type(v).__name__)
+    raise Unfit("holds a %s, which JSON cannot represent" % type(v).__name__)
 
 
-def check(v: Any) -> None:
+def check(v: Any, depth: int = JSON_DEPTH_MAX) -> None:
     """Raises Unfit as `dumps` would."""
-    _check(v, JSON_DEPTH_MAX)
+    texts: list[Any] = []
+    try:
+        _walk((v,), depth, texts)
+    finally:  # A wrong key comes first, since it stands before its value.
+        _check_texts(texts)
 
 
-def _token(m: re.Match[str]) -> str:
-    if m[1] is None:
-        return "e%d" % int(m[0][1:])
-    return _ESCAPE.sub(lambda m: "\\u" + m[1].upper() if m[1] else m[0], m[0])
+def _check_texts(texts: list[Any]) -> None:
+    try:
+        text = "".join(texts)
+    except TypeError:
+        key = next(one for one in texts if not issubclass(type(one), str))
+        raise Unfit("holds a key that is not a string: "
+                    "%.40r" % (key,)) from None
+    if "\0" in text:
+        raise Unfit("holds text with a NUL")
+    try:
+        if not text.isascii():
+            text.encode()
+    except UnicodeEncodeError:
+        raise Unfit("holds text that is not Unicode") from None
+
+
+def _with_short_exponents(text: str) -> str:
+    """Respells the exponents of numbers, and nothing within a string."""
+    pieces, n_quotes = _EXPONENT.split(text), 0
+    for i in range(1, len(pieces), 2):
+        before = pieces[i - 1].replace("\\\\", "")
+        n_quotes += before.count('"') - before.count('\\"')
+        if n_quotes % 2 == 0:
+            pieces[i] = "e%d" % int(pieces[i][1:])
+    return "".join(pieces)
 
 
 def sort(v: Any) -> Any:
@@ -113,9 +147,10 @@ def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
         return repr(v)
     if type(v) is list and len(v) <= _SHORT and depth and (flat := _flat(v)):
         return flat
-    _check(v, depth)
-    text: str = encode_basestring(v) if type(v) is str else _encode(v)
-    for part in _DIFFERENT:
-        if part in text:
-            return _TOKEN.sub(_token, text)
+    check(v, depth)
+    text: str = (encode_basestring(v) if type(v) is str
+                 else _with_short_exponents(_encode(v)))
+    if "\\u00" in text:
+        return _ESCAPE.sub(
+            lambda m: "\\u00" + m[1].upper() if m[1] else m[0], text)
     return text

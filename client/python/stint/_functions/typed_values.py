@@ -12,13 +12,15 @@ import contextlib
 import copy
 import dataclasses
 import datetime
+import decimal
 import importlib
 import json
 import re
 import sys
 import types
 import typing
-from collections.abc import Callable, Iterator
+import uuid
+from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property, lru_cache
 from typing import Any
 
@@ -49,6 +51,9 @@ _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
           abc.Iterable, *_UNIONS)
 _DICTS = (dict, abc.Mapping, abc.MutableMapping)
 _LEAVES = frozenset((str, int, float, bool, type(None)))
+# Their values have no members, and == compares them.
+_WHOLE = _LEAVES | {bytes, datetime.date, datetime.time, datetime.timedelta,
+                    decimal.Decimal, uuid.UUID}
 _MANY = (list, set, frozenset)
 _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
 
@@ -114,8 +119,11 @@ def _members(v: Any) -> Any:
     if type(v) is list or type(v) is dict:
         return v
     if hasattr(v, "__pydantic_fields_set__"):
-        members = {key: one for key, one in vars(v).items() if key[:1] != "_"}
-        members.update(getattr(v, "__pydantic_extra__", None) or ())
+        own, extra = vars(v), getattr(v, "__pydantic_extra__", None)
+        if not extra and own.keys() == v.__pydantic_fields_set__:
+            return own
+        members = {key: one for key, one in own.items() if key[:1] != "_"}
+        members.update(extra or ())
         return members
     if dataclasses.is_dataclass(v):
         return {f.name: getattr(v, f.name) for f in dataclasses.fields(v)}
@@ -125,18 +133,36 @@ def _members(v: Any) -> Any:
 
 
 def _is_same(a: Any, b: Any) -> bool:
-    if type(a) in _LEAVES and type(b) in _LEAVES:
-        return bool(a == b)
-    x, y = _members(a), _members(b)
-    if isinstance(x, dict) != isinstance(a, dict) and type(a) is not type(b):
-        return False
-    if isinstance(a, datetime.datetime) != isinstance(b, datetime.datetime):
-        return False
-    if isinstance(x, dict) and isinstance(y, dict):
-        return x.keys() == y.keys() and all(_is_same(x[k], y[k]) for k in x)
-    if isinstance(x, list) and isinstance(y, list):
-        return len(x) == len(y) and all(map(_is_same, x, y))
-    return bool(x == y)
+    return _are_same((a,), (b,))
+
+
+def _are_same(these: Iterable[Any], those: Iterable[Any]) -> bool:
+    """Compares two rows of equal length. It makes no call for a scalar."""
+    for a, b in zip(these, those):
+        kind = type(a)
+        if kind in _WHOLE and type(b) in _WHOLE:
+            if a != b:
+                return False
+            continue
+        if kind is datetime.datetime is type(b) and a == b and \
+                a.utcoffset() == b.utcoffset():
+            continue
+        x, y = _members(a), _members(b)
+        if kind is not type(b) and (
+                isinstance(x, dict) != isinstance(a, dict)
+                or isinstance(a, datetime.datetime)
+                != isinstance(b, datetime.datetime)):
+            return False
+        if isinstance(x, dict) and isinstance(y, dict):
+            is_same = x.keys() == y.keys() and _are_same(
+                x.values(), map(y.__getitem__, x))
+        elif isinstance(x, list) and isinstance(y, list):
+            is_same = len(x) == len(y) and _are_same(x, y)
+        else:
+            is_same = x == y
+        if not is_same:
+            return False
+    return True
 
 
 def _may_be_left_out(model: Any, name: Any, even_if_set: bool) -> bool:
@@ -157,16 +183,19 @@ def _may_be_left_out(model: Any, name: Any, even_if_set: bool) -> bool:
 def _unset(v: Any, even_if_set: bool = False) -> dict[Any, Any]:
     """Returns the fields that need not travel, as pydantic's `exclude`. So a
     model arrives with the same fields set."""
-    if type(v) in _LEAVES:
-        return {}
-    if getattr(v, "__pydantic_root_model__", False):
+    given, x = getattr(v, "__pydantic_fields_set__", None), _members(v)
+    if given is not None and getattr(v, "__pydantic_root_model__", False):
         return _unset(v.root, even_if_set)
-    is_model, x = hasattr(v, "__pydantic_fields_set__"), _members(v)
-    members = (x.items() if isinstance(x, dict)
-               else enumerate(x) if isinstance(x, list) else ())
-    return {key: found for key, one in members if (
-        found := (is_model and _may_be_left_out(v, key, even_if_set))
-        or _unset(one, even_if_set))}
+    unset: dict[Any, Any] = {}
+    for key, one in (x.items() if isinstance(x, dict)
+                     else enumerate(x) if isinstance(x, list) else ()):
+        if given is not None and (even_if_set or key not in given) and \
+                _may_be_left_out(v, key, even_if_set):
+            unset[key] = True
+        elif type(one) not in _WHOLE and type(one) is not datetime.datetime \
+                and (below := _unset(one, even_if_set)):
+            unset[key] = below
+    return unset
 
 
 def _pruned(data: Any, pattern: Any) -> Any:
@@ -182,6 +211,8 @@ def _pruned(data: Any, pattern: Any) -> Any:
 
 def _changes(a: Any, b: Any) -> Iterator[tuple[type, type]]:
     """Yields the types at each place where two values have different ones."""
+    if a is b:
+        return
     x, y = _members(a), _members(b)
     if isinstance(x, dict) and isinstance(y, dict):
         for key in x.keys() & y.keys():
@@ -351,12 +382,13 @@ class Codec:
     def _write(self, boxed: list[Any], unset: dict[Any, Any] | None) -> Any:
         read, misfit = boxed[0], None
         for by_alias in True, False:  # a model may read only one of them
-            data = json.loads(self._adapter.dump_json(
+            text = self._adapter.dump_json(
                 boxed, by_alias=by_alias, exclude=unset, round_trip=True,
-                warnings="error"))[0]
+                warnings="error")
+            data = json.loads(text)[0]
             _json.check(data)
             try:
-                read = self._read(data)
+                read = self._read(data, text)
             except Unfit as why:
                 misfit = why
                 continue
@@ -392,11 +424,12 @@ class Codec:
         except ValueError:
             return False
 
-    def _read(self, data: Any) -> Any:
+    def _read(self, data: Any, text: bytes = b"") -> Any:
+        """text: the JSON of [data], if the caller has it."""
         if self._adapter is None or self._fits_as_it_is(data):
             return data
         try:
-            value = self._adapter.validate_json(json.dumps([data]))[0]
+            value = self._adapter.validate_json(text or json.dumps([data]))[0]
         except ValueError as e:
             raise _misfit(e) from None
         if "sqlmodel" in sys.modules:
