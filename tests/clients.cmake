@@ -31,7 +31,7 @@ set(of_celery test_celery_parts test_celery_tasks test_celery_workers
   test_celery_servers test_celery_launcher)
 set(of_testing test_annotations test_children test_event_order test_failed_gathers
   test_generated_defaults test_lost_races test_mocked_tasks test_races
-  test_inheritance test_limits test_open_branches
+  test_debugging test_inheritance test_limits test_open_branches
   test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
   test_step_names test_step_retries test_step_rounds test_step_rules
   test_step_values test_steps_at_once test_testing test_testing_replay

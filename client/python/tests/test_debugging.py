@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 import urllib.request
 
 from test_client import PROGRAM
@@ -13,7 +14,7 @@ GUIDE = (HERE.parents[2] / "docs/guides/testing.md").read_text()
 PYTHON = """
 import stint
 
-@stint.task
+@stint.task(timeout=%g)
 def add(a, b):
     breakpoint()
     return a + b
@@ -41,25 +42,23 @@ class Debugging(WithWorker):
                 return found
         self.fail("the program has ended")
 
-    def test_a_breakpoint_stops_in_the_terminal(self):
-        (self.folder / "tasks.py").write_text(PYTHON)
+    def test_a_session_at_a_breakpoint_outlasts_the_timeout(self):
+        (self.folder / "tasks.py").write_text(PYTHON % 0.1)
         process = self.start("debug.py", sys.executable, "-u")
-        job = self.job("add", 1, 2, timeout=3600)
-        process.stdin.write("p 'a is', a\n")
+        self.read_until(process, r"tasks.py\(\d+\)add")
+        time.sleep(0.5)
+        process.stdin.write("p 'a is', a\ncontinue\n")
         process.stdin.flush()
         self.read_until(process, r"'a is', 1")
-        self.assertEqual(job.status()["status"], "RUNNING")
-        process.stdin.write("continue\n")
-        process.stdin.flush()
-        self.assertEqual(self.result(job), 3)
+        self.read_until(process, r"^(\(Pdb\) )?3$")
 
     def test_a_worker_passes_over_a_breakpoint(self):
-        (self.folder / "tasks.py").write_text(PYTHON)
+        (self.folder / "tasks.py").write_text(PYTHON % 60)
         self.worker("--set", "cwd=%s" % self.folder,
                     serves=("--python", "tasks"))
         job = self.job("add", 1, 2)
         self.assertEqual(self.result(job), 3)
-        self.assertIn("stint.Worker()", job.status()["output"])
+        self.assertIn("stint.testing()", job.status()["output"])
 
     def test_the_inspector_is_there_after_each_edit(self):
         modules = self.folder / "node_modules"

@@ -62,7 +62,7 @@ def _pass_breakpoint(*args: object, **vars: object) -> None:
     """The debugger would find no input here, and fail the run."""
     print("stint: breakpoint() is passed over, because this process has no "
           "terminal. To stop there, run the task in a program of your own: "
-          "with stint.Worker() as worker: worker.wait()", file=sys.stderr)
+          "with stint.testing(): your_task.delay().get()", file=sys.stderr)
 
 
 def _end_after(seconds: float) -> None:
