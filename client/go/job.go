@@ -3,6 +3,7 @@
 package stint
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -51,7 +52,18 @@ func (j *Job[R]) Wait(ctx context.Context) (result R, err error) {
 	} else if a.Status != "COMPLETED" {
 		return result, &TaskError{j.ID, a.Status, cmp.Or(a.Outcome.Error, a.Reason), a.Outcome.Class}
 	}
-	return unmarshal[R](a.Outcome.Result)
+	return readResult[R](j.ID, a.Outcome.Result)
+}
+
+// readResult fails for the form in which Node.js stores a result that JSON cannot hold.
+func readResult[R any](id string, text json.RawMessage) (result R, err error) {
+	if bytes.Contains(text, []byte(`"$stint"`)) {
+		members, _ := unmarshal[map[string]json.RawMessage](text)
+		if tag, _ := unmarshal[[]string](members["$stint"]); len(tag) > 1 && tag[0] == "lost" {
+			return result, errorf("INVALID", "task %s has completed, but its result could not be kept: it %s", id, tag[1])
+		}
+	}
+	return unmarshal[R](text)
 }
 
 // An Entry is a value of a task's stream, or news about the stream.

@@ -197,7 +197,9 @@ func Emit(ctx context.Context, value any) error {
 		return err
 	}
 	f := object{"type": "emit", "value": text}
-	if name, ok := ctx.Value(stepKey{}).(string); ok {
+	if name := r.working.Load(); name != nil { // The step may use the context of its workflow.
+		f["step"] = *name
+	} else if name, ok := ctx.Value(stepKey{}).(string); ok {
 		f["step"] = name
 	} else if r.ctx.Err() != nil {
 		f["new"] = true

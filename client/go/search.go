@@ -89,6 +89,7 @@ type actRequest struct {
 	Action
 	ID     string  `json:"id,omitempty"`
 	Filter *Filter `json:"filter,omitempty"`
+	Batch  string  `json:"batch,omitempty"`
 	Name   string  `json:"name,omitempty"`
 	Key    string  `json:"key,omitempty"`
 	Cursor string  `json:"cursor,omitempty"`
@@ -98,6 +99,13 @@ type actRequest struct {
 // it does the others, and returns [ErrState].
 func (c *Client) Act(ctx context.Context, action Action, filter Filter) (Counts, error) {
 	return c.act(ctx, filter.Group, actRequest{Action: action, Filter: &filter})
+}
+
+// CloseBatch says that all members of the batch are queued. The tasks that wait for it with
+// [WithAfterBatch] start when its last member has ended.
+func (c *Client) CloseBatch(ctx context.Context, name string) error {
+	_, err := c.act(ctx, "", actRequest{Action: Action{Name: "close"}, Batch: name})
+	return err
 }
 
 func (c *Client) act(ctx context.Context, group string, request actRequest, body ...any) (sum Counts, err error) {

@@ -7,6 +7,7 @@ package stint
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -143,7 +144,8 @@ func TestQueueAll(t *testing.T) {
 	tasks = append(tasks, same.Task(600, WithID("parent"), other), same.Task(601, WithDependsOn(f.group+"b/parent")),
 		same.Task(602, WithAfterBatch(f.group)))
 	ids := must(f.c.QueueAll(f.ctx, tasks))
-	f.stint("batch", f.group, "--close")
+	must(0, f.c.CloseBatch(f.ctx, f.group))
+	is(t, f.c.CloseBatch(f.ctx, f.group+"b"), ErrNotFound)
 	f.serve(Worker{Groups: []string{f.group, f.group + "b"}}, same)
 	for _, i := range []int{602, 601, 599, 300, 0} {
 		equal(t, must(same.Job(f.c, ids[i]).Wait(f.ctx)), i)
@@ -151,6 +153,23 @@ func TestQueueAll(t *testing.T) {
 	ids, err := f.c.QueueAll(f.ctx, []Task{same.Task(1, other), same.Task(1, WithID("parent"), other)})
 	is(t, err, ErrExists)
 	equal(t, ids, []string{"", ""})
+}
+
+func TestLostResult(t *testing.T) {
+	f := begin(t)
+	same := Define("same", echo[json.RawMessage], f.in)
+	f.serve(Worker{}, same)
+	for _, v := range vectors[struct {
+		Result json.RawMessage
+		Lost   string
+	}](t, "results.json") {
+		if _, err := call(f, same, v.Result); v.Lost == "" {
+			must(0, err)
+		} else {
+			is(t, err, ErrInvalid)
+			equal(t, strings.HasSuffix(fmt.Sprint(err), v.Lost), true)
+		}
+	}
 }
 
 func TestOptions(t *testing.T) {
@@ -361,6 +380,7 @@ func TestStream(t *testing.T) {
 			return none{}, errors.New("again")
 		}
 		must(Step(ctx, "s", func(ctx context.Context) (none, error) { return none{}, Emit(ctx, "b") }))
+		must(Step(ctx, "t", func(context.Context) (none, error) { return none{}, Emit(ctx, "outer") }))
 		must(0, Sleep(ctx, "nap", 10*time.Millisecond))
 		return none{}, Emit(ctx, "c")
 	}, f.in, WithRetryFailed(1), WithRetryDelay(0))
@@ -374,8 +394,8 @@ func TestStream(t *testing.T) {
 		}
 		all, ids = append(all, fmt.Sprint(e.Value, e.Step, e.HasValue())), append(ids, e.ID)
 	}
-	equal(t, all, []string{"atrue", "false", "atrue", "bstrue", "ctrue"})
-	for e, err := range Follow[string](f.ctx, job, ids[3]) {
+	equal(t, all, []string{"atrue", "false", "atrue", "bstrue", "outerttrue", "ctrue"})
+	for e, err := range Follow[string](f.ctx, job, ids[4]) {
 		equal(t, must(e, err).Value, "c")
 	}
 }

@@ -48,7 +48,8 @@ type workflow struct {
 	answers    chan frame
 	isBusy     atomic.Bool
 	mustLeave  atomic.Bool
-	unreplayed atomic.Int64 // stored steps that the function has not reached yet
+	working    atomic.Pointer[string] // the step whose function runs
+	unreplayed atomic.Int64           // stored steps that the function has not reached yet
 }
 
 type stepKey struct{}
@@ -159,6 +160,8 @@ func Step[T any](ctx context.Context, name string, work func(context.Context) (T
 			r.exit(object{"type": "again", "workflow": true, "left": true})
 		}
 		r.post(object{"op": "begin", "name": name})
+		r.working.Store(&name)
+		defer r.working.Store(nil)
 		result, err := attempt(context.WithValue(ctx, stepKey{}, name), work)
 		took := strconv.FormatInt(time.Since(r.lastStep).Milliseconds(), 10)
 		if r.ending.Load() != nil {

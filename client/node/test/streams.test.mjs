@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // run.emit() and job.follow(), within testing() and with a real worker.
 import assert from 'node:assert/strict';
+import {AsyncResource} from 'node:async_hooks';
 import {EventEmitter, once} from 'node:events';
 import test from 'node:test';
+import {setImmediate} from 'node:timers/promises';
 
 import {Client, remote, setDefaultClient, startWorker, task, testing} from '../index.js';
 import {STINT, Server} from './server.mjs';
@@ -38,6 +40,38 @@ const resume = task('resume', async (run) => {
         await run.sleep(`rest ${i}`, 0.01);
     }
 });
+/** Returns what emits like a callback of a connection that the caller has opened. */
+function callbackOf(run) {
+    const callback = AsyncResource.bind((value) => run.emit(value));
+    return (value) => setImmediate(value).then(callback);
+}
+const calledBack = task('calledBack', {retry_failed: 1, retry_delay: 0}, async (run) => {
+    const ofWorkflow = callbackOf(run);
+    await run.step('draft', async () => {
+        await ofWorkflow(run.attempt);
+        if (run.attempt === 1)
+            throw new Error('once');
+    });
+    let ofStep;
+    await run.step('connect', () => void (ofStep = callbackOf(run)));
+    await run.step('ask', () => (ofStep ?? ofWorkflow)('answer'));
+    await run.sleep('rest', 0.01);
+    run.emit('over');
+});
+const branched = task('branched', async (run) => {
+    const ofWorkflow = callbackOf(run);
+    let release;
+    const released = new Promise((resolve) => release = resolve);
+    await Promise.all(Object.entries({slow: () => released, quick: () => ofWorkflow('callback')}).map(
+        async ([name, work]) => {
+            run.emit(`before ${name}`);
+            await run.step(name, work);
+            run.emit(`after ${name}`);
+            release();
+        }));
+    await run.sleep('rest', 0.01);
+    run.emit('over');
+});
 const large = task('large', (run) => run.emit('x'.repeat(65536)));
 
 async function all(entries) {
@@ -58,6 +92,11 @@ async function rulesCheck() {
         {id: 1, value: 'begun'}, {id: 2, step: 'draft', value: 1}, {id: 3, step: 'draft', restart: true},
         {id: 4, step: 'draft', value: 2}, {id: 5, value: 'drafted'}, {id: 6, value: 'over'}]);
     assert.deepEqual(await values((await resume.delay()).follow()), [0, 1, 2]);
+    assert.deepEqual(await all((await calledBack.delay()).follow()), [
+        {id: 1, step: 'draft', value: 1}, {id: 2, step: 'draft', restart: true}, {id: 3, step: 'draft', value: 2},
+        {id: 4, step: 'ask', value: 'answer'}, {id: 5, value: 'over'}]);
+    assert.deepEqual(await values((await branched.delay()).follow()),
+                     ['before slow', 'before quick', 'callback', 'after quick', 'after slow', 'over']);
     await assert.rejects((await large.delay()).result(), /larger than 65536/);
 
     const unserved = await remote('nowhere').delay();

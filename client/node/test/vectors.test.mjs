@@ -8,7 +8,7 @@ import {CronError, cronNextMs, cronParse} from '../lib/queueing/cron.js';
 import {Refused} from '../index.js';
 import {errorDigest} from '../lib/control/error_digest.js';
 import {FrameReader, FrameWriter} from '../lib/worker/frames.js';
-import {jsonRead} from '../lib/base/json.js';
+import {jsonRead, lostRead} from '../lib/base/json.js';
 import {idJoin, partName, partOfId, partSlot} from '../lib/base/ids.js';
 import {cronStart, taskMake} from '../lib/queueing/record.js';
 import {timeRead, timeWrite} from '../lib/base/time.js';
@@ -212,4 +212,9 @@ test('frames that are written together are read whole, whatever their size', () 
 test('steps have their keys', () => {
     for (const {task, name, text, key} of vectors('step_keys'))
         assert.equal(stepKey(task, name), key, text);
+});
+
+test('results that are lost', () => {
+    for (const {result, lost} of jsonRead(readFileSync(new URL('results.json', folder), 'utf8')))
+        assert.equal(lostRead(result), lost);
 });

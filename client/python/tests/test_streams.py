@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: MIT
 """run.emit and job.follow, within testing() and with a real worker."""
 import asyncio
+import contextvars
 import json
 import os
 import subprocess
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -61,6 +63,72 @@ def resume():
         run.sleep("rest %d" % i, 0.01)
 
 
+def from_thread(run, value):
+    thread = threading.Thread(target=run.emit, args=[value])
+    thread.start()
+    thread.join()
+
+
+@task(retry_failed=1, retry_delay=0)
+def threaded():
+    run = current_run()
+
+    def draft():
+        from_thread(run, run.attempt)
+        if run.attempt == 1:
+            raise OSError
+
+    run.step("draft", draft)
+    run.sleep("rest", 0.01)
+    run.emit("over")
+
+
+@task
+async def called_back():
+    run, loop = current_run(), asyncio.get_running_loop()
+    outer, tokens = contextvars.copy_context(), asyncio.Queue()
+
+    async def pump():
+        while True:
+            run.emit(await tokens.get())
+            tokens.task_done()
+
+    async def draft():
+        loop.call_soon(run.emit, "callback", context=outer)
+        tokens.put_nowait("task")
+        await tokens.join()
+
+    pumping = asyncio.create_task(pump())
+    await run.step("draft", draft)
+    pumping.cancel()
+    await run.sleep("rest", 0.01)
+    run.emit("over")
+
+
+@task
+async def branched():
+    run, begun = current_run(), asyncio.Event()
+    has_emitted = asyncio.Event()
+
+    async def slow():
+        begun.set()
+        await has_emitted.wait()
+
+    async def quick():
+        await begun.wait()
+        from_thread(run, "thread")
+
+    async def branch(work):
+        run.emit("before " + work.__name__)
+        await run.step(work.__name__, work)
+        run.emit("after " + work.__name__)
+        has_emitted.set()
+
+    await asyncio.gather(branch(slow), branch(quick))
+    await run.sleep("rest", 0.01)
+    run.emit("over")
+
+
 @task
 def flood(n, size):
     for i in range(n):
@@ -90,6 +158,23 @@ class Rules:
             {"id": 3, "step": "draft", "restart": True},
             {"id": 4, "step": "draft", "value": 2},
             {"id": 5, "value": "drafted"}, {"id": 6, "value": "over"}])
+
+    def test_a_thread_emits_for_the_step_that_runs(self):
+        self.assertEqual(list(threaded.delay().follow()), [
+            {"id": 1, "step": "draft", "value": 1},
+            {"id": 2, "step": "draft", "restart": True},
+            {"id": 3, "step": "draft", "value": 2}, {"id": 4, "value": "over"}])
+
+    def test_a_callback_and_a_task_emit_for_the_step_that_runs(self):
+        self.assertEqual(list(called_back.delay().follow()), [
+            {"id": 1, "step": "draft", "value": "task"},
+            {"id": 2, "step": "draft", "value": "callback"},
+            {"id": 3, "value": "over"}])
+
+    def test_steps_side_by_side_lose_and_repeat_nothing(self):
+        self.assertEqual(values(branched.delay().follow()), [
+            "before slow", "before quick", "thread", "after quick",
+            "after slow", "over"])
 
     def test_a_workflow_that_goes_on_from_its_state_loses_nothing(self):
         self.assertEqual(values(resume.delay().follow()), [0, 1, 2])

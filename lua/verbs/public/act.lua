@@ -1,25 +1,28 @@
--- act: does an action that is given as public JSON, to one task or to all that fit a filter. The
--- verbs of the actions have the rules for a task.
+-- act: does an action that is given as public JSON, to one task or to all that fit a filter, or
+-- closes a batch. The verbs of the actions have the rules.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
 -- Arguments: <action> [<body>]
---   ARGV[1] action  A JSON object with `action`, and with either `id` or `filter`.
+--   ARGV[1] action  A JSON object with `action`, and with one of `id`, `filter` and `batch`.
 --   ARGV[2] body    For a signal, `{"signal": DATA}` in place of the member `data`. It may be
 --                   large or encrypted, and the call does not read it.
 -- Reply: <answer>
---   answer  The JSON that HTTP returns for that action. If it has a `cursor`, add that to the
---           request and call again, with its `key` if it has one.
+--   answer  The JSON that HTTP returns for that action, or the name of a closed `batch`. If it
+--           has a `cursor`, add that to the request and call again, with its `key` if it has one.
 -- Refuses: EXISTS, INVALID, KEY, NOTFOUND, STATE, TOOBIG
 -- end generated: call
 local num = require('base.numbers').num
+local batches = require 'features.links.batches'
 local actions = require 'public.actions'
+local audit = require 'public.audit'
 local carry = require 'public.carry'
 local change_one = require 'public.change_one'
 local filter = require 'public.filter'
 local place = require 'public.place'
 local request = require 'public.request'
 local syntax = require 'public.syntax'
+local change_batch = require 'verbs.change.change_batch'
 
 local match = string.match
 
@@ -44,6 +47,7 @@ local MEMBERS = {
     action = {syntax.text_of, 'a string'},
     id = {read_name, 'the id of a task'},
     filter = {function(json) return match(json, '^{.*') end, 'an object'},
+    batch = {read_name, 'the name of a batch', action = 'close'},
     cursor = {syntax.text_of, 'a string'},
     dry_run = {read_flag, 'true or false', with = 'filter'},
     priority = {read_priority, 'a whole number from -100 to 100', action = 'priority'},
@@ -77,14 +81,17 @@ local function read_order(text)
     local given, names = syntax.members(text, {})
     local name = syntax.text_of(given.action or '')
     local order = {name_of_action = name}
-    if not actions.BY_NAME[name or ''] and name ~= 'signal' then
-        return nil, 'action: must be ' .. actions.NAMES .. ' or signal'
+    if not actions.BY_NAME[name or ''] and name ~= 'signal' and name ~= 'close' then
+        return nil, 'action: must be ' .. actions.NAMES .. ', signal or close'
     end
     for _, member in ipairs(names) do
         local fault = read_member(order, given, member)
         if fault then
             return nil, string.sub(member, 1, 32) .. ': ' .. fault
         end
+    end
+    if name == 'close' then
+        return order.batch and #names == 2 and order or nil, 'batch: close takes this member, and no other'
     end
     order.action = actions.BY_NAME[name]
     order.purpose = table.concat({name, order.filter or order.id or ''}, ' ')
@@ -93,6 +100,20 @@ local function read_order(text)
         or name == 'priority' and not order.priority and 'priority: is required'
         or order.reset and order.from_step and 'from_step: does not go with reset'
     return not fault and order or nil, fault
+end
+
+-- The reaper asks the batch's other parts whether their members have ended.
+local function close_batch(here, order)
+    local home = place.key(here, batches.HOME, 0)
+    if here.base ~= home then
+        return redis.error_reply(string.format('KEY %s is the key of all batches: call again with it', home))
+    end
+    local reply = place.call(here, change_batch, order.batch, 'close')
+    if reply.err then
+        return reply
+    end
+    audit.record(here, order, 0)
+    return request.object({'batch', syntax.quote(order.batch)})
 end
 
 local function answer(run)
@@ -116,6 +137,8 @@ return function(KEYS, ARGV)
         return request.invalid(fault)
     elseif ARGV[2] and (order.name_of_action ~= 'signal' or order.data or not match(ARGV[2], '^{".*}$')) then
         return request.invalid('only a signal without data takes a body, which is a JSON object')
+    elseif order.batch then
+        return close_batch(place.enter(KEYS), order)
     elseif order.id then
         order.body = ARGV[2]
         return change_one.run(KEYS, order)

@@ -172,9 +172,9 @@ class Run {
     emit(value) {
         if (!this.#mayEmit)
             throw markFinal(new Error('emit needs a worker of 0.4, and a handler without collect'));
-        const within = inside.getStore(), step = within?.flow.run === this ? within.name : undefined;
-        // A replay would take another path after a cancel, or from a state.
-        const isNew = this.#abort?.signal.aborted ||
+        const steps = this.#steps?.flow.emittingSteps() ?? [], step = steps.length === 1 ? steps[0] : undefined;
+        // A replay skips steps, and would take another path after a cancel, or from a state.
+        const isNew = steps.length > 1 || this.#abort?.signal.aborted ||
             (this.#replay?.hasReadState && this.task.step?.state !== undefined);
         const text = valueFrame({type: 'emit', run: this.runId, step, new: isNew || undefined}, value);
         if (!this.#isOver)

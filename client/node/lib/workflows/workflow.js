@@ -8,7 +8,7 @@ const {AsyncResource} = require('node:async_hooks');
 const {StepFailed, StintError} = require('../base/errors.js');
 const {STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
-const {setTimeout} = require('../base/real_timers.js');
+const {nextTick, setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
@@ -102,6 +102,7 @@ class StepArgument {
 class Workflow {
     #nBusy = 0; // steps under way
     #hasBlocked = false;
+    #isActing = false; // the handler has just called a step, or got an outcome
     /** @type {Promise<void> | undefined} */
     #loading;
     /** @type {import('./values/stored_defaults.js').Defaults | undefined} once a schema has read a value */
@@ -212,6 +213,24 @@ class Workflow {
         return this.#ending !== undefined && this.#ending.again !== LEFT;
     }
 
+    // A tick that a microtask asks for comes after all microtasks, and before the next event.
+    #actingNote() {
+        if (this.#isActing)
+            return;
+        this.#isActing = true;
+        Promise.resolve().then(() => nextTick(() => this.#isActing = false));
+    }
+
+    /** Returns the steps that a value of the calling code may belong to. While steps run, only the
+     * handler's own branches emit outside of them. A callback works for a step, wherever it was made.
+     * @returns {string[]} */
+    emittingSteps() {
+        const within = inside.getStore();
+        if (within?.flow === this && (this.#working.has(within.name) || this.#working.size === 0))
+            return [within.name];
+        return this.#isActing && within?.flow !== this ? [] : [...this.#working.keys()];
+    }
+
     /** Does a step.
      * @param {string} kind @param {string} given its name
      * @param {Work} work @param {Wait} [wait] if it waits for a signal
@@ -220,6 +239,7 @@ class Workflow {
         let name, key; // They differ if a wait keeps an old name.
         const promise = new StepPromise((resolve, reject) => {
             name = key = this.counted(given);
+            this.#actingNote();
             if (this.#startsOver && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
                     'a finally. Call startOver after that block.');
@@ -264,6 +284,7 @@ class Workflow {
                         this.#waits?.overdueCheck(name);
                     if (how !== undefined)
                         this.#overlaps.branches.end(key, what);
+                    this.#actingNote();
                     how?.(what);
                 }
                 this.#endSoon();

@@ -324,12 +324,13 @@ class Run:
             raise RuntimeError(NO_STREAM)
         frame = {"type": "emit", "value": value_copy(without_models(value))}
         flow = self._flow
-        if flow is not None and flow.is_unwinding():
+        steps = flow.emitting_steps() if flow is not None else []
+        if flow is not None and not steps and flow.is_unwinding():
             return  # The replay comes here again.
-        if flow is not None and (step := flow.step_name()) is not None:
-            frame["step"] = step
-        elif self._reason or (self._has_read_state
-                              and "state" in self.task.get("step", ())):
+        if len(steps) == 1:
+            frame["step"] = steps[0]
+        elif steps or self._reason or (self._has_read_state and "state" in
+                                       self.task.get("step", ())):
             frame["new"] = True  # A replay would take another path.
         self._send(self, frame)
 

@@ -20,7 +20,7 @@ from typing import Any
 from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
 from .._runs import outcome
-from .._runs.run import Again, NoRetry, Run
+from .._runs.run import Again, NoRetry, Run, own
 from .branches import lost_races
 from .branches.open_branches import OpenBranches
 from .branches.outside_awaits import POLL_S, Branches
@@ -52,6 +52,12 @@ Work = Callable[[Manner, str], Awaitable[Any]]
 
 def _is_in_step() -> bool:
     return inside.get() is not None
+
+
+def _caller() -> object:
+    """Returns the current asyncio task, or else the thread."""
+    loop = asyncio._get_running_loop()
+    return loop and asyncio.current_task(loop) or threading.current_thread()
 
 
 @lru_cache(maxsize=1024)
@@ -110,7 +116,9 @@ class Workflow:
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
         self._watchers: list[Box] = []  # they wait for a load or for is_idle
-        self._working: set[str] = set()  # each run.step without an outcome
+        # Each run.step without an outcome, with the task or thread that does it.
+        self._working: dict[str, object] = {}
+        self._callers: weakref.WeakSet[Any] = weakref.WeakSet()  # of all steps
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
         self._withholds = False  # a failure, until a later run
@@ -199,8 +207,9 @@ class Workflow:
             try:
                 if self._held or self._withholds:
                     await self._follow_failures(manner, name)
+                self._callers.add(caller := _caller())
                 if kind == "step":
-                    self._working.add(name)
+                    self._working[name] = caller
                 else:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
@@ -276,7 +285,7 @@ class Workflow:
                 elif name in journal.steps:
                     journal.note_replayed(name)
                 del journal.seen[name]
-                self._working.discard(name)
+                self._working.pop(name, None)
                 if manner.is_async and self.run._started:
                     self.names.follow_branch()
                 if self._held or self._watchers and self.is_idle():
@@ -336,7 +345,7 @@ class Workflow:
         watchers: list[Box] = []
         with self._lock:
             self._held[name] = watchers
-        self._working.discard(name)
+        self._working.pop(name, None)
         try:
             self._tell()
             if manner.is_async:
@@ -786,6 +795,22 @@ class Workflow:
     def step_name(self) -> str | None:
         step = inside.get()
         return step[1] if step and step[0] is self else None
+
+    def emitting_steps(self) -> list[str]:
+        """Returns the steps that a value of the calling code may belong to.
+        While steps run, only the workflow's own branches emit outside of them.
+        A thread or a callback works for a step, whoever has started it."""
+        name, working, caller = self.step_name(), self._working.copy(), _caller()
+        if name is not None and (name in working or not working):
+            return [name]
+        if name is not None or caller in self._callers:
+            is_branch = name is None and caller not in working.values()
+        elif isinstance(caller, asyncio.Task):  # It may yet take its first step.
+            is_branch = (self.run._main and self.run._main()
+                         ) not in working.values()
+        else:
+            is_branch = own.get() is self.run and not asyncio._get_running_loop()
+        return [] if is_branch else list(working)
 
     def key(self) -> str:
         if (name := self.step_name()) is None:
