@@ -128,7 +128,10 @@ static void on_info(const struct redisReply *reply, const struct stint_err *err,
     stint_worker *sw = arg;
     char policy[POLICY_CAP];
     (void)err;
-    if (reply == NULL || reply->type != REDIS_REPLY_STRING || sw->has_warned)
+    if (reply == NULL || reply->type != REDIS_REPLY_STRING)
+        return;
+    host_note_see_info(&sw->w.fleet.note, reply->str);
+    if (sw->has_warned)
         return;
     /* The policy has changed since the worker started. */
     if (!*sw->conf.eviction && policy_evicts(reply, policy)) {
@@ -301,8 +304,7 @@ static void on_load(const struct redisReply *reply, const struct stint_err *err,
         children_executor_begin(sw->config->executors[EXECUTOR_CHILDREN]);
     worker_on_connected(&sw->w, 1);
     announce_ready(sw);
-    if (!sw->has_warned)
-        settings_check(sw);
+    settings_check(sw);
 }
 
 static void on_again(evutil_socket_t fd, short what, void *arg)
@@ -341,6 +343,7 @@ static void on_state(int connected, const struct stint_err *why, void *arg)
 int connections_open(stint_worker *sw, struct stint_err *err)
 {
     struct worker *w = &sw->w;
+    host_note_open(&w->fleet.note, w->record.host, &sw->conf);
     sw->again = evtimer_new(sw->base, on_again, sw);
     if (sw->again == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");

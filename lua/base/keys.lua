@@ -138,6 +138,7 @@ keys.FAILURES = ':failures'         -- zset: recent failures, which may open a b
 -- The fleet only
 keys.FORMAT = ':format'             -- string: the version of the data
 keys.LEASES = ':leases'             -- zset: worker -> the end of its lease
+keys.HOSTS = ':hosts'               -- zset: host -> the end of the last lease of a worker there
 keys.GROUPS = ':groups'             -- zset: group -> when a worker or client last registered it
 keys.LEADER = ':leader'             -- string: the process that does the reaper's duties
 keys.COMMAND = ':command'           -- string: the number of the last command to workers

@@ -55,7 +55,7 @@ known_keys.KINDS = {
 -- The keys of the fleet that have a fixed name.
 known_keys.FLEET = {
     {keys.SESSIONS, 'zset'}, {keys.AUDIT, 'zset'}, {keys.DECLARED, 'zset'},
-    {keys.RELEASES, 'zset'},
+    {keys.RELEASES, 'zset'}, {keys.HOSTS, 'zset'},
     {keys.WORKERS, 'hash'}, {keys.LEASES, 'zset'}, {keys.GROUPS, 'zset'}, {keys.UNLOADED, 'hash'},
     {keys.PARTS, 'hash'}, {keys.COMMAND, 'string'}, {keys.LEADER, 'string'},
     {keys.FORMAT, 'string'}, {keys.READERS, 'hash'}, {keys.QUARANTINE, 'hash'},

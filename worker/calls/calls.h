@@ -118,8 +118,9 @@ int offer_hear(struct worker_group *g, const char *text, size_t len);
 void call_fleet_heartbeat(struct worker *w, int leave);
 /* Sends one more on another connection, and ignores its reply. */
 void call_fleet_renew(struct worker *w, struct script_caller *caller);
-/* Call it with each answer to that heartbeat, and Redis's time in it.
- * `is_forgotten` says that Redis had no record of this worker. */
+/* Call it with each answer to that heartbeat, and Redis's time in it, before
+ * the fleet counts as known. `is_forgotten` says that Redis has lost the
+ * heartbeat that the call asked about. */
 void data_lost_check(struct worker *w, int is_forgotten, int64_t redis_ms);
 /* record.c. Returns the worker's record as JSON, which the caller frees. */
 char *record_write(const struct worker *w);

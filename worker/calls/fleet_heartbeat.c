@@ -83,6 +83,15 @@ static void lead_alone(struct worker *w)
     }
 }
 
+/* Redis has read its clock at some time during the round trip. Returns the
+ * difference of the clocks that the round trip does not explain. */
+static int64_t least_skew_ms(const struct worker *w, int64_t redis_ms)
+{
+    int64_t at_reply = w->clock.wall_ms() - redis_ms;
+    int64_t at_call = at_reply - (w->clock.mono_ms() - w->fleet.sent_mono_ms);
+    return at_call > 0 ? at_call : at_reply < 0 ? at_reply : 0;
+}
+
 static void on_fleet(const struct redisReply *reply,
                      const struct stint_err *err, void *arg)
 {
@@ -93,14 +102,15 @@ static void on_fleet(const struct redisReply *reply,
         call_failed(w, NULL, err, "heartbeat");
         return;
     }
+    int64_t redis_ms = reply_i64(reply, 0) / 1000;
+    data_lost_check(w, is_forgotten(reply_at(reply, 2)), redis_ms);
     w->fleet.is_known = 1;
+    w->fleet.skew_ms = least_skew_ms(w, redis_ms);
     int is_leader = reply_i64(reply, 1) == 1;
     if (is_leader && !w->fleet.is_leader)
         log_debug(w->log, log_event("lead"));
     w->fleet.is_leader = is_leader;
     commands_obey(w, reply_at(reply, 2));
-    data_lost_check(w, is_forgotten(reply_at(reply, 2)),
-                    reply_i64(reply, 0) / 1000);
     for (size_t i = 3; i < reply_n(reply); i++) {
         size_t len;
         const char *name = reply_str(reply, i, &len);
@@ -135,6 +145,7 @@ void call_fleet_heartbeat(struct worker *w, int leave)
 {
     log_settle(w->log, leave);
     w->fleet.is_beating = 1;
+    w->fleet.sent_mono_ms = w->clock.mono_ms();
     fleet_send(w, w->redis.caller, leave, on_fleet);
 }
 

@@ -130,14 +130,17 @@ char *record_write(const struct worker *w)
     record_add(o, "started_ms", w->record.started_wall_ms);
     record_add(o, "lease_ms", w->times.lease_ms);
     record_add(o, "heartbeat_ms", w->times.heartbeat_ms);
-    if (w->clock.redis_off_us != 0)
-        record_add(o, "skew_ms", w->clock.wall_ms() - worker_redis_ms(w));
+    if (w->fleet.is_known)
+        record_add(o, "skew_ms", w->fleet.skew_ms);
     if (w->record.load != NULL && w->record.load() >= 0)
         json_object_set_new(o, "load", json_real(w->record.load()));
     record_counts(w, o);
     record_troubles(w, o);
     if (w->fleet.is_known) /* see data_lost.c */
         record_add(o, "heard_ms", w->fleet.heard_redis_ms);
+    if (*w->fleet.note.path != '\0')
+        record_add(o, "host_heard_ms",
+                   w->fleet.is_known ? 0 : w->fleet.note.heard_ms);
     if (w->record.run_lost_ms != 0)
         record_add(o, "run_lost_ms", w->record.run_lost_ms);
     if (w->fleet.data_lost_ms != 0)

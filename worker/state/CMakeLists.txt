@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 # What a worker knows.
 target_sources(stintworker PRIVATE
+  host_note.c
   trouble.c
   worker.c)

@@ -17,6 +17,7 @@
 
 #include "bounds.h"
 #include "config/config.h"
+#include "host_note.h"
 #include "reaper.h"
 #include "redis/script.h"
 #include "run/executor.h"
@@ -396,6 +397,9 @@ struct worker_fleet {
     /* Redis's time when we noticed that it had lost our record, or 0. */
     int64_t data_lost_ms;
     int must_declare; /* Our processes have to declare their schedules again. */
+    struct host_note note;
+    int64_t sent_mono_ms; /* when the last heartbeat was sent */
+    int64_t skew_ms;      /* how far our clock is ahead of Redis's, at least */
 };
 
 /* A search for workers that have our function names in other modules:

@@ -18,7 +18,7 @@
 --   leads     1 if the caller is the reaper.
 --   commands  The commands that the worker has not carried out yet, each as `NUMBER COMMAND`. `0
 --             forgotten` tells a worker that Redis has lost the heartbeat that it has answered at
---             the time `heard_ms` of the `json`.
+--             the time `heard_ms` of the `json`, or the one of its host at `host_heard_ms`.
 -- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
@@ -118,11 +118,37 @@ local function keep_load_error(base, worker, description, now)
     note_release(base, worker, now)
 end
 
+-- Returns true if Redis has lost the heartbeat that it has answered at the time `heard`: the lease
+-- that `key` has for `member` ended before it.
+local function is_forgotten(key, member, heard, now)
+    local stored = redis.call('ZSCORE', key, member)
+    return not stored or tonumber(stored) < heard and heard <= now
+end
+
+-- Notes the heartbeat for the worker's host, where it outlives the worker. Returns true if Redis
+-- has lost the one that a starting worker asks about.
+local function note_host(base, description, lease, now)
+    local heard = tonumber(match(description, '"host_heard_ms":(%d+)'))
+    local key, host = base .. keys.HOSTS, heard and match(description, '"host":"(.-)"')
+    if not host then
+        return false
+    end
+    local is_lost = heard > 0 and is_forgotten(key, host, heard, now)
+    if redis.call('ZADD', key, num(now + lease), host) == 1 then
+        for _, old in ipairs(redis.call('ZRANGEBYSCORE', key, '-inf', num(now - HOUR),
+                                        'LIMIT', 0, 20)) do
+            redis.call('ZREM', key, old)
+        end
+    end
+    return is_lost
+end
+
 -- Renews the worker's lease, or removes the worker if `lease` is 0. Returns true if the worker
 -- is the reaper. A worker that Redis should have known is told so among its `commands`.
 local function renew(base, worker, description, lease, now, commands)
     local key = base .. keys.LEADER
     local reaper = redis.call('GET', key)
+    local is_lost = note_host(base, description, lease, now)
     if lease == 0 then
         keep_load_error(base, worker, description, now)
         forget_worker(base, worker)
@@ -134,10 +160,8 @@ local function renew(base, worker, description, lease, now, commands)
         if redis.call('HSET', base .. keys.WORKERS, worker, description) == 1 then
             note_release(base, worker, now)
         end
-        -- Redis has lost data if the stored lease ended before a heartbeat that it has answered.
         local heard = tonumber(match(description, '"heard_ms":(%d+)'))
-        local stored = heard and redis.call('ZSCORE', base .. keys.LEASES, worker)
-        if heard and (not stored or tonumber(stored) < heard and heard <= now) then
+        if is_lost or heard and is_forgotten(base .. keys.LEASES, worker, heard, now) then
             commands[#commands + 1] = '0 forgotten'
         end
         redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)
