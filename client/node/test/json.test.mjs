@@ -32,6 +32,23 @@ test('values', () => {
     assert.equal(jsonWrite(undefined), undefined);
 });
 
+test('what is replaced within a value is written, and the value stays as it is', () => {
+    const again = {n: 1, toJSON() { return this; }};
+    const make = () => [{at: new Date(0), rows: [1e-5, 7n, 1e21, '\\u0000']}, JSON.parse('{"__proto__":1e20}'),
+                        Object.assign(Object.create({inherited: NaN}), {own: 1}), again];
+    const value = make();
+    assert.equal(jsonWrite(value), '[{"at":"1970-01-01T00:00:00.000Z","rows":[1e-5,7,1e21,"\\\\u0000"]},' +
+                                   '{"__proto__":1e20},{"own":1},{"n":1}]');
+    assert.equal(JSON.stringify(Object.keys(value[1])), '["__proto__"]');
+    assert.deepEqual(value[0], make()[0]);
+});
+
+test('one call of JSON.stringify writes a value, and toJSON is called once', (t) => {
+    const stringify = t.mock.method(JSON, 'stringify'), toJSON = t.mock.fn((key) => key);
+    assert.equal(jsonWrite(['é', {a: 'ü'}, {toJSON}]), '["é",{"a":"ü"},"2"]');
+    assert.deepEqual([stringify.mock.callCount(), toJSON.mock.callCount()], [1, 1]);
+});
+
 test('what C could not read is refused', () => {
     const cycle = {};
     cycle.cycle = [cycle];

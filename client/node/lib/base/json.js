@@ -3,7 +3,7 @@
 // compact, reals with as few digits as they need. Integers that a number cannot
 // hold are BigInts.
 'use strict';
-const {randomUUID} = require('node:crypto');
+const {randomBytes, randomUUID} = require('node:crypto');
 
 const {JSON_DEPTH_MAX} = require('./generated.js');
 
@@ -39,83 +39,137 @@ function realWrite(x) {
     return Number.isInteger(x) ? `${x}.0` : String(x);
 }
 
-function numberWrite(x) {
-    if (!Number.isFinite(x))
-        throw new JsonError(`holds ${x}`);
-    return Number.isSafeInteger(x) ? String(x) : realWrite(x); // -0: "0"
-}
-
+/** @param {bigint} n */
 function bigintWrite(n) {
     if (n > INT64_MAX || n < -INT64_MAX - 1n)
         throw new JsonError('holds an integer of more than 64 bits');
     return String(n);
 }
 
-function stringWrite(s) {
-    lengthCheck(s.length);
-    if (!/[^ !#-[\]-~]/.test(s)) // it has only ASCII that needs no escape
-        return `"${s}"`;
-    const text = JSON.stringify(s);
-    if (!text.includes('\\u')) // as it writes halves of pairs, and NUL
-        return text;
-    if (s.search(HALVES) >= 0)
-        throw new JsonError('holds text that is not Unicode');
-    if (s.includes('\0'))
+/** Refuses an escape of JSON.stringify, or returns it as the C library writes it.
+ * @param {string} escape @param {string | undefined} code the digits behind \u */
+function escapeWrite(escape, code) {
+    if (code === '0000')
         throw new JsonError('holds text with a NUL');
-    // The C library writes \u001F with a capital letter.
-    return text.replace(/\\(?:u(....)|.)/g, (all, code) =>
-        code === undefined ? all : `\\u${code.toUpperCase()}`);
+    if (code?.startsWith('d')) // half of a surrogate pair
+        throw new JsonError('holds text that is not Unicode');
+    return code === undefined ? escape : `\\u${code.toUpperCase()}`;
 }
 
-// Returns what JSON.stringify would write.
+/** Returns what JSON.stringify would write in place of an object or a BigInt.
+ * @param {any} v @param {string | number} key */
 function plain(v, key) {
     if (ArrayBuffer.isView(v)) // toJSON would make an array of all its elements
         lengthCheck(2 * Object(v).length);
-    if (v !== null && (typeof v === 'object' || typeof v === 'bigint') &&
-        typeof v.toJSON === 'function')
-        v = v.toJSON(key);
-    return v instanceof Number || v instanceof String || v instanceof Boolean
+    if (typeof v.toJSON === 'function')
+        v = v.toJSON(String(key));
+    return v instanceof Number || v instanceof String || v instanceof Boolean || v instanceof BigInt
         ? v.valueOf() : v;
 }
 
-// Returns undefined for what JSON.stringify leaves out.
-function valueWrite(given, key, depth, onLoss) {
-    const v = plain(given, key);
-    const object = v ?? given; // an invalid Date has become null
-    const find = onLoss === opaqueRefuse ? lossOf : anyLossOf;
-    const loss = object !== null && typeof object === 'object' ? find(object) : undefined;
-    if (loss !== undefined)
-        onLoss(loss);
-    switch (typeof v) {
-    case 'number': return numberWrite(v);
-    case 'bigint': return bigintWrite(v);
-    case 'string': return stringWrite(v);
-    case 'boolean': return v ? 'true' : 'false';
-    case 'object': break;
-    default: return undefined;
+// JSON.stringify refuses BigInts, and writes very large and very small reals in another way than the
+// C library. It gets these as strings that begin with MARK, which never leaves the process.
+const MARK = randomBytes(12).toString('hex');
+const MARKED = new RegExp(`"${MARK}([^"]*)"`, 'g');
+
+// Walks a value once before JSON.stringify writes it, and refuses what JSON cannot hold. It copies
+// only the objects in which it replaces something.
+class Walk {
+    #hasMarks = false;
+    #length = 0; // The JSON has about so many characters, or more.
+    /** @type {object[]} the objects that hold the current value */
+    #holders = [];
+    #onLoss;
+    #lossOf;
+
+    /** @param {(loss: string) => void} onLoss */
+    constructor(onLoss) {
+        this.#onLoss = onLoss;
+        this.#lossOf = onLoss === opaqueRefuse ? lossOf : anyLossOf;
     }
-    if (v === null)
-        return 'null';
-    if (depth === JSON_DEPTH_MAX)
-        throw new JsonError(`is nested deeper than ${JSON_DEPTH_MAX}`);
-    if (Array.isArray(v)) {
-        let items = '';
-        for (let i = 0; i < v.length; i++) {
-            lengthCheck(items.length + 2 * (v.length - i));
-            items += (i > 0 ? ',' : '') +
-                (valueWrite(v[i], String(i), depth + 1, onLoss) ?? 'null');
+
+    /** Returns what JSON.stringify has to get for a value.
+     * @param {any} given @param {string | number} key @returns {unknown} */
+    #value(given, key) {
+        if (given === null || (typeof given !== 'object' && typeof given !== 'bigint'))
+            return this.#scalar(given);
+        const v = plain(given, key);
+        const object = v ?? given; // an invalid Date has become null
+        const loss = typeof object === 'object' ? this.#lossOf(object) : undefined;
+        if (loss !== undefined)
+            this.#onLoss(loss);
+        if (v === null || typeof v !== 'object')
+            return this.#scalar(v);
+        if (this.#holders.length === JSON_DEPTH_MAX || this.#holders.includes(v))
+            throw new JsonError(`is nested deeper than ${JSON_DEPTH_MAX}`);
+        // What toJSON has returned may have a toJSON again, which a copy lacks.
+        const isCopied = typeof v.toJSON === 'function';
+        this.#holders.push(v);
+        const checked = Array.isArray(v) ? this.#items(isCopied ? Array.from(v) : v)
+            : this.#members(isCopied ? {...v} : v);
+        this.#holders.pop();
+        return checked;
+    }
+
+    /** @param {unknown} v */
+    #scalar(v) {
+        if (typeof v === 'string') {
+            this.#length += v.length;
+        } else if (typeof v === 'number') {
+            if (!Number.isFinite(v))
+                throw new JsonError(`holds ${v}`);
+            if (Math.abs(v) > Number.MAX_SAFE_INTEGER || (Math.abs(v) < 1e-4 && v !== 0))
+                return this.#marked(realWrite(v));
+        } else if (typeof v === 'bigint') {
+            return this.#marked(bigintWrite(v));
         }
-        return `[${items}]`;
+        return typeof v === 'function' ? undefined : v;
     }
-    const members = [];
-    let length = 0;
-    for (const name of Object.keys(v)) {
-        const text = valueWrite(v[name], name, depth + 1, onLoss);
-        if (text !== undefined)
-            members.push(stringWrite(name) + ':' + text);
-        lengthCheck(length += name.length + (text?.length ?? 0));
+
+    /** @param {string} number */
+    #marked(number) {
+        this.#hasMarks = true;
+        this.#length += number.length;
+        return MARK + number;
     }
-    return '{' + members.join(',') + '}';
+
+    /** @param {unknown[]} array */
+    #items(array) {
+        let copy;
+        this.#length += array.length;
+        for (let i = 0; i < array.length; i++) {
+            lengthCheck(this.#length++);
+            const given = array[i], v = this.#value(given, i);
+            if (v !== given)
+                (copy ??= Array.from(array))[i] = v;
+        }
+        return copy ?? array;
+    }
+
+    /** @param {Record<string, unknown>} object */
+    #members(object) {
+        let copy;
+        for (const name in object) { // V8 is quickest with this loop and this test.
+            if (!Object.prototype.hasOwnProperty.call(object, name))
+                continue;
+            lengthCheck(this.#length += name.length + 1);
+            const given = object[name], v = this.#value(given, name);
+            if (v !== given)
+                (copy ??= {...object})[name] = v;
+        }
+        return copy ?? object;
+    }
+
+    /** @param {unknown} v @returns {string | undefined} */
+    write(v) {
+        const checked = this.#value(v, '');
+        lengthCheck(this.#length);
+        let text = JSON.stringify(checked);
+        if (this.#hasMarks)
+            text = text.replace(MARKED, '$1');
+        lengthCheck(text?.length ?? 0);
+        return text?.includes('\\u') ? text.replace(/\\(?:u(....)|.)/g, escapeWrite) : text;
+    }
 }
 
 /** The default onLoss. It gets only what lossOf finds.
@@ -136,7 +190,7 @@ function lossRefuse(loss) {
  * @param {(loss: string) => void} onLoss is called for each object whose content JSON drops */
 function jsonWrite(v, onLoss = opaqueRefuse) {
     try {
-        return valueWrite(v, '', 0, onLoss);
+        return new Walk(onLoss).write(v);
     } catch (err) { // in such an object, whatever was met first is not the cause
         throw err instanceof JsonError && !(err instanceof TooLarge) && isCircular(v) ? new JsonError(
             `refers to itself, so it is nested deeper than ${JSON_DEPTH_MAX}`) : err;

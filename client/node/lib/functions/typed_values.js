@@ -29,20 +29,38 @@ function schemaCheck(what, schema) {
         throw new TypeError(`${what}: must be a Standard Schema, such as one of zod`);
 }
 
+/** The first test only saves time.
+ * @param {unknown} v */
+const isBytes = (v) => ArrayBuffer.isView(v) && types.isUint8Array(v);
+
 /** Returns a copy as JSON will bring it. What JSON refuses stays as it is.
  * @param {any} value @returns {any} */
 function travelled(value, depth = 0) {
-    if (types.isUint8Array(value)) // base64url with padding, as Python writes bytes
-        return Buffer.from(value).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
     if (typeof value === 'bigint')
         return Number.isSafeInteger(Number(value)) ? Number(value) : value;
-    const v = typeof value?.toJSON === 'function' ? value.toJSON() ?? value : value;
-    if (depth < DEPTH_MAX && Array.isArray(v))
-        return Array.from(v, (one) => travelled(one, depth + 1) ?? null);
+    if (value === null || (typeof value !== 'object' && typeof value !== 'function'))
+        return value;
+    if (isBytes(value)) // base64url with padding, as Python writes bytes
+        return Buffer.from(value).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+    const v = typeof value.toJSON === 'function' ? value.toJSON() ?? value : value;
+    if (depth < DEPTH_MAX && Array.isArray(v)) {
+        const items = [];
+        for (let i = 0; i < v.length; i++)
+            items.push(travelled(v[i], depth + 1) ?? null);
+        return items;
+    }
     if (depth === DEPTH_MAX || Object.prototype.toString.call(v) !== '[object Object]')
         return v;
-    return Object.fromEntries(Object.entries(v).filter(([, one]) => one !== undefined)
-        .map(([key, one]) => [key, travelled(one, depth + 1)]));
+    /** @type {Record<string, unknown>} */
+    let copy = {};
+    for (const key in v) {
+        const one = Object.prototype.hasOwnProperty.call(v, key) ? v[key] : undefined;
+        if (one !== undefined && key === '__proto__') // An assignment would set the prototype.
+            copy = {...copy, [key]: travelled(one, depth + 1)};
+        else if (one !== undefined)
+            copy[key] = travelled(one, depth + 1);
+    }
+    return copy;
 }
 
 /** Returns what a value of JSON may stand for, or else the value.
@@ -121,24 +139,32 @@ function* reading(schema, what, json) {
     }
 }
 
+/** Returns the type of a value that JSON carries as another type, or undefined.
+ * @param {unknown} v */
+function kindOf(v) {
+    return typeof v === 'bigint' ? 'bigint' : typeof v !== 'object' ? undefined
+        : isBytes(v) ? 'bytes' : types.isDate(v) ? 'Date' : undefined;
+}
+
 /** Returns the keys of a Date, a BigInt or bytes that the schema lets through, but that
  * the receiver would not get. A schema that takes the JSON as it is revives nothing.
  * @param {any} given @param {any} taken the schema's output for it
  * @param {any} read the receiver's @returns {string[] | undefined} */
 function lostAt(given, taken, read, depth = 0) {
-    const kind = [types.isDate, types.isUint8Array, (v) => typeof v === 'bigint']
-        .find((is) => is(given));
+    const kind = kindOf(given);
     if (kind !== undefined) {
-        const isGiven = (v) => kind(v) && isDeepStrictEqual(travelled(v), travelled(given));
+        const isGiven = (v) => kindOf(v) === kind &&
+            (v === given || isDeepStrictEqual(travelled(v), travelled(given)));
         return isGiven(taken) && !isGiven(read) ? [] : undefined;
     }
     if (given === null || typeof given !== 'object' || depth === DEPTH_MAX)
         return undefined;
-    for (const key of Object.keys(given)) {
-        const keys = taken?.[key] === undefined ? undefined
-            : lostAt(given[key], taken[key], read?.[key], depth + 1);
+    for (const key of Array.isArray(given) ? given.keys() : Object.keys(given)) {
+        const one = given[key];
+        const keys = (typeof one !== 'object' && typeof one !== 'bigint') || taken?.[key] === undefined
+            ? undefined : lostAt(one, taken[key], read?.[key], depth + 1);
         if (keys !== undefined)
-            return [key, ...keys];
+            return [String(key), ...keys];
     }
     return undefined;
 }
@@ -148,7 +174,10 @@ function lostAt(given, taken, read, depth = 0) {
 function lossIn(json, depth = 0) {
     if (json === null || typeof json !== 'object' || depth === DEPTH_MAX)
         return undefined;
-    return Object.values(json).reduce((loss, one) => loss ?? lossIn(one, depth + 1), lossOf(json));
+    let loss = lossOf(json);
+    for (const one of Object.values(json))
+        loss ??= lossIn(one, depth + 1);
+    return loss;
 }
 
 /** Returns the JSON to send for a value. Throws Mismatch, also if the receiver would.
