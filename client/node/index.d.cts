@@ -1251,6 +1251,12 @@ export class Client {
     wait(ids: Id | Iterable<Id>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;
+    /** Waits as wait() does, and returns the results in the same order, as plain JSON. It reads
+     * thousands of them in a few round trips. For the first task without a result, it throws
+     * what Job.result() throws. */
+    results<R = unknown>(ids: Iterable<Id> & object, options?: OfGroup & {
+        timeout?: number; signal?: AbortSignal;
+    }): Promise<R[]>;
     /** Yields the entries of a task's stream as Job.follow() does. */
     follow(id: Id, options?: OfGroup & {
         after?: number | string; timeout?: number; signal?: AbortSignal;

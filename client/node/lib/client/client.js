@@ -7,7 +7,7 @@ const {abortable} = require('../base/abort.js');
 const {StintError} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
-const {jsonRead} = require('../base/json.js');
+const {jsonRead, lostRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED, QUEUE_MADE,
        SENT_IDS} = require('../base/option_names.js');
 const {timeWrite} = require('../base/time.js');
@@ -29,8 +29,8 @@ const {regroup} = require('../control/regroup.js');
 const {schedulesRead} = require('../control/schedules.js');
 const {search} = require('../control/search.js');
 const {signalEncode} = require('../control/state_and_signals.js');
-const {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead, statusFull,
-       stepsRead} = require('../control/status.js');
+const {completedRead, hasEnded, isThere, outcomeRead, partIds, partRun, releaseOf, stateRead,
+       statusFull, stepsRead} = require('../control/status.js');
 const {entriesRead} = require('../control/streams.js');
 const {Watches} = require('../control/wait.js');
 const {whyRead} = require('../control/why.js');
@@ -45,6 +45,7 @@ const {Gatherer, resume} = require('../queueing/send_together.js');
 const {hooksQueue} = require('../runs/hooks.js');
 const {traceQueue} = require('../runs/tracing.js');
 const {checksAdd} = require('./arguments.js');
+const {Job} = require('./job.js');
 
 const IS_LAZY = Symbol('a client leaves its errors to its calls');
 // The counts of a group, in the order of the reply of stats.lua.
@@ -427,7 +428,36 @@ class Client {
     // of the ids; GONE: it was deleted meanwhile. After `timeout` seconds it
     // throws TIMEOUT. An aborted `signal` throws its reason.
     wait(ids, options = {}) {
-        return abortable(options.signal, () => this.#wait(ids, options));
+        return abortable(options.signal, async () => (await this.#wait(ids, options)).statuses);
+    }
+
+    // Waits as wait() does, and returns the results in the order of the ids.
+    results(ids, options = {}) {
+        return abortable(options.signal, () => this.#results(ids, options));
+    }
+
+    /** @param {string[]} ids @param {{timeout?: number, signal?: AbortSignal, group?: string}} options */
+    async #results(ids, options) {
+        if (!Array.isArray(ids))
+            throw new StintError('INVALID', 'ids: must be a list');
+        const {timeout = Infinity, signal} = options, until = performance.now() + timeout * 1000;
+        const {where} = await this.#wait(ids, options);
+        await sealReady();
+        const found = new Map(await Promise.all([...new Set(where.values())].map(async (name) => {
+            const own = [...where.keys()].filter((id) => where.get(id) === name).map(bareId);
+            return /** @type {const} */ ([name, await this.#groups.look(name, own, 'outcomes')]);
+        })));
+        const results = [];
+        for (const id of ids) {
+            const [state = '', text, , outcome = ''] = found.get(where.get(id)).get(bareId(id)) ?? [];
+            const {result, locked} = outcomeRead(outcome);
+            // A job knows the errors, and waits again for a task that somebody has requeued.
+            results.push(state.startsWith('COMPLETED ') && isThere(text) && !locked &&
+                         lostRead(result) === undefined ? result
+                : await new Job(this, bareId(id), where.get(id)).result(
+                    {timeout: Math.max(0, until - performance.now()) / 1000, signal}));
+        }
+        return results;
     }
 
     // Yields the entries of a task's stream until the task has ended.
@@ -449,6 +479,7 @@ class Client {
         yield* entriesRead(this.#caller, this.#watches, {part, id, after, until, signal});
     }
 
+    // Returns the statuses, and the group of each id.
     async #wait(ids, options) {
         const {timeout = Infinity, signal, group} = options;
         if (Number.isNaN(Number(timeout)))
@@ -458,7 +489,6 @@ class Client {
         const until = performance.now() + timeout * 1000;
         const where = new Map(); // id -> group
         const ended = new Map(); // id -> status
-        const isMany = all.length > CHUNK_TASKS_MAX; // that takes too long
         const look = async (name, some) => {
             const bare = await this.#groups.look(name, some.map(bareId));
             const found = new Map(some.filter((id) => bare.has(bareId(id)))
@@ -473,9 +503,10 @@ class Client {
         const groupNamed = (id) => /^[^/]+(?=\/)/.exec(id)?.[0] ?? group;
         for (const named of new Set(all.map(groupNamed))) {
             const own = all.filter((id) => groupNamed(id) === named);
-            for (const name of await this.#groups.wanted(named)) {
-                const some = own.filter((id) => !isMany || !where.has(id));
-                for (const id of (await look(name, some)).keys()) {
+            const names = await this.#groups.wanted(named);
+            const looks = await Promise.all(names.map((name) => look(name, own)));
+            for (const [i, name] of names.entries()) {
+                for (const id of looks[i].keys()) {
                     if (where.has(id))
                         throw several(where.get(id), name, id);
                     where.set(id, name);
@@ -488,7 +519,7 @@ class Client {
         for (let pauseMs = 0; ;) {
             const open = all.filter((id) => !ended.has(id));
             if (open.length === 0)
-                return all.map((id) => ended.get(id));
+                return {statuses: all.map((id) => ended.get(id)), where};
             if (performance.now() >= until)
                 throw new StintError('TIMEOUT', `${open.length} of ${
                     all.length} have not ended; see \`stint why ${open[0]}\``);

@@ -30,6 +30,10 @@ class Deadline {
             this.#until = performance.now() + this.#timeoutMs;
     }
 
+    get timeoutMs() {
+        return this.#timeoutMs;
+    }
+
     get leftMs() {
         return this.hasStarted ? this.#until - performance.now() : this.#timeoutMs;
     }

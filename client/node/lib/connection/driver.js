@@ -82,6 +82,7 @@ class Connection {
     #node; // that may be in protected mode; null: has been asked
     #lateMs = -Infinity; // when an answer came late
     #askedMs = Infinity; // since when no command has been answered
+    #answered = {number: 0, atMs: -Infinity}; // the command that has got the latest reply
     #url;
     #nodes = []; // of a cluster: they outlive a connection, as the URL's may be gone
     #turn = 0; // counts the connections that reached no node of a cluster
@@ -91,6 +92,7 @@ class Connection {
     #isDropped = false; // until the next call
     #order; // of the replies on #conn
     #isBySentinel = false;
+    nSent = 0; // commands so far, and so the number of the latest
     isCluster = false;
     onLoss; // called if a connection of our own is lost
     namespace; // that the URL says; undefined: none
@@ -243,8 +245,14 @@ class Connection {
         return `${this.shown} cannot be reached${why && `: ${why}`}`;
     }
 
+    // The number of the command that has got the latest reply, and when that came.
+    get answered() {
+        return this.#answered;
+    }
+
     // Sends a command. key: tells in a cluster where it goes.
     async command(key, argv) {
+        const number = ++this.nSent;
         const conn = this.#primary === undefined ? this.#conn
             : await this.#primary.connection() ?? this.#conn;
         if (conn !== this.#conn)
@@ -270,6 +278,7 @@ class Connection {
             throw err;
         }
         this.#askedMs = Infinity;
+        this.#answered = {number, atMs: performance.now()};
         if (order.isInDoubt)
             await this.#orderCheck(conn, key);
         if (!(this.#primary === undefined ? this.#isTimely(sent)

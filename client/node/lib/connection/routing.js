@@ -9,6 +9,7 @@ const {isGroup, partName, partOfId} = require('../base/ids.js');
 const {memory} = require('./testing_switch.js');
 
 const REGISTER_AGAIN_MS = 10000;
+const CHUNKS_AT_ONCE = 64;
 
 // Yields pages of all 'groups' or 'workers'; what changes meanwhile may come
 // twice.
@@ -96,25 +97,31 @@ class Groups {
         this.learn(group, Number(reply[1]), true);
     }
 
-    // Returns id -> [state record, "+"] of the tasks that are there. "-"
-    // instead of "+": only the id is kept.
-    async look(group, ids) {
-        const found = new Map(), byPart = new Map();
+    /** Returns id -> [state record, "+", due, outcome] of the tasks that are there. "-"
+     * instead of "+": only the id is kept.
+     * @param {string} group @param {string[]} ids @param {'there' | 'outcomes'} detail of task_status
+     * @returns {Promise<Map<string, string[]>>} */
+    async look(group, ids, detail = 'there') {
+        const found = new Map(), filling = new Map(), chunks = [];
         for (const id of ids) {
             const part = this.route(group, id);
-            byPart.has(part) ? byPart.get(part).push(id)
-                             : byPart.set(part, [id]);
+            if (!filling.has(part) || filling.get(part).length === CHUNK_TASKS_MAX)
+                chunks.push({part, some: filling.set(part, []).get(part)});
+            filling.get(part).push(id);
         }
-        for (const [part, own] of byPart)
-            for (let at = 0; at < own.length; at += CHUNK_TASKS_MAX) {
-                const some = own.slice(at, at + CHUNK_TASKS_MAX);
-                const reply = await this.#caller.call('task_status', part,
-                                                      ['there', ...some]);
-                some.forEach((id, i) => {
+        while (chunks.length > 0)
+            await Promise.all(chunks.splice(0, CHUNKS_AT_ONCE).map(async ({part, some}) => {
+                const reply = await this.#caller.call('task_status', part, [detail, ...some]);
+                const told = Math.floor((reply.length - 1) / 5); // there was room for
+                if (told === 0)
+                    throw new StintError('PROTOCOL', 'a reply that makes no sense');
+                some.slice(0, told).forEach((id, i) => {
                     if (reply[2 + 5 * i] !== '')
-                        found.set(id, reply.slice(1 + 5 * i, 3 + 5 * i));
+                        found.set(id, reply.slice(1 + 5 * i, 5 + 5 * i));
                 });
-            }
+                for (let at = told; at < some.length; at += told) // The others may be as large.
+                    chunks.push({part, some: some.slice(at, at + told)});
+            }));
         return found;
     }
 

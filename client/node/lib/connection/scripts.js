@@ -146,16 +146,38 @@ class Caller {
                 settle(outcome);
             };
             const fail = (thrown) => isOver || end(reject, this.#failure(thrown));
-            const timer = setTimeout(() => {
+            const number = connection.nSent + 1, isBehind = connection.answered.number < number - 1;
+            let hasQueued = false;
+            const expire = () => {
+                const leftMs = isBehind ? this.#patienceMs(number) : 0;
+                if (leftMs > 0) {
+                    hasQueued = true;
+                    timer = setTimeout(expire, leftMs);
+                    return;
+                }
                 const late = connection.isReady
                     ? new StintError('UNKNOWN', `the reply of ${
                         connection.shown} did not come: outcome unknown`)
                     : new StintError('UNREACHABLE', connection.why);
                 connection.leaveIfSilent();
                 fail(late);
-            }, Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs)));
-            connection.command(key, argv).then((reply) => end(resolve, reply), fail);
+            };
+            let timer = setTimeout(expire, Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs)));
+            connection.command(key, argv).then((reply) => {
+                if (hasQueued && !isOver)
+                    this.deadline.restart();
+                end(resolve, reply);
+            }, fail);
         });
+    }
+
+    /** Returns how much longer a command waits for its reply. It is not late while Redis
+     * answers the commands that were sent before it.
+     * @param {number} number of the command on its connection */
+    #patienceMs(number) {
+        const {answered} = this.#connection;
+        return answered.number > number ? 0
+            : answered.atMs + Math.min(CALL_DEADLINE_MS, this.deadline.timeoutMs) - performance.now();
     }
 
     #failure(thrown) {

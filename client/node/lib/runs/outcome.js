@@ -55,6 +55,15 @@ function isFinal(thrown, retryOn) {
         (retryOn !== undefined && !retryOn.some(fits));
 }
 
+// To capture and format a stack takes longer than all else that a failed run does.
+function errorWithoutStack() {
+    const {stackTraceLimit} = Error;
+    Reflect.set(Error, 'stackTraceLimit', undefined); // Error may be frozen.
+    const err = new Error();
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+    return err;
+}
+
 /** Returns a copy to print. That of an error lacks nested objects, because those of a client for
  * HTTP or a database hold credentials.
  * @param {any} thrown @param {number} nCauses @returns {unknown} */
@@ -63,7 +72,7 @@ function shown(thrown, nCauses = CAUSES_MAX) {
     const isPlain = (v) => isFlat(v) || (Array.isArray(v) && v.every(isFlat));
     if (isPlain(thrown) || typeof thrown === 'function')
         return thrown;
-    const copy = isError(thrown) ? new Error() : {};
+    const copy = isError(thrown) ? errorWithoutStack() : {};
     const put = (name, value, enumerable = false) =>
         Object.defineProperty(copy, name, {value, enumerable, configurable: true});
     for (const name of Object.keys(thrown).filter((one) => !SECRET.test(one))) {

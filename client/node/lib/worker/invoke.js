@@ -74,7 +74,7 @@ function resultFrame({result}, run, value) {
 function failureOf(run, thrown) {
     const frame = failureFrame(thrown, whyNoTry(
         run.task.attempt, !Run.isWorkflow(run) && run.task.is_last_attempt, 'retry_failed' in run.task));
-    if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
+    if (frame.retry === undefined && !(run.isCancelled && run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
         frame.retry = 'never';
     return frame;
