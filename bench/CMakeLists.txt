@@ -22,3 +22,7 @@ target_link_libraries(stint-bench-spawn PRIVATE stint_build)
 add_executable(stint-bench-peer peers/stint.c peers/wire.c)
 target_link_libraries(stint-bench-peer PRIVATE
   stint Threads::Threads stint_build)
+
+# The interface for C in bench/gaps.
+add_executable(stint-bench-gaps peers/gaps.c)
+target_link_libraries(stint-bench-gaps PRIVATE stint stint_build)

@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: MIT
+"""The package for Python in bench/gaps: its functions, and its driver."""
+import functools
+import os
+from typing import Any
+
+import stint
+
+from gaps_driver import COSTS, Calls, Request, drive
+
+task = functools.partial(stint.task, group="work")
+remote = stint.remote("echo", group="work")
+if "PGHOST" in os.environ:
+    import psycopg
+    outbox = stint.outbox(psycopg.connect)
+
+
+@task()
+def echo(value: Any) -> Any:
+    return value
+
+
+@task()
+def fail(_: Any) -> None:
+    raise ValueError("on purpose")
+
+
+@task()
+def progress(_: Any) -> None:
+    for i in range(10):
+        stint.current_run().progress(10 * i)
+
+
+@task()
+def spend(_: Any) -> None:
+    stint.current_run().spend("tokens", 7)
+
+
+@task()
+def emit(count: int) -> None:
+    for _ in range(count):
+        stint.current_run().emit("token")
+
+
+@task()
+def steps(value: Any) -> None:
+    for _ in range(10):
+        stint.current_run().step("step", lambda: value)
+
+
+@task()
+def call(value: Any) -> None:
+    stint.current_run().call("child", remote, value)
+
+
+def main() -> None:
+    def insert(r: Request) -> list[str]:
+        ids = [echo.delay_in(db, r.arg).id for _ in range(r.count)]
+        db.commit()
+        outbox.wake()
+        return ids
+
+    def one(_: object) -> int:
+        return 1
+
+    c, idle = stint.default_client(), stint.task(name="idle")(echo.__wrapped__)
+    calls: Calls = {
+        "queue": lambda r: [idle.options(group=r.group).delay(r.arg).id],
+        "unique": lambda r: [
+            idle.options(group=r.group, unique=True).delay(r.arg).id],
+        "bulk": lambda r: c.queue_tasks(r.task() for _ in range(r.count)),
+        "costs": lambda r: c.queue_tasks(
+            r.task(**COSTS) for _ in range(r.count)),
+        "status": lambda r: one(c.task_status(r.ids[0], group=r.group)),
+        "result": lambda r: one(stint.Job(r.ids[0], group=r.group).get()),
+        "wait": lambda r: len(c.wait(r.ids, group=r.group)),
+        "follow": lambda r: len(list(c.follow(r.ids[0], group=r.group))),
+        "signal": lambda r: one(c.signal_task(r.ids[0], r.arg, group=r.group)),
+        "search": lambda r: len(list(
+            c.search(group=r.group, function=r.function))),
+        "act": lambda r: c.act(
+            "delete", group=r.group, function=r.function)["done"],
+        "why": lambda r: one(c.why(r.ids[-1], group=r.group)),
+        "counts": lambda r: one(c.task_counts(group=r.group)),
+        "remote": lambda r: one(remote.delay(r.arg).get()),
+    }
+    if "PGHOST" in os.environ:
+        db, calls["outbox"] = psycopg.connect(), insert
+    drive(calls, "echo fail progress spend emit steps call")
+
+
+if __name__ == "__main__":
+    main()
