@@ -82,6 +82,9 @@
                                              encryption */
 #define JOURNAL_BYTES_MAX   (16 * 1024 * 1024) /* what all steps store: every
                                              run loads it */
+#define STEP_CACHE_BYTES_MAX (32 * 1024 * 1024) /* steps that a worker caches,
+                                             of all its workflows: it reads
+                                             the others from Redis again */
 #define MAP_CHILDREN_MAX    50000         /* children of one `map` */
 
 /* ---- Manual: a worker ----------------------------------------------------- */

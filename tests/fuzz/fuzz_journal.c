@@ -99,7 +99,10 @@ static void reply_look(enum step_op op, char *const *texts, size_t n)
     }
     const redisReply reply = {
         .type = REDIS_REPLY_ARRAY, .elements = n, .element = at};
-    answer_look(step_answer_write(&w, &h, op, &reply));
+    struct cached_journal *j = step_cache_take(&w.steps.cache, "main", "a");
+    answer_look(op == STEP_OP_LOAD ? step_page_write(&w, &h, j, "0", &reply)
+                                   : step_answer_write(&w, &h, &reply));
+    cached_journal_free(j);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -113,6 +116,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                (char *[]){word, word, head, value, children, word}, 6);
     reply_look(STEP_OP_LOAD,
                (char *[]){word, word, word, head, value, children}, 6);
+    reply_look(STEP_OP_LOAD,
+               (char *[]){word, word, (char[]){""}, head, value, children}, 6);
     free(frame);
     free(head);
     free(value);

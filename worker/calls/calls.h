@@ -86,8 +86,13 @@ int call_is_refused(enum stint_code code);
 int64_t steps_confirm_tick(struct worker *w, int64_t now_ms);
 /* step_answer.c. Returns the answer for the run, a JSON object that the caller
  * frees. If the worker lacks a key for it, this notes the key in the task. */
-char *step_answer_write(const struct worker *w, struct held *h, enum step_op op,
+char *step_answer_write(const struct worker *w, struct held *h,
                         const struct redisReply *reply);
+/* Does the same for a load with the detail `from`. It first brings the cached
+ * steps, whose version the call has sent, up to date with the reply. */
+char *step_page_write(const struct worker *w, struct held *h,
+                      struct cached_journal *j, const char *from,
+                      const struct redisReply *reply);
 
 /* ---- offer.c ------------------------------------------------------------- */
 

@@ -82,29 +82,35 @@ static int children_add(struct buf *to, const char *at)
     return n > 0 ? buf_add_str(to, "\"]") : 0;
 }
 
-static int head_read(struct answer *a, struct journal_head *head,
-                     const struct redisReply *reply, size_t at)
+/* Returns the step whose head is element `at` of the reply. */
+static struct step_row row_read(const struct redisReply *reply, size_t at)
 {
+    struct step_row row;
     size_t len;
-    const char *text = reply_str(reply, at, &len);
-    if (journal_head_read(head, text, len) < 0)
-        return err_set(&a->err, STINT_INVALID,
-                       "a step of the journal is damaged: run stint fsck");
-    return 0;
+    row.head = reply_str(reply, at, &row.head_len);
+    row.value = reply_str(reply, at + 1, &row.value_len);
+    row.children = reply_str(reply, at + 2, &len);
+    return row;
 }
 
-/* Adds the step whose head is element `at` of the reply. */
-static int step_add(struct answer *a, const struct journal_head *head,
-                    const struct redisReply *reply, size_t at)
+static int damage_note(struct answer *a)
 {
-    size_t value_len, len;
-    const char *value = reply_str(reply, at + 1, &value_len);
-    if (head_add(&a->text, head) == 0 && value_add(a, value, value_len) == 0 &&
-        children_add(&a->text, reply_str(reply, at + 2, &len)) == 0 &&
+    return err_set(&a->err, STINT_INVALID,
+                   "a step of the journal is damaged: run stint fsck");
+}
+
+static int step_add(struct answer *a, const struct step_row *row)
+{
+    struct journal_head head;
+    if (row == NULL || journal_head_read(&head, row->head, row->head_len) < 0)
+        return damage_note(a);
+    if (head_add(&a->text, &head) == 0 &&
+        value_add(a, row->value, row->value_len) == 0 &&
+        children_add(&a->text, row->children) == 0 &&
         buf_add_str(&a->text, "}") == 0)
         return 0;
     err_set(&a->err, STINT_TOO_BIG, "it does not fit in a frame");
-    return err_wrap(&a->err, "%s", head->name);
+    return err_wrap(&a->err, "%s", head.name);
 }
 
 /* Adds the member `key`, unless the word is empty or would need an escape. */
@@ -119,47 +125,85 @@ static int word_add(struct buf *to, const char *key, const char *word)
 /* The reply is <now> OK <head> <value> <children> <caller>. */
 static int one_add(struct answer *a, const struct redisReply *reply)
 {
-    struct journal_head head;
+    struct step_row row = row_read(reply, 2);
     size_t len;
-    return head_read(a, &head, reply, 2) ||
-           buf_add_str(&a->text, "{\"step\":") ||
-           step_add(a, &head, reply, 2) ||
+    return buf_add_str(&a->text, "{\"step\":") || step_add(a, &row) ||
            word_add(&a->text, "caller", reply_str(reply, 5, &len));
 }
 
-/* The reply is <now> OK <next> [<head> <value> <children>]... */
-static int page_add(struct answer *a, const struct redisReply *reply)
+/* The reply is <now> OK <next> [<head> <value> <children>]... <cached>
+ * <version>. An older library leaves out the last two: nothing is cached. */
+static int page_keep(struct answer *a, struct cached_journal *j,
+                     const struct redisReply *reply)
 {
-    struct journal_head head;
-    size_t len;
-    check(buf_add_str(&a->text, "{\"steps\":[") == 0);
-    for (size_t at = 3; at + 2 < reply_n(reply); at += 3) {
-        if (head_read(a, &head, reply, at) < 0)
-            return -1;
-        if (a->text.len > PAGE_BYTES)
-            return buf_printf(&a->text, "],\"next\":\"%" PRId64 "\"",
-                              head.index);
-        if (buf_add_str(&a->text, at > 3 ? "," : "") < 0 ||
-            step_add(a, &head, reply, at) < 0)
-            return -1;
+    size_t len, end = reply_n(reply) / 3 * 3;
+    cached_journal_renew(j, (size_t)reply_i64(reply, end),
+                         reply_str(reply, end + 1, &len));
+    for (size_t at = 3; at < end; at += 3) {
+        struct step_row row = row_read(reply, at);
+        size_t index = strtoul(row.head, NULL, 10);
+        if (index >= JOURNAL_STEPS_MAX) {
+            cached_journal_renew(j, 0, "");
+            return damage_note(a);
+        }
+        cached_journal_set(j, index, &row);
     }
-    return buf_add_str(&a->text, "]") ||
-           word_add(&a->text, "next", reply_str(reply, 2, &len));
+    return 0;
 }
 
-char *step_answer_write(const struct worker *w, struct held *h, enum step_op op,
-                        const struct redisReply *reply)
+/* Adds the steps from the index `from` on, up to the one at which Redis's page
+ * ends. `next` is empty if that page is the last. */
+static int page_add(struct answer *a, const struct cached_journal *j,
+                    size_t from, const char *next)
+{
+    size_t end = *next != '\0' ? strtoul(next, NULL, 10) : j->n;
+    check(buf_add_str(&a->text, "{\"steps\":[") == 0);
+    for (size_t i = from; i < end; i++) {
+        if (a->text.len > PAGE_BYTES)
+            return buf_printf(&a->text, "],\"next\":\"%zu\"", i);
+        if (buf_add_str(&a->text, i > from ? "," : "") < 0 ||
+            step_add(a, i < j->n ? j->rows[i] : NULL) < 0)
+            return -1;
+    }
+    return buf_add_str(&a->text, "]") || word_add(&a->text, "next", next);
+}
+
+static struct answer answer_begin(const struct worker *w)
 {
     struct answer a = {.keys = &w->keys};
     buf_init(&a.text, FRAME_BYTES_MAX - AROUND_BYTES);
-    if ((op == STEP_OP_LOAD ? page_add(&a, reply) : one_add(&a, reply)) == 0 &&
-        buf_add_str(&a.text, "}") == 0)
-        return buf_take(&a.text);
-    buf_close(&a.text);
-    check(a.err.code != STINT_NOMEM);
-    err_set(&a.err, STINT_TOO_BIG, "the step does not fit in a frame");
-    if (a.lacked_key != 0)
-        h->lacked_key = a.lacked_key;
-    return step_refusal_write(a.lacked_key != 0 ? "LOCKED" : "DAMAGED",
-                              a.err.text);
+    return a;
+}
+
+/* Returns the text of the answer, or a refusal if writing it has failed. */
+static char *answer_end(struct answer *a, struct held *h, int has_failed)
+{
+    if (!has_failed && buf_add_str(&a->text, "}") == 0)
+        return buf_take(&a->text);
+    buf_close(&a->text);
+    check(a->err.code != STINT_NOMEM);
+    err_set(&a->err, STINT_TOO_BIG, "the step does not fit in a frame");
+    if (a->lacked_key != 0)
+        h->lacked_key = a->lacked_key;
+    return step_refusal_write(a->lacked_key != 0 ? "LOCKED" : "DAMAGED",
+                              a->err.text);
+}
+
+char *step_answer_write(const struct worker *w, struct held *h,
+                        const struct redisReply *reply)
+{
+    struct answer a = answer_begin(w);
+    return answer_end(&a, h, one_add(&a, reply));
+}
+
+char *step_page_write(const struct worker *w, struct held *h,
+                      struct cached_journal *j, const char *from,
+                      const struct redisReply *reply)
+{
+    struct answer a = answer_begin(w);
+    size_t len;
+    return answer_end(&a, h,
+                      page_keep(&a, j, reply) ||
+                          page_add(&a, j, strtoul(from, NULL, 10),
+                                   reply_str(reply, 2, &len)));
 }

@@ -48,10 +48,21 @@ int call_is_refused(enum stint_code code)
            code == STINT_AUTH || code == STINT_REDIS;
 }
 
+/* Puts the steps of a load back into the cache, unless its run is over. */
+static void journal_return(struct worker *w, struct step_call *call)
+{
+    if (call->journal != NULL && step_call_is_awaited(call))
+        step_cache_put(&w->steps.cache, call->journal);
+    else if (call->journal != NULL)
+        cached_journal_free(call->journal);
+    call->journal = NULL;
+}
+
 static void step_failed(struct worker *w, struct step_call *call,
                         const struct stint_err *err)
 {
     struct step_calls *steps = &w->steps;
+    journal_return(w, call);
     if (call->ask.op == STEP_OP_PROGRESS) { /* it must not hold up a report */
         step_call_end(call);
         return;
@@ -109,8 +120,12 @@ static void step_heard(struct worker *w, struct step_call *call,
         held_drop(w, h);
     else if (is_awaited && call->ask.is_brief && is_stored(reply))
         check((call->answer = strdup("{\"stored\":true}")) != NULL);
+    else if (is_awaited && call->journal != NULL)
+        call->answer =
+            step_page_write(w, h, call->journal, call->ask.detail, reply);
     else if (is_awaited)
-        call->answer = step_answer_write(w, h, call->ask.op, reply);
+        call->answer = step_answer_write(w, h, reply);
+    journal_return(w, call);
     if (call->answer != NULL && call->caller->replicas > 0)
         step_list_add(&w->steps.durable.answered, call);
     else
@@ -168,6 +183,17 @@ static void args_add_step(struct args *a, const struct step_call *call,
         args_add(a, child, len);
 }
 
+static void args_add_load(struct args *a, struct worker *w,
+                          struct step_call *call)
+{
+    const struct held *h = call->caller->held;
+    struct cached_journal *j =
+        step_cache_take(&w->steps.cache, h->group->name, h->run.id);
+    call->journal = j;
+    args_add_str(a, call->ask.detail);
+    args_add_str(a, j->version != NULL ? j->version : "");
+}
+
 void call_step(struct worker *w, struct step_call *call)
 {
     const struct held *h = call->caller->held;
@@ -184,7 +210,7 @@ void call_step(struct worker *w, struct step_call *call)
     args_add_str(&a, h->run.id);
     args_add_str(&a, h->record.ticket);
     if (call->ask.op == STEP_OP_LOAD)
-        args_add_str(&a, call->ask.detail);
+        args_add_load(&a, w, call);
     else if (call->ask.op == STEP_OP_PROGRESS)
         args_add_str(&a, call->value);
     else

@@ -266,4 +266,5 @@ void held_close_steps(struct worker *w)
     for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
         while (lists[i]->first != NULL)
             step_call_free(step_list_take(lists[i]));
+    step_cache_close(&w->steps.cache);
 }

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "run/step_ask.h"
+#include "step_cache.h"
 
 struct held;
 struct worker;
@@ -71,6 +72,8 @@ struct step_call {
     /* The answer while it waits for the replicas. It is owned, or NULL. */
     char *answer;
     int64_t n_emitted; /* how many values the run had emitted before it */
+    /* The cached steps of a load that waits for its reply. Owned, or NULL. */
+    struct cached_journal *journal;
 };
 
 struct step_calls {
@@ -86,6 +89,7 @@ struct step_calls {
         int has_marked; /* The write before WAIT has succeeded. */
         int64_t again_mono_ms;
     } durable;
+    struct step_cache cache;
 };
 
 #endif

@@ -6,7 +6,8 @@
 --   vINDEX  its value, if it has one. Scripts pass it on as bytes
 --   cINDEX  its children, if it is a part that names any
 -- The fields are short and many, because Redis packs a hash whose values have at most 64 bytes.
--- The fields `last` and `spans` are explained at set_stop() and note_span().
+-- The fields `last` and `spans` are explained at set_stop() and note_span(), and `reopened` at
+-- reopen().
 --
 -- The record's step_count says how many steps there are. cut() only lowers that count, so that
 -- its work is bounded. The steps beyond the count are *leftovers*. Nobody sees them, and each is
@@ -120,25 +121,25 @@ function journal.at(base, id, r, index)
     return name and decode(r, name, redis.call('HGET', key, '=' .. name))
 end
 
--- Returns three lists for n steps from the index `from` on: their indexes, their names, and the
--- texts of their fields =NAME.
-local function read_texts(key, from, n)
-    local indexes, names, fields = {}, {}, {}
-    for i = 1, n do
-        indexes[i] = num(from + i - 1)
-    end
-    local entries = reads.fetch(key, indexes)
-    for i = 1, n do
+-- Returns two lists for the steps with these indexes: their names, and the texts of their fields
+-- =NAME.
+function journal.read_texts(key, indexes)
+    local entries, names, fields = reads.fetch(key, indexes), {}, {}
+    for i = 1, #indexes do
         names[i] = name_in(entries[i]) or ''
         fields[i] = '=' .. names[i]
     end
-    return indexes, names, reads.fetch(key, fields)
+    return names, reads.fetch(key, fields)
 end
 
 -- Returns the steps from the index `from` to the one before `to`, without their values and
 -- children. Returns nil if one of them is lost.
 function journal.range(base, id, r, from, to)
-    local all, indexes, names, texts = {}, read_texts(journal.key(base, id), from, to - from)
+    local all, indexes = {}, {}
+    for i = 1, to - from do
+        indexes[i] = num(from + i - 1)
+    end
+    local names, texts = journal.read_texts(journal.key(base, id), indexes)
     for i, text in ipairs(texts) do
         all[i] = decode(r, names[i], text)
         if not all[i] or all[i].index ~= indexes[i] then
@@ -148,26 +149,27 @@ function journal.range(base, id, r, from, to)
     return all
 end
 
--- Returns how many steps a page has that begins at the index `from`.
-local function page_size(key, r, from)
-    local n, fields = math.max(math.min(tonumber(r.step_count or 0) - from, bounds.STEP), 0), {}
+-- Returns how many of the steps with these indexes fit on a page.
+local function page_size(key, r, indexes)
+    local n, fields = math.min(#indexes, bounds.STEP), {}
     if n <= 1 or tonumber(r.journal_bytes or 0) <= bounds.ROOM then
         return n
     end
     for i = 1, n do
-        fields[2 * i - 1], fields[2 * i] = 'v' .. num(from + i - 1), 'c' .. num(from + i - 1)
+        fields[2 * i - 1], fields[2 * i] = 'v' .. indexes[i], 'c' .. indexes[i]
     end
     return math.max(math.floor(reads.fitting(key, fields, 1, bounds.ROOM) / 2), 1)
 end
 
--- Appends the head, the value and the children of some steps from the index `from` on to `reply`.
--- Each replay reads all steps, so this passes a completed one on as it is stored. It decodes the
--- others, and leaves it to the caller to put the head of each at reply[step.at].
--- Returns those, and the index at which to go on. Returns nil if a step is lost.
-function journal.page(base, id, r, from, reply)
-    local key, others, fields, places = journal.key(base, id), {}, {}, {}
-    local n, at, n_fields = page_size(key, r, from), #reply + 1, 0
-    local indexes, names, texts = read_texts(key, from, n)
+-- Appends the head, the value and the children of the first steps in `indexes` to `reply`. Most
+-- steps have completed, and this passes those on as they are stored. It decodes the others, and
+-- leaves it to the caller to put the head of each at reply[step.at].
+-- Returns nil if a step is lost, and otherwise the page: its number of steps `n`, the list
+-- `decoded`, and in `parts` the name of each part by its index.
+function journal.page(base, id, r, indexes, reply)
+    local key, others, parts, fields, places = journal.key(base, id), {}, {}, {}, {}
+    local n, at, n_fields = page_size(key, r, indexes), #reply + 1, 0
+    local names, texts = journal.read_texts(key, {unpack(indexes, 1, n)})
     for i = 1, n do
         local text = texts[i] or ''
         local index, kind = match(text, '^(%d+) (%l+) COMPLETED %d+ %d+ %d+ %d+$')
@@ -187,6 +189,7 @@ function journal.page(base, id, r, from, reply)
             fields[n_fields], places[n_fields] = 'v' .. index, at + 1
         end
         if kind == 'part' then
+            parts[index] = names[i]
             n_fields = n_fields + 1
             fields[n_fields], places[n_fields] = 'c' .. index, at + 2
         end
@@ -195,7 +198,7 @@ function journal.page(base, id, r, from, reply)
     for i, content in ipairs(reads.fetch(key, fields)) do
         reply[places[i]] = content or ''
     end
-    return others, from + n
+    return {n = n, decoded = others, parts = parts}
 end
 
 -- ---- Writing ----------------------------------------------------------------------
@@ -262,6 +265,15 @@ function journal.set_value(w, id, r, step, value)
         r.seal = r.seal or key
         r.journal_key = num(math.min(tonumber(key), tonumber(r.journal_key or key)))
     end
+end
+
+-- Lets a wait that has ended wait again. The time in the field `reopened` tells workers that their
+-- cached steps are outdated (features/workflows/cached_steps.lua).
+function journal.reopen(w, id, r, step, now_us)
+    step.status, step.stop = 'WAITING', 0
+    journal.set_value(w, id, r, step, '')
+    journal.save(w, id, step)
+    put(w, 'HSET', journal.key(w.base, id), 'reopened', num(now_us))
 end
 
 function journal.set_children(w, id, r, step, children)

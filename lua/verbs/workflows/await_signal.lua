@@ -71,9 +71,7 @@ local function give_back(c)
     end
     steps.note_signal_key(c.r, c.value)
     signals.keep(c.w, c.id, c.r, c.detail.unread, c.value, step.start, true)
-    step.status, step.stop = 'WAITING', 0
-    journal.set_value(c.w, c.id, c.r, step, '')
-    journal.save(c.w, c.id, step)
+    journal.reopen(c.w, c.id, c.r, step, c.now_us)
 end
 
 function verb.apply(c)

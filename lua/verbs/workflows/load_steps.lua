@@ -3,11 +3,15 @@
 --
 -- begin generated: call
 -- FLAGS: no-writes
--- Arguments: <id> <ticket> <from>
---   ARGV[3] id      The id of a task.
---   ARGV[4] ticket  The ticket of the run, or `-` if the caller only looks.
---   ARGV[5] from    The index of the first step to return. Empty means 0.
--- Reply: <now_us> OK <next> [<head> <value> <children>]...
+-- Arguments: <id> <ticket> <from> [<version>]
+--   ARGV[3] id       The id of a task.
+--   ARGV[4] ticket   The ticket of the run, or `-` if the caller only looks.
+--   ARGV[5] from     The index of the first step to return. Empty means 0.
+--   ARGV[6] version  Stands for the steps that the caller has cached, and is empty if it has
+--                    none. While it matches the journal, the page leaves out those that cannot
+--                    have changed. The reply has the version for the next call, which also stands
+--                    for the steps on this page.
+-- Reply: <now_us> OK <next> [<head> <value> <children>]... [<cached> <version>]
 --    or: <now_us> STALE
 --   next      The `from` of the next call. It is empty at the end.
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
@@ -15,12 +19,15 @@
 --             COMPLETED or FAILED. The times are in ms since the epoch, or 0.
 --   value     The value of the step, which may be empty.
 --   children  The children that the step names, with blanks between them.
+--   cached    How many of the caller's steps still count, from the first on. A step on the page
+--             replaces the cached one with its index.
 -- Refuses: INVALID, NOTFOUND, STATE
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local cached_steps = require 'features.workflows.cached_steps'
 local journal = require 'features.workflows.journal'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
@@ -37,22 +44,28 @@ return function(KEYS, ARGV)
     if not r then
         return {num(now_us), 'STALE'}
     end
-    local reply = {num(now_us), 'OK', ''}
-    local decoded, after = journal.page(base, id, r, tonumber(from) or 0, reply)
-    if not decoded then
+    local reply, first, version = {num(now_us), 'OK', ''}, tonumber(from) or 0, ARGV[6]
+    local cache = cached_steps.read(base, id, r, version)
+    local indexes = cached_steps.missing(cache, first)
+    local page = journal.page(base, id, r, indexes, reply)
+    if not page then
         return redis.error_reply('STATE Redis has lost steps of it: run stint fsck --repair')
     end
     if r.named_kept and ticket ~= '-' then
-        signals.date_waits(base, id, r, decoded)
+        signals.date_waits(base, id, r, page.decoded)
     end
-    reply[3] = after < tonumber(r.step_count or 0) and num(after) or ''
-    for _, step in ipairs(decoded) do
+    reply[3] = indexes[page.n + 1] or ''
+    for _, step in ipairs(page.decoded) do
         if step.status == 'RETRYING' and ticket ~= '-' then
             step.attempts, step.deadline = journal.tries(r, step), journal.retry_time(r, step, now)
         elseif step.kind == 'signal' and step.status == 'WAITING' and ticket ~= '-' then
             reply[step.at + 1] = signals.with_list(step) or ''
         end
         reply[step.at] = journal.head(step)
+    end
+    if version then
+        reply[#reply + 1] = num(cache.count)
+        reply[#reply + 1] = cached_steps.version_after(cache, first, indexes, page)
     end
     return reply
 end
