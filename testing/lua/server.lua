@@ -55,7 +55,7 @@ function globals.tonumber(text, base)
     return n
 end
 
-setfenv(assert(loadstring('--' .. library_text, '=library.lua')), globals)()
+setfenv(library, globals)()
 
 -- The functions of the test's worker with their rules, and the groups that have been told of them.
 local declared, is_told = {}, {}

@@ -1,6 +1,6 @@
 -- The commands of Redis that the rules use, on tables. `lua/join testing` puts the files of
 -- this folder together, for testing() in Python and Node.js. It is Lua 5.1, as in Redis.
-local library_text, sha1hex, cron_next = ... -- from the host
+local library, sha1hex, cron_next = ... -- from the host, which compiles the rules only once
 
 local clock = 0 -- ms
 local keys = {} -- name -> {kind, ends, values by member, and its members in order}

@@ -25,8 +25,19 @@ function cronNext(json, afterMs) {
 
 /** @typedef {(...words: (string | number)[]) => any} Call */
 
-/** @returns {Promise<{call: Call, close: () => void}>} */
-async function serverMake() {
+// Tests share one state of Lua, because compiling takes longer than most of them.
+const SERVERS = `
+local server, library = assert(loadstring(text)), assert(loadstring('--' .. rules, '=library.lua'))
+local servers = {}
+function open(n) servers[n] = server(library, sha1hex, cronNext) end
+function ask(n, request) return servers[n](request) end
+function drop(n) servers[n] = nil end
+text, rules = nil, nil`;
+/** @type {ReturnType<typeof compile> | undefined} */
+let compiled;
+let nServers = 0;
+
+async function compile() {
     const wasmoon = optionalPackage('wasmoon-lua5.1');
     if (wasmoon === null)
         throw new StintError('INVALID', 'testing() needs a package: ' +
@@ -38,8 +49,14 @@ async function serverMake() {
     const lua = await wasmoon.Lua.create();
     for (const [name, value] of Object.entries({text, rules, sha1hex, cronNext}))
         lua.global.set(name, value);
-    lua.doStringSync('serve = assert(loadstring(text))(rules, sha1hex, cronNext)');
-    const serve = lua.global.get('serve');
+    lua.doStringSync(SERVERS);
+    return ['open', 'ask', 'drop'].map((name) => lua.global.get(name));
+}
+
+/** @returns {Promise<{call: Call, close: () => void}>} */
+async function serverMake() {
+    const [open, ask, drop] = await (compiled ??= compile()), n = ++nServers;
+    open(n);
     let isClosed = false;
     /** @type {import('../tasks/settings.js').Definition[]} */
     let declared = [];
@@ -58,7 +75,7 @@ async function serverMake() {
             limits = registry.limits;
             call('LIMITS', ...Object.entries(limits).flatMap(([name, {words}]) => [name, words.join(' ')]));
         }
-        const [why, reply] = JSON.parse(serve(words.map((word) =>
+        const [why, reply] = JSON.parse(ask(n, words.map((word) =>
             `${String(word).replace(/[%\0\n]/g, encodeURIComponent)}\n`).join('')));
         if (why !== null)
             throw new ReplyError(why);
@@ -68,7 +85,7 @@ async function serverMake() {
         call,
         close() {
             isClosed = true;
-            lua.global.close();
+            drop(n);
         }};
 }
 

@@ -2,10 +2,12 @@
 """The Redis of testing(): the rules and testing/lua/, run by lupa."""
 from __future__ import annotations
 
+import functools
 import hashlib
 import importlib
 import json
 import threading
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -38,20 +40,28 @@ def _line(word: object) -> bytes:
             .replace(b"\n", b"%0a") + b"\n")
 
 
+@functools.cache
+def _compiled(path: Path) -> tuple[threading.Lock, Callable[[], Any]]:
+    """Returns the lock of a Lua state, and what opens an empty server in it.
+    Tests share the state, because compiling takes longer than most of them."""
+    try:
+        lupa = importlib.import_module("lupa.lua51")
+    except ImportError:
+        raise Error("stint.testing() needs a package: pip install "
+                    "'lupa>=2'", "SYSTEM") from None
+    lua = lupa.LuaRuntime(encoding=None)
+    server = lua.compile(path.with_name("testing.lua").read_bytes())
+    library = lua.eval("loadstring")(b"--" + path.read_bytes(), b"=library.lua")
+    return threading.Lock(), lambda: server(library, _sha1hex, _cron_next)
+
+
 class Server:
     def __init__(self, library: Library) -> None:
-        try:
-            lupa = importlib.import_module("lupa.lua51")
-        except ImportError:
-            raise Error("stint.testing() needs a package: pip install "
-                        "'lupa>=2'", "SYSTEM") from None
-        path = Path(library.path)
-        self._lock = threading.Lock()
+        self._lock, make = _compiled(Path(library.path))
         self._declared: dict[str, Handler] = {}
         self._limits: dict[str, dict[str, Any]] = {}
-        self._serve = lupa.LuaRuntime(encoding=None).execute(
-            path.with_name("testing.lua").read_bytes(), path.read_bytes(),
-            _sha1hex, _cron_next)
+        with self._lock:
+            self._serve = make()
 
     def call(self, *words: object) -> Any:
         if self._declared != handlers:
