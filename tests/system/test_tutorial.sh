@@ -22,7 +22,7 @@ if [ "${2:-}" = packages ]; then
 else
     installed=$("$here/../fetch" "$language-testing") || exit
     PYTHONPATH=$installed NODE_PATH=$installed/node_modules
-    export PYTEST_PLUGINS=stint.pytest_plugin
+    export PYTEST_PLUGINS=stint_program.pytest_plugin
     doc_clients
 fi
 

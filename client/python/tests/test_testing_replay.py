@@ -149,7 +149,7 @@ class Replays(Case):
                 Path(folder, "pytest.ini").write_text("[pytest]\n" + setting)
                 self.assertIn("runs: %d" % n, subprocess.check_output(
                     [sys.executable, "-m", "pytest", "-s", "-p",
-                     "stint.pytest_plugin"], cwd=folder, text=True))
+                     "stint_program.pytest_plugin"], cwd=folder, text=True))
 
 
 if __name__ == "__main__":

@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""The fixture stint_testing and the setting stint_replay. pytest finds them
-when the package is installed."""
+"""The fixture stint_testing and the setting stint_replay. pytest loads this
+module in every run, so only the fixture imports `stint`."""
 import importlib
 from collections.abc import Iterator
 from typing import Any
-
-from ._testing.testing import Testing, testing
 
 
 def pytest_addoption(parser: Any) -> None:
@@ -13,8 +11,10 @@ def pytest_addoption(parser: Any) -> None:
                   help="stint_testing replays a workflow after each step")
 
 
-def _fixture(pytestconfig: Any) -> Iterator[Testing]:
+def _fixture(pytestconfig: Any) -> Iterator[Any]:
     """An empty queue in memory for all clients: stint.testing()."""
+    from stint import testing
+
     with testing(replay=pytestconfig.getini("stint_replay")) as t:
         yield t
 
