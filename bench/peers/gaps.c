@@ -155,13 +155,12 @@ static void why(void)
 static const struct {
     const char *name;
     void (*make)(void);
-} calls[] = {{"queue", queue},       {"unique", unique},
-             {"bulk", bulk},         {"costs", costs},
-             {"status", status},     {"result", status},
-             {"wait", wait_for_all}, {"follow", follow},
-             {"signal", send_signal}, {"search", search},
-             {"act", act},           {"why", why},
-             {"remote", remote}};
+} calls[] = {
+    {"queue", queue},       {"unique", unique}, {"bulk", bulk},
+    {"costs", costs},       {"status", status}, {"result", status},
+    {"wait", wait_for_all}, {"follow", follow}, {"signal", send_signal},
+    {"search", search},     {"act", act},       {"why", why},
+    {"remote", remote}};
 #define N_CALLS (sizeof calls / sizeof *calls)
 
 /* Returns 0 at the end of the input. */

@@ -8,9 +8,14 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"iter"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // A Job is a task that is queued, and whose function returns an R.
@@ -27,23 +32,32 @@ func (c *Client) Job(group, id string) *Job[json.RawMessage] {
 	return &Job[json.RawMessage]{ID: id, Group: cmp.Or(group, "main"), client: c}
 }
 
+// An ending is the answer of stint_result.
+type ending struct {
+	Status, Reason string
+	Ended          bool
+	Outcome        struct {
+		Result        json.RawMessage
+		Sealed, Error string
+		Class         string `json:"error_class"`
+	}
+}
+
 // Wait returns the result when the task has completed, or a [*TaskError] when it has ended otherwise.
 // It goes on while Redis is away. If the context ends first, the task goes on.
-func (j *Job[R]) Wait(ctx context.Context) (result R, err error) {
-	var a struct {
-		Status, Reason string
-		Ended          bool
-		Outcome        struct {
-			Result        json.RawMessage
-			Sealed, Error string
-			Class         string `json:"error_class"`
-		}
+func (j *Job[R]) Wait(ctx context.Context) (R, error) {
+	return j.result(ctx, j.client.key(j.Group), &ending{})
+}
+
+// result waits, unless a says that the task has ended.
+func (j *Job[R]) result(ctx context.Context, key string, a *ending) (result R, err error) {
+	c := j.client
+	if !a.Ended {
+		err = c.inbox.await(ctx, j.ID, &key, func() (bool, error) {
+			err := c.callAt(ctx, "result", &key, a, j.ID, c.inbox.name)
+			return a.Ended, err
+		})
 	}
-	c, key := j.client, j.client.key(j.Group)
-	err = c.inbox.await(ctx, j.ID, &key, func() (bool, error) {
-		err := c.callAt(ctx, "result", &key, &a, j.ID, c.inbox.name)
-		return a.Ended, err
-	})
 	if err == nil {
 		err = c.keys.open(a.Outcome.Sealed, &a.Outcome)
 	}
@@ -53,6 +67,52 @@ func (j *Job[R]) Wait(ctx context.Context) (result R, err error) {
 		return result, &TaskError{j.ID, a.Status, cmp.Or(a.Outcome.Error, a.Reason), a.Outcome.Class}
 	}
 	return readResult[R](j.ID, a.Outcome.Result)
+}
+
+// Results waits for tasks of one group, and returns their results in the order of the ids. It reads
+// a thousand in a few round trips. It stops at the first task without a result, and returns the
+// results before it and the error of [Job.Wait].
+func Results[R any](ctx context.Context, c *Client, group string, ids []string) ([]R, error) {
+	results, group := make([]R, 0, len(ids)), cmp.Or(group, "main")
+	for some := range slices.Chunk(ids, 1000) {
+		keys, endings := slices.Repeat([]string{c.key(group)}, len(some)), make([]ending, len(some))
+		job := func(i int) *Job[R] { return &Job[R]{ID: some[i], Group: group, client: c} }
+		c.readEndings(ctx, some, keys, endings)
+		if last := c.readEndings(ctx, some, keys, endings); last >= 0 { // now with the keys of parts
+			_, _ = job(last).result(ctx, keys[last], &ending{}) // The last one mostly ends last.
+			c.readEndings(ctx, some, keys, endings)
+		}
+		for i := range some {
+			result, err := job(i).result(ctx, keys[i], &endings[i])
+			if err != nil {
+				return results, err
+			}
+			results = append(results, result)
+		}
+	}
+	return results, nil
+}
+
+// readEndings asks once for all tasks that have not ended, and returns the index of the last of them
+// that still has not, or -1. It leaves errors to the call that waits for the task.
+func (c *Client) readEndings(ctx context.Context, ids, keys []string, endings []ending) (last int) {
+	pipeline, calls := c.redis.Pipeline(), map[int]*redis.Cmd{}
+	for i, id := range ids {
+		if !endings[i].Ended {
+			calls[i] = pipeline.FCall(ctx, "stint_result", []string{keys[i]}, id)
+		}
+	}
+	_, _ = pipeline.Exec(ctx)
+	last = -1
+	for i, call := range calls {
+		var e *Error
+		if text, err := call.Text(); err == nil && json.Unmarshal([]byte(text), &endings[i]) == nil && !endings[i].Ended {
+			last = max(last, i)
+		} else if err != nil && errors.As(refusal(err.Error()), &e) && e.Code == "KEY" {
+			keys[i], _, _ = strings.Cut(e.Message, " ")
+		}
+	}
+	return last
 }
 
 // readResult fails for the form in which Node.js stores a result that JSON cannot hold.

@@ -147,6 +147,12 @@ func TestQueueAll(t *testing.T) {
 	must(0, f.c.CloseBatch(f.ctx, f.group))
 	is(t, f.c.CloseBatch(f.ctx, f.group+"b"), ErrNotFound)
 	f.serve(Worker{Groups: []string{f.group, f.group + "b"}}, same)
+	for i, result := range must(Results[int](f.ctx, f.c, f.group, ids[:600])) {
+		equal(t, result, i)
+	}
+	before, err := Results[int](f.ctx, f.c, f.group, []string{ids[7], "nowhere", ids[8]})
+	equal(t, before, []int{7})
+	is(t, err, ErrNotFound)
 	for _, i := range []int{602, 601, 599, 300, 0} {
 		equal(t, must(same.Job(f.c, ids[i]).Wait(f.ctx)), i)
 	}

@@ -171,6 +171,32 @@ TEST(gone_meanwhile)
     assert_int_equal(other, 2);
 }
 
+static void hear_result(size_t i, const char *status, const char *result,
+                        const char *error, void *arg)
+{
+    (void)error;
+    snprintf(((char(*)[32])arg)[i], 32, "%s %s", status, result ? result : "-");
+}
+
+TEST(results_of_several_groups)
+{
+    const char *const ids[] = {"once", "a/twice", "b/twice"};
+    char heard[3][32] = {""};
+    struct stint_err err = {0};
+    assert_int_equal(
+        stint_results(s, NULL, ids, 3, 0, hear_result, heard, &err), -1);
+    assert_int_equal(err.code, STINT_TIMEOUT);
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal(stint_stop_task(s, NULL, ids[i], NULL), 0);
+    freeReplyObject(
+        redisCommand(redis, "HSET {stint:a}:run twice {\"result\":[7]}"));
+    assert_int_equal(
+        stint_results(s, NULL, ids, 3, 0, hear_result, heard, NULL), 0);
+    assert_string_equal(heard[0], "STOPPED -");
+    assert_string_equal(heard[1], "STOPPED [7]");
+    assert_string_equal(heard[2], "STOPPED -");
+}
+
 /* A group that this user may not look into does not keep others from being
  * found. */
 TEST(with_a_group_that_is_closed)

@@ -106,6 +106,12 @@ static int on_audit(const char *entry, int64_t at_us, void *arg)
     return look();
 }
 
+static void on_result(size_t i, const char *status, const char *result,
+                      const char *error, void *arg)
+{
+    (void)i, (void)status, (void)result, (void)error, (void)arg;
+}
+
 static void on_kind(const char *kind, int64_t tasks, void *arg)
 {
     (void)kind, (void)tasks, (void)arg;
@@ -330,6 +336,8 @@ static int is_missing(int kind)
     X(stint_schedule_from_json,                                                \
       task_freed(stint_schedule_from_json(N(yearly), sizeof(yearly) - 1,       \
                                           O(&errors), E)))                     \
+    X(stint_results,                                                           \
+      stint_results(N(s), O("g"), N(ids), 1, 0, N(on_result), O(NULL), E))     \
     X(stint_resume_task, stint_resume_task(N(s), O("g"), N("there"), E))       \
     X(stint_stop_run, stint_stop_run(N(s), O("g"), N("there"), E))             \
     X(stint_task_is_stopped, stint_task_is_stopped(O(task)))                   \

@@ -709,6 +709,22 @@ stint_wait_each(stint *s, const char *group, const char *const *ids, size_t n,
                 double timeout_s, stint_end_fn on_end, stint_progress_fn fn,
                 void *arg, struct stint_err *err);
 
+/* Receives how the task ids[i] has ended. `status` is as for stint_end_fn.
+ * `result` is JSON, or NULL if there is none. `error` may be NULL, too. */
+typedef void (*stint_result_fn)(size_t i, const char *status,
+                                const char *result, const char *error,
+                                void *arg);
+
+/* Waits as stint_wait does, and then calls `fn` once for each task, in any
+ * order. It reads hundreds of results in one round trip.
+ *
+ * Errors: those of stint_wait. AUTH (the key for a result is missing). STATE
+ * (somebody has requeued a task meanwhile). */
+STINT_API STINT_CHECKED int stint_results(stint *s, const char *group,
+                                          const char *const *ids, size_t n,
+                                          double timeout_s, stint_result_fn fn,
+                                          void *arg, struct stint_err *err);
+
 /* Receives a task as it is now, which may be the same as before. It must not
  * wait with the same handle. Return non-zero to stop. */
 typedef int (*stint_follow_fn)(const struct stint_status *t, void *arg);

@@ -11,6 +11,7 @@ target_sources(stintcore PRIVATE
   inquiry.c
   listing.c
   locate.c
+  results.c
   schedules.c
   search.c
   search_filter.c

@@ -137,9 +137,8 @@ static const char *outcome_evidence(struct status_box *b, const json_t *o)
     return text;
 }
 
-/* Reads the outcome of a run: its result, output, error and evidence. */
-static void run_outcome(struct status_box *b, struct stint_run_status *run,
-                        const char *payload, size_t len)
+void run_outcome(struct status_box *b, struct stint_run_status *run,
+                 const char *payload, size_t len)
 {
     json_t *o = len > 0 ? box_load(b, payload, len) : NULL;
     run->result = box_json(b, json_object_get(o, "result"));

@@ -24,6 +24,9 @@ void status_box_clear(struct status_box *b);
  * and reason. Returns -1 without memory. */
 int status_fill(struct status_box *b, struct task_state *st, const char *group,
                 const char *id, const struct redisReply *r, size_t i);
+/* Reads the outcome of a run: its result, output, error and evidence. */
+void run_outcome(struct status_box *b, struct stint_run_status *run,
+                 const char *payload, size_t len);
 /* Sets the status's error from the payload of a run. */
 void status_error(struct status_box *b, const char *payload, size_t len);
 /* Returns in a few words why the task is in its state, or "" if there is

@@ -50,11 +50,14 @@ struct waiting {
     int *named;          /* index of the GROUP of GROUP/ID, or -1 */
     stint_end_fn on_end; /* may be NULL */
     void *arg;
-    int64_t limit_ms; /* The time limit of a look: see client_limit. */
+    group_name *parts; /* It gets the part of each task, and may be NULL. */
+    int64_t limit_ms;  /* The time limit of a look: see client_limit. */
 };
 
 static void wait_end(struct waiting *w, size_t id, const char *status)
 {
+    if (w->parts != NULL)
+        parts_route(w->s, w->groups[w->where[id]], w->ids[id], w->parts[id]);
     w->where[id] = WAIT_ENDED;
     w->ended++;
     w->not_completed += strcmp(status, "COMPLETED") != 0;
@@ -304,15 +307,19 @@ static int wait_read(struct waiting *w, const char *group, const char **ids,
 static int wait_all(stint *s, const char *group, const char *const *ids,
                     size_t n, double timeout_s, stint_end_fn on_end,
                     stint_progress_fn fn, void *arg, size_t *n_not_completed,
-                    struct stint_err *err)
+                    group_name *parts, struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL || has_null(ids, n))
         return err_null(err, "s, ids");
     struct watch watch;
     watch_init(&watch, s);
-    struct waiting w = {
-        .s = s, .watch = &watch, .n = n, .on_end = on_end, .arg = arg};
+    struct waiting w = {.s = s,
+                        .watch = &watch,
+                        .n = n,
+                        .on_end = on_end,
+                        .arg = arg,
+                        .parts = parts};
     if (isnan(timeout_s))
         return err_set(err, STINT_INVALID, "timeout_s is not a number");
     int64_t until_ms = wait_until(s, timeout_s);
@@ -371,12 +378,20 @@ int stint_wait(stint *s, const char *group, const char *const *ids, size_t n,
                size_t *n_not_completed, struct stint_err *err)
 {
     return wait_all(s, group, ids, n, timeout_s, NULL, fn, arg, n_not_completed,
-                    err);
+                    NULL, err);
 }
 
 int stint_wait_each(stint *s, const char *group, const char *const *ids,
                     size_t n, double timeout_s, stint_end_fn on_end,
                     stint_progress_fn fn, void *arg, struct stint_err *err)
 {
-    return wait_all(s, group, ids, n, timeout_s, on_end, fn, arg, NULL, err);
+    return wait_all(s, group, ids, n, timeout_s, on_end, fn, arg, NULL, NULL,
+                    err);
+}
+
+int wait_placing(stint *s, const char *group, const char *const *ids, size_t n,
+                 double timeout_s, group_name *parts, struct stint_err *err)
+{
+    return wait_all(s, group, ids, n, timeout_s, NULL, NULL, NULL, NULL, parts,
+                    err);
 }

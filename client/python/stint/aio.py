@@ -84,6 +84,7 @@ class Client:
     forget_owner = _awaited(_Sync.forget_owner)
     schedules = _awaited(_Sync.schedules)
     task_status = _awaited(_Sync.task_status)
+    results = _awaited(_Sync.results)
     task_steps = _awaited(_Sync.task_steps)
     list = _iterated(_Sync.list)
     search = _iterated(_Sync.search)

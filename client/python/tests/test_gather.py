@@ -257,10 +257,10 @@ class Together(Case):
     def test_a_lost_reply(self):
         real, lost = aio_pools.Pools.send_in_order, []
 
-        async def lossy(pools, address, command, *more):
-            reply = await real(pools, address, command, *more)
-            if not lost:
-                lost.append(len(command) // 6 - 1)
+        async def lossy(pools, address, commands, *more):
+            reply = await real(pools, address, commands, *more)
+            if not lost and commands[0][1] == "stint_queue_task":
+                lost.append(len(commands[0]) // 6 - 1)
                 raise ConnectionResetError
             return reply
 
@@ -277,7 +277,8 @@ class Together(Case):
             calls = [asyncio.ensure_future(echo.adelay(n)) for n in range(4)]
 
             async def cancelling(*what):
-                calls[1].cancel()  # too late to hold its task back
+                if what[2][0][1] == "stint_queue_task":
+                    calls[1].cancel()  # too late to hold its task back
                 return await real(*what)
 
             with mock.patch.object(aio_pools.Pools, "send_in_order",

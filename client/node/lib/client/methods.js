@@ -20,6 +20,8 @@ const CALLS = {
     "taskSteps": {"first": ["id"], "named": {"group": "value"}},
     "wait": {"first": ["ids"], "named": {"timeout": "seconds", "group": "value",
         "signal": "value"}},
+    "results": {"first": ["ids"], "named": {"timeout": "seconds", "group": "value",
+        "signal": "value"}},
     "follow": {"first": ["id"], "named": {"after": "value", "timeout": "seconds",
         "group": "value", "signal": "value"}},
     "list": {"first": [], "named": {"status": "statuses", "kind": "words", "group": "value",

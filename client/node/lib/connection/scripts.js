@@ -14,6 +14,7 @@ const {isDriverFault, reasonOf} = require('./loss_reason.js');
 const {memory} = require('./testing_switch.js');
 
 const PROTOCOL = '1';
+const STALL_MS = 100; // A timer that comes so late shows that the process was busy.
 const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
                         'READONLY'];
 const OWN_WORDS = ['INVALID', 'EXISTS', 'NOTFOUND', 'STATE', 'STALE', 'LEASE',
@@ -147,9 +148,14 @@ class Caller {
             };
             const fail = (thrown) => isOver || end(reject, this.#failure(thrown));
             const number = connection.nSent + 1, isBehind = connection.answered.number < number - 1;
-            let hasQueued = false;
+            const waitMs = Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs));
+            let hasQueued = false, dueMs = performance.now() + waitMs;
             const expire = () => {
-                const leftMs = isBehind ? this.#patienceMs(number) : 0;
+                // While this process was busy, Redis had no chance. That counts once.
+                const stallMs = performance.now() - dueMs;
+                const leftMs = Math.max(stallMs > STALL_MS ? Math.min(stallMs, waitMs) : 0,
+                                        isBehind ? this.#patienceMs(number) : 0);
+                dueMs = Infinity;
                 if (leftMs > 0) {
                     hasQueued = true;
                     timer = setTimeout(expire, leftMs);
@@ -162,7 +168,7 @@ class Caller {
                 connection.leaveIfSilent();
                 fail(late);
             };
-            let timer = setTimeout(expire, Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs)));
+            let timer = setTimeout(expire, waitMs);
             connection.command(key, argv).then((reply) => {
                 if (hasQueued && !isOver)
                     this.deadline.restart();

@@ -8,7 +8,7 @@ import os
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._base.errors import Error, NotFound, Refused, WaitTimeout
 from .._base.generated import CHUNK_TASKS_MAX
@@ -53,6 +53,7 @@ if TYPE_CHECKING:
 
 TaskId: TypeAlias = "str | int | UUID"
 
+G = TypeVar("G")
 Reply = list[Any]  # Client has a `list` of its own
 Tasks = list[Task]
 Texts = list[str]
@@ -70,6 +71,14 @@ def _id(given: TaskId) -> str:
 def _bare(id: str) -> str:
     """Returns the ID of GROUP/ID."""
     return id.rpartition("/")[2]
+
+
+def _by_group(groups: Mapping[str, G]) -> dict[G, Texts]:
+    """Takes the group of each id, and returns the ids of each group."""
+    ids: dict[G, Texts] = {}
+    for id, group in groups.items():
+        ids.setdefault(group, []).append(id)
+    return ids
 
 
 def _not_found(id: str) -> NotFound:
@@ -123,7 +132,7 @@ def _ids_told(queued: Tasks, duplicate: Duplicate | None) -> Texts:
 def _ended(found: dict[str, Texts]) -> dict[str, str]:
     """Returns the end states among the records that Link.look found."""
     ended = {}
-    for id, (stored, text) in found.items():
+    for id, (stored, text, *_) in found.items():
         st = _status.State(stored)
         if st.has_ended() or text == "-":
             ended[id] = st.status if st.has_ended() else "GONE"
@@ -330,8 +339,10 @@ class Client:
             if not GROUP.fullmatch(group):
                 raise _not_found(id)
             return self._link.route(group, id)
-        found = [name for name in self._link.group_names()
-                 if self._link.look(name, [id]).get(id, "-")[-1] != "-"]
+        looks = self._link.look_in(
+            dict.fromkeys(self._link.group_names(), [id]))
+        found = [name for name, here in looks.items()
+                 if id in here and here[id][1] != "-"]
         if not found:
             raise _not_found(id)
         if len(found) > 1:
@@ -569,20 +580,52 @@ class Client:
         left."""
         wanted = ([_id(one) for one in ids] if isinstance(ids, Iterable)
                   and not isinstance(ids, str) else [_id(ids)])
+        _, ended = self._await_all(wanted, timeout, group)
+        return {id: ended[id] for id in wanted}
+
+    def results(self, ids: Iterable[TaskId], timeout: float | None = None, *,
+                group: str | None = None) -> Reply:
+        """Waits as `wait` does, and returns the results in the same order, as
+        plain JSON. It reads thousands of them in a few round trips. For the
+        first task without a result, it raises what `Job.get` raises."""
+        if isinstance(ids, str):
+            raise TypeError("pass a list of ids")
+        wanted, began = [_id(one) for one in ids], time.monotonic()
+        where, _ = self._await_all(wanted, timeout, group)
+        found = self._look(_by_group(where), "outcomes")
+        results = []
+        for id in wanted:
+            state, text, _, outcome = found[where[id]].get(id, ["", "-", "", ""])
+            task = text != "-" and _status.completed_read("", state, outcome)
+            results.append(_status.result_of(id, task or self._finished(
+                id, where[id],
+                timeout and max(0, began + timeout - time.monotonic()))))
+        return results
+
+    def _finished(self, id: str, group: str | None,
+                  timeout: float | None) -> dict[str, Any]:
+        """Waits until the task has ended, and returns it with its outcome."""
+        task = self.task_status(id, group=group, output=True)
+        while task["status"] not in _status.ENDED:  # again after a requeue
+            self.wait(id, timeout, group=task["group_name"])
+            task = self.task_status(id, group=group, output=True)
+        return task
+
+    def _await_all(self, wanted: Texts, timeout: float | None,
+                   group: str | None) -> tuple[dict[str, str], dict[str, str]]:
+        """Returns the group of each task, and the status of each."""
         if testing_switch.active:
             testing_switch.active._wait(self, wanted, group, timeout)
         until = time.monotonic() + (float("inf") if timeout is None
                                     else timeout)
         where: dict[str, str] = {}  # the group of each
         ended: dict[str, str] = {}
-        is_many = len(wanted) > CHUNK_TASKS_MAX  # do not ask all groups for all
-        by_group: dict[str | None, Texts] = {}
-        for id in wanted:
-            by_group.setdefault(id.rpartition("/")[0] or group, []).append(id)
-        for name, own in [(name, own) for named, own in by_group.items()
-                          for name in self._link.groups_wanted(named)]:
-            here = self._look(name, [id for id in own if not is_many
-                                     or id not in where])
+        asked: dict[str, Texts] = {}
+        for named, own in _by_group(
+                {id: id.rpartition("/")[0] or group for id in wanted}).items():
+            for name in self._link.groups_wanted(named):
+                asked.setdefault(name, []).extend(own)
+        for name, here in self._look(asked).items():
             for id in here:
                 if where.setdefault(id, name) != name:
                     raise _several(where[id], name, id)
@@ -591,7 +634,7 @@ class Client:
             if id not in where:
                 raise _not_found(id)
         self._wait(Watch(self._link), wanted, where, ended, until)
-        return {id: ended[id] for id in wanted}
+        return where, ended
 
     def follow(self, id: TaskId, *, after: int | str | None = None,
                timeout: float | None = None,
@@ -608,10 +651,13 @@ class Client:
             until = 0
         yield from follower.entries(until)
 
-    def _look(self, group: str, ids: Texts) -> dict[str, Texts]:
-        """Does what Link.look does, for ids that may be GROUP/ID."""
-        found = self._link.look(group, map(_bare, ids))
-        return {id: found[_bare(id)] for id in ids if _bare(id) in found}
+    def _look(self, wanted: dict[str, Texts],
+              detail: str = "there") -> dict[str, dict[str, Texts]]:
+        """Does what Link.look_in does, for ids that may be GROUP/ID."""
+        found = self._link.look_in(
+            {name: map(_bare, ids) for name, ids in wanted.items()}, detail)
+        return {name: {id: here[_bare(id)] for id in wanted[name]
+                       if _bare(id) in here} for name, here in found.items()}
 
     def _wait(self, watch: Watch, wanted: Texts, where: dict[str, str],
               ended: dict[str, str], until: float) -> None:
@@ -621,12 +667,11 @@ class Client:
                 raise WaitTimeout("%d of %d have not ended"
                                   % (len(still), len(wanted)), still)
             watch.sleep_for_all({_bare(id): where[id] for id in still}, until)
-            for name in set(where.values()):
-                open_ = [id for id in where if where[id] == name
-                         and id not in ended]
-                here = self._look(name, open_)
+            open_ = _by_group({id: where[id] for id in still})
+            for name, here in self._look(open_).items():
                 ended.update(_ended(here))
-                ended.update((id, "GONE") for id in open_ if id not in here)
+                ended.update((id, "GONE") for id in open_[name]
+                             if id not in here)
 
     def queue_and_wait(self, /, function: str, args: Sequence[Any] = (),
                        vars: Mapping[str, Any] | None = None, *,

@@ -8,12 +8,11 @@ import time
 from collections.abc import AsyncIterator, Iterator
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, cast
 
-from .._base.errors import Error, NotFound, TaskFailed, WaitTimeout
+from .._base.errors import Error, NotFound, WaitTimeout
 from .._base.ids import id_text
 from .._base.json import Unfit
-from .._base.stored_error import TAG
-from .._connection import testing_switch
-from .._control.status import ENDED, completed_read
+from .._connection import aio_fiber, testing_switch
+from .._control.status import completed_read, result_of
 from .._control.wait import PAUSE_S, Watch
 from .._functions.registry import Handler, handlers
 from .._runs import run as _run
@@ -146,21 +145,10 @@ class Job(Generic[R]):
                                      now + (timeout or float("inf")))
             if timeout is not None:
                 timeout = max(0, timeout - (time.monotonic() - now))
-        task = task or self._status(client)
-        while task["status"] not in ENDED:  # again, if somebody requeued it
-            client.wait(self.id, timeout, group=task["group_name"])
-            task = self._status(client)
-        if task["status"] != "COMPLETED":
-            raise TaskFailed(task)
-        if "locked" in task and task["result"] is None:
-            raise Error("task %s: %s" % (self.id, task["locked"]), "NOAUTH")
-        result, handler = task["result"], self._handler
+        task = task or client._finished(self.id, self.group, timeout)
+        result, handler = result_of(self.id, task), self._handler
         if handler is None or handler.name != task["function"]:
             handler = handlers.get(task["function"])
-        tag = result.get(TAG) if isinstance(result, dict) else None
-        if isinstance(tag, list) and tag[:1] == ["lost"]:  # from Node.js
-            raise Error("task %s has completed, but its result could not be "
-                        "kept: it %s" % (self.id, tag[-1]), "INVALID")
         try:
             return cast(R, handler.signature.result.decode(result) if handler
                         else result)
@@ -211,8 +199,11 @@ class Job(Generic[R]):
 
     async def aget(self, timeout: float | None = None) -> R:
         """The same as `get`, for asyncio."""
-        return await aio_calls.call(self._client,
-                                    lambda c: self._get(c, timeout))
+        began = time.monotonic()
+        async with aio_fiber.room():
+            left = timeout and max(0, began + timeout - time.monotonic())
+            return await aio_calls.call(self._client,
+                                        lambda c: self._get(c, left))
 
     async def afollow(self, *, after: int | str | None = None,
                       timeout: float | None = None

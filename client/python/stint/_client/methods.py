@@ -11,6 +11,7 @@ CALLS: dict[str, dict[str, str]] = {
         "runs": "flag"},
     "task_steps": {"id": "id", "group": "value"},
     "wait": {"ids": "ids", "timeout": "seconds", "group": "value"},
+    "results": {"ids": "ids", "timeout": "seconds", "group": "value"},
     "follow": {"id": "id", "after": "value", "timeout": "seconds",
         "group": "value"},
     "list": {"status": "statuses", "kind": "words", "group": "value",

@@ -5,18 +5,23 @@ the caller's task and stands still. Fiber and loop never run at the same time.
 A fiber is a greenlet if that package is installed, otherwise a thread."""
 from __future__ import annotations
 
+import asyncio
 import contextvars
 import functools
 import importlib
 import queue
 import sys
 import threading
+import weakref
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar, cast
 
 T = TypeVar("T")
 
 _fiber: contextvars.ContextVar[Any] = contextvars.ContextVar("stint.fiber")
+_THREADS_MAX = 10000  # Linux lets a process have about 30,000.
+_rooms: weakref.WeakValueDictionary[object, asyncio.Semaphore] = (
+    weakref.WeakValueDictionary())  # by event loop
 
 
 class _Thread:
@@ -43,6 +48,13 @@ def _kind() -> Any:
         return importlib.import_module("greenlet").greenlet
     except ImportError:
         return _Thread
+
+
+def room() -> asyncio.Semaphore:
+    """Returns what bounds the fibers of this event loop that wait for tasks."""
+    loop = asyncio.get_running_loop()
+    return _rooms.get(loop) or _rooms.setdefault(loop, asyncio.Semaphore(
+        _THREADS_MAX if _kind() is _Thread else sys.maxsize))
 
 
 def wait(what: Awaitable[T]) -> T:

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Sends commands over one connection of redis.asyncio, so that they keep their
 order. It writes later commands while it waits for the replies to earlier ones.
-When the last reply has come, or anything fails, the lane is over."""
+When the last reply has come, or anything fails, the lane is over. A command is
+not late while Redis answers those before it."""
 from __future__ import annotations
 
 import asyncio
@@ -10,6 +11,8 @@ from collections import deque
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager
 from typing import Any
+
+_TICK_S = 0.05
 
 
 def _task(work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
@@ -26,18 +29,22 @@ class Lane:
         self.flight: asyncio.Task[None] | None = None
         self._borrow = borrow
         self._unsent: list[bytes] = []
-        self._due: deque[tuple[asyncio.Future[Any], asyncio.Handle]] = deque()
+        self._due: deque[tuple[asyncio.Future[Any], float]] = deque()
+        self._patience_s = float("inf")  # for the next reply
+        self._timer: asyncio.Handle | None = None
         self._connection: Any = None  # from the first write on
         self._writer: asyncio.Task[None] | None = None
 
     def send(self, command: bytes, seconds: float) -> asyncio.Future[Any]:
-        """Returns the reply. If one is late, all that are due fail."""
+        """Returns the reply. If Redis is silent for so many seconds, all
+        commands that are due fail."""
         loop = asyncio.get_running_loop()
         self._unsent.append(command)
         reply = loop.create_future()
-        self._due.append((reply, loop.call_later(
-            seconds, self._fail, TimeoutError("no reply in time"))))
+        self._due.append((reply, seconds))
+        self._patience_s = min(self._patience_s, seconds)
         if self.flight is None:
+            self._watch(loop, loop.time())
             self.flight = _task(self._fly())
             self.flight.add_done_callback(lambda _: self._fail(
                 ConnectionError("the call was cancelled")))
@@ -54,9 +61,22 @@ class Lane:
         """Returns the last reply that a caller waits for, if there is one."""
         return [reply for reply, _ in self._due if not reply.done()][-1:]
 
+    def _watch(self, loop: asyncio.AbstractEventLoop, since: float) -> None:
+        """Counts in ticks, so that a stalled loop is no silence of Redis."""
+        now = loop.time()
+        self._patience_s -= min(now - since, 2 * _TICK_S)
+        if self._patience_s <= 0:
+            self._fail(TimeoutError("no reply in time"))
+        else:
+            self._timer = loop.call_later(min(self._patience_s, _TICK_S),
+                                          self._watch, loop, now)
+
     def _answer(self, value: Any, why: Exception | None = None) -> None:
-        reply, timer = self._due.popleft()
-        timer.cancel()
+        reply, _ = self._due.popleft()
+        if self._due:  # The tick under way began before this reply.
+            self._patience_s = self._due[0][1] + 2 * _TICK_S
+        elif self._timer is not None:
+            self._timer.cancel()
         if not reply.done():
             reply.set_exception(why) if why else reply.set_result(value)
 

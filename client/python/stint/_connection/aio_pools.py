@@ -143,18 +143,20 @@ class Pools:
         async with self._turns[pool], _borrowed(pool, False) as one:
             yield one
 
-    async def send_in_order(self, address: Address, command: Sequence[Any],
-                            seconds: float, on_sent: Callable[[], None]) -> Any:
-        """Sends a command behind the earlier ones of this method. Calls on_sent
-        when no later one can overtake it."""
+    async def send_in_order(self, address: Address, commands: Commands,
+                            seconds: float, on_sent: Callable[[], None]
+                            ) -> list[Any]:
+        """Sends commands behind the earlier ones of this method. Calls on_sent
+        when no later one can overtake them."""
         lane = self._lanes.get(address)
         if lane is None or not lane.is_open:
             lane = self._lanes[address] = Lane(
                 functools.partial(self._borrow, self._pool_of(address)))
-        reply = lane.send(pack(command), seconds)
+        replies = [lane.send(pack(one), seconds) for one in commands]
         on_sent()
         try:
-            return await reply
+            return ([await replies[0]] if len(replies) == 1
+                    else await asyncio.gather(*replies))
         except asyncio.CancelledError:
             lane.close_if_unwanted()
             raise

@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 import binascii
 import os
-from collections.abc import Awaitable, Callable, Hashable, Sequence
+import time
+from collections.abc import Awaitable, Callable, Hashable
 from typing import Any
 
 from . import aio_fiber, call_order
@@ -15,8 +16,7 @@ from .open import KEY_AT, SENTINEL_S
 from .scripts import Failed, text_of
 from .url import Url
 
-# Many followers call at once, so they do not wait for each other's replies.
-_OF_FOLLOWERS = "stint_read_stream", "stint_watch_stream"
+_SCRIPTS = "FCALL", "EVALSHA"
 
 
 class FiberDeadline(Deadline):
@@ -29,6 +29,15 @@ class FiberDeadline(Deadline):
             return aio_fiber.wait(what)
         finally:
             vars(self).update(mine)
+
+    def wait_for_reply(self, reply: Awaitable[Any]) -> Any:
+        """Only a try that fails uses up time: the command may have stood behind
+        any number of others."""
+        began = time.monotonic()
+        got = self.wait(reply)
+        if self._until is not None:
+            self._until += time.monotonic() - began
+        return got
 
     def sleep(self, seconds: float) -> None:
         self.wait(asyncio.sleep(seconds))
@@ -76,14 +85,15 @@ class Wire:
     async def _send(self, *what: Any) -> list[Any]:
         return await (await self._pools()).send(*what)
 
-    async def send_in_order(self, to: Address, command: Sequence[Any],
-                            seconds: float, on_sent: Callable[[], None]) -> Any:
-        """Sends a command that queues tasks. It needs no fiber."""
+    async def send_in_order(self, to: Address, commands: Commands,
+                            seconds: float, on_sent: Callable[[], None]
+                            ) -> list[Any]:
+        """Calls scripts. It needs no fiber."""
         pools = await self._pools()
-        return await pools.send_in_order(to, command, seconds, on_sent)
+        return await pools.send_in_order(to, commands, seconds, on_sent)
 
     def drain(self) -> None:
-        """Waits for the replies to the commands that queue tasks."""
+        """Waits for the replies to the scripts that were called."""
         async def drained() -> None:
             await (await self._pools()).drain()
 
@@ -97,13 +107,10 @@ class Wire:
     def send(self, to: Address, commands: Commands,
              most_s: float = REPLY_S) -> Any:
         seconds = max(0.01, min(most_s, self.deadline.left()))
-        call = call_order.sender()
-        if call is not None and commands[0][0] in ("FCALL", "EVALSHA"):
-            return [self.deadline.wait(
-                self.send_in_order(to, commands[0], seconds, call.sent))]
-        if commands[0][0] == "FCALL" and commands[0][1] in _OF_FOLLOWERS:
-            return [self.deadline.wait(
-                self.send_in_order(to, commands[0], seconds, lambda: None))]
+        if all(one[0] in _SCRIPTS for one in commands):
+            call = call_order.sender()
+            return self.deadline.wait_for_reply(self.send_in_order(
+                to, commands, seconds, call.sent if call else lambda: None))
         return self.deadline.wait(
             self._send(to, commands, seconds + self.deadline.block_s))
 

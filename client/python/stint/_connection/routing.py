@@ -4,8 +4,9 @@ believed to have one part until Redis says otherwise: queue_task refuses a wrong
 number, and a client that does not find a task asks."""
 from __future__ import annotations
 
+import contextlib
 import time
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from .inbox import Inboxes
 
 REGISTER_AGAIN_S = 10.0
+CALLS_AT_ONCE = 64
 
 
 class _Group:
@@ -91,6 +93,19 @@ class Link:
             return self.caller.call(verb, group, *args)
         except Failed as why:
             raise why.as_error() from why.__cause__
+
+    def call_each(self, verb: Verb, calls: list[tuple[str, list[str]]]
+                  ) -> list[list[Any]]:
+        """Calls a script that only reads, with each part and its arguments. One
+        server gets all calls together. If one fails, they go one by one, and
+        are repeated as usual."""
+        plain = [command for part, args in calls
+                 if (command := self.caller.plain_command(verb, part, args))]
+        if len(plain) > 1 and hasattr(self.redis, "pipeline") and not (
+                self.is_cluster or testing_switch.active):
+            with self.deadline.call(), contextlib.suppress(Failed):
+                return self.caller.together(plain)
+        return [self.call(verb, part, *args) for part, args in calls]
 
     def now_ms(self) -> int:
         """Returns the time of Redis's clock."""
@@ -186,21 +201,35 @@ class Link:
 
     # ---- Tasks --------------------------------------------------------------
 
-    def look(self, group: str, ids: Iterable[str]) -> dict[str, list[str]]:
-        """Returns [state record, "+"] of each task that is there. "-" instead
-        of "+": only its id is kept."""
-        by_part: dict[str, list[str]] = {}
-        for id in ids:
-            by_part.setdefault(self.route(group, id), []).append(id)
-        found = {}
-        for part, own in by_part.items():
-            for at in range(0, len(own), CHUNK_TASKS_MAX):
-                some = own[at:at + CHUNK_TASKS_MAX]
-                reply = self.call("task_status", part, "there", *some)
-                for i, id in enumerate(some):
+    def look_in(self, wanted: Mapping[str, Iterable[str]],
+                detail: str = "there") -> dict[str, dict[str, list[str]]]:
+        """Takes ids by group, and returns [state record, "+", due, outcome] of
+        each task that is there, by group and id. "-" instead of "+": only its
+        id is kept. Only the detail "outcomes" reads the outcome."""
+        found: dict[str, dict[str, list[str]]] = {name: {} for name in wanted}
+        by_part: dict[tuple[str, str], list[str]] = {}
+        for group, ids in wanted.items():
+            for id in ids:
+                by_part.setdefault((group, self.route(group, id)), []).append(id)
+        chunks = [(place, own[at:at + CHUNK_TASKS_MAX])
+                  for place, own in by_part.items()
+                  for at in range(0, len(own), CHUNK_TASKS_MAX)]
+        while some := chunks[:CALLS_AT_ONCE]:
+            del chunks[:CALLS_AT_ONCE]
+            replies = self.call_each("task_status", [
+                (part, [detail, *own]) for (_, part), own in some])
+            for (place, own), reply in zip(some, replies):
+                told = (len(reply) - 1) // 5  # as many as it had room for
+                for i, id in enumerate(own[:told]):
                     if reply[2 + 5 * i]:
-                        found[id] = reply[1 + 5 * i:3 + 5 * i]
+                        found[place[0]][id] = reply[1 + 5 * i:5 + 5 * i]
+                chunks += [(place, own[at:at + told])
+                           for at in range(told, len(own), told)]
         return found
+
+    def look(self, group: str, ids: Iterable[str]) -> dict[str, list[str]]:
+        """Does what `look_in` does, for one group."""
+        return self.look_in({group: ids})[group]
 
     def has_id(self, group: str, id: str) -> bool:
         """Is the id there, live or retained?"""

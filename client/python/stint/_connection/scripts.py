@@ -10,6 +10,7 @@ import hashlib
 import os
 import re
 import time
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from .._base.errors import Error, error
@@ -175,17 +176,33 @@ class Caller:
 
     def command(self, *args: Any) -> Any:
         """Sends a command. Raises Failed."""
+        if testing_switch.active:
+            return self._exchange(testing_switch.active._command, args)
+        return self._exchange(self.redis.execute_command, args)
+
+    def _pipeline(self, *commands: tuple[Any, ...]) -> Any:
+        pipeline = self.redis.pipeline(transaction=False)
+        for one in commands:
+            pipeline.execute_command(*one)
+        return pipeline.execute()
+
+    def together(self, commands: list[tuple[Any, ...]]) -> list[Any]:
+        """Tries commands for one server in one round trip. Raises Failed."""
+        replies: list[Any] = text_of(self._exchange(self._pipeline, commands))
+        return replies
+
+    def _exchange(self, send: Callable[..., Any], args: Sequence[Any]) -> Any:
         deadline = self.deadline
         losses, deadline.refusal = deadline.losses, ""
         try:
             if testing_switch.active:
-                return testing_switch.active._command(*args)
+                return send(*args)
             asked = self.primary.by_sentinel and (self.primary.address(),
                                                   time.monotonic())
             if self.turns is None or deadline.block_s or deadline.has_turn:
-                reply = self.redis.execute_command(*args)
+                reply = send(*args)
             else:
-                reply = self.turns.call(self.redis.execute_command, args)
+                reply = self.turns.call(send, args)
         except Exception as e:
             why = classify(e)
             if why.code == "UNREACHABLE" and losses != self.deadline.losses:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import contextlib
 import threading
 import time
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Sequence
 from typing import Any
 
 from .deadline import Deadline
@@ -82,7 +82,7 @@ class Turns:
             elif now > one.until:
                 leave(line, one)
 
-    def call(self, fn: Callable[..., Any], args: tuple[Any, ...]) -> Any:
+    def call(self, fn: Callable[..., Any], args: Sequence[Any]) -> Any:
         """Returns fn(*args). Raises TimeoutError if no turn comes in time."""
         line, turn = self.line(), Turn()
         try:

@@ -9,7 +9,7 @@ import json
 import math
 from typing import Any
 
-from .._base.errors import Error
+from .._base.errors import Error, TaskFailed
 from .._base.generated import COUNTS, FIELDS, SHOWN
 from .._base.ids import FUNCTION, id_time, release_of, unique_shown
 from .._base.stored_error import TAG
@@ -100,6 +100,20 @@ def completed_read(function: str, record: str,
         return None
     return {"status": "COMPLETED", "function": function,
             "result": outcome.get("result")}
+
+
+def result_of(id: str, task: dict[str, Any]) -> Any:
+    """Returns the result of a finished task, or raises why there is none."""
+    if task["status"] != "COMPLETED":
+        raise TaskFailed(task)
+    result = task["result"]
+    if "locked" in task and result is None:
+        raise Error("task %s: %s" % (id, task["locked"]), "NOAUTH")
+    tag = result.get(TAG) if isinstance(result, dict) else None
+    if isinstance(tag, list) and tag[:1] == ["lost"]:  # from Node.js
+        raise Error("task %s has completed, but its result could not be "
+                    "kept: it %s" % (id, tag[-1]), "INVALID")
+    return result
 
 
 def _run(id: str, fence: str, status: str, worker: str, start_ms: int,

@@ -125,8 +125,9 @@ class Gatherer:
         link, shown = self._link, self._link.caller.shown
         seconds = max(0.01, min(REPLY_S, link.deadline.timeout_s - spent_s))
         try:
-            return simple_outcome(await link.redis.send_in_order(
-                link.redis.master_address, command, seconds, place.leave))
+            replies = await link.redis.send_in_order(
+                link.redis.master_address, [command], seconds, place.leave)
+            return simple_outcome(replies[0])
         except Exception as e:
             why = classify(e)
         if shown and why.may_retry():

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MIT */
+/* Waits for tasks, and reads their results part by part. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "bounds.h"
+#include "err.h"
+#include "status.h"
+#include "wait.h"
+
+struct reading {
+    stint *s;
+    const char *const *ids;
+    size_t n;
+    group_name *parts; /* of each task; "" once it is read */
+    stint_result_fn fn;
+    void *arg;
+};
+
+/* Passes on the task i, whose record is element `at` of the reply. */
+static int result_tell(const struct reading *g, size_t i,
+                       const struct redisReply *r, size_t at,
+                       struct stint_err *err)
+{
+    struct status_box b = {0};
+    struct stint_run_status run = {0};
+    struct task_state st;
+    size_t len;
+    int rc = 0, is_there = status_is_there(r, at);
+    const char *text = reply_str(r, at, &len);
+    if (is_there &&
+        (task_state_decode(&st, text, len) || !status_has_ended(st.status)))
+        return err_set(err, STINT_STATE, "task %.100s was requeued", g->ids[i]);
+    text = reply_str(r, at + 3, &len);
+    run_outcome(&b, &run, text, len);
+    if (b.failed)
+        rc = err_set(err, STINT_NOMEM, "out of memory");
+    else if (b.pub.locked != NULL)
+        rc = err_set(err, STINT_AUTH, "task %.60s: %.150s", g->ids[i],
+                     b.pub.locked);
+    else
+        g->fn(i, is_there ? st.status : "GONE", run.result, run.error, g->arg);
+    status_box_clear(&b);
+    return rc;
+}
+
+/* Reads the task `first`, and as many later ones of its part as fit a reply. */
+static int results_read(const struct reading *g, size_t first,
+                        struct stint_err *err)
+{
+    const char *ids[CHUNK_TASKS_MAX];
+    size_t which[CHUNK_TASKS_MAX], n = 0;
+    for (size_t i = first; i < g->n && n < CHUNK_TASKS_MAX; i++)
+        if (strcmp(g->parts[i], g->parts[first]) == 0) {
+            const char *slash = strrchr(g->ids[i], '/');
+            ids[n] = slash != NULL ? slash + 1 : g->ids[i];
+            which[n++] = i;
+        }
+    struct redisReply *r =
+        status_call(g->s, g->parts[first], "outcomes", ids, n, err);
+    if (r == NULL)
+        return -1;
+    size_t told = (reply_n(r) - 1) / 5;
+    int rc = told == 0 || told > n
+                 ? err_set(err, STINT_PROTOCOL, "a reply that makes no sense")
+                 : 0;
+    for (size_t k = 0; k < told && k < n && rc == 0; k++) {
+        *g->parts[which[k]] = '\0';
+        rc = result_tell(g, which[k], r, 1 + 5 * k, err);
+    }
+    client_reply_free(r);
+    return rc;
+}
+
+int stint_results(stint *s, const char *group, const char *const *ids, size_t n,
+                  double timeout_s, stint_result_fn fn, void *arg,
+                  struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (fn == NULL)
+        return err_null(err, "fn");
+    struct reading g = {s, ids, n, calloc(n + 1, sizeof(group_name)), fn, arg};
+    if (g.parts == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    int rc = wait_placing(s, group, ids, n, timeout_s, g.parts, err);
+    for (size_t i = 0; i < n && rc == 0; i++)
+        if (*g.parts[i] != '\0')
+            rc = results_read(&g, i, err);
+    free(g.parts);
+    return rc;
+}
