@@ -262,7 +262,9 @@ add_executable(stint-cli
   core/task/task_kind.c
   core/task/unique_key.c
   core/text/buf.c
+  core/text/json_read.c
   core/text/json_text.c
+  core/text/json_write.c
   core/text/last_line.c
   core/text/log.c
   core/text/sha1.c

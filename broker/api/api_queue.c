@@ -8,6 +8,7 @@
  * is also queued task by task if a line may replace the task with its own id,
  * because that must not count as a repetition. Parents must be on lines before
  * their children. */
+#define _GNU_SOURCE /* memmem */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include "api_json.h"
 #include "http/http_limits.h"
 #include "task/public_json.h"
+#include "text/json_text.h"
 
 enum {
     CHUNK_LINES = 500,
@@ -65,7 +67,8 @@ static json_t *refusal_errors(const struct stint_err *err, const char *id)
  * of keys. */
 static void order_adopt(json_t *o, const char *name, const char *stored)
 {
-    json_t *v = json_loads(stored, JSON_ALLOW_NUL, NULL);
+    json_t *v =
+        stored ? json_read(stored, strlen(stored), JSON_ALLOW_NUL, NULL) : NULL;
     if (json_equal(v, json_object_get(o, name)))
         json_put(o, name, json_incref(v));
     json_decref(v);
@@ -84,10 +87,10 @@ static int task_repeat(stint *s, stint_task *task, const char *json,
                                                stint_task_id(task), 0, NULL);
     if (!t)
         return rc;
-    json_t *o = json_loads(json, JSON_ALLOW_NUL, NULL);
+    json_t *o = json_read(json, strlen(json), JSON_ALLOW_NUL, NULL);
     order_adopt(o, "args", t->args);
     order_adopt(o, "vars", t->vars);
-    char *text = json_dumps(o, JSON_COMPACT);
+    char *text = json_write(o, JSON_COMPACT);
     stint_task *same =
         text ? stint_task_from_json(text, strlen(text), NULL, NULL) : NULL;
     if (same) {
@@ -168,7 +171,7 @@ int api_queue_object(stint *s, struct http_call *c, const json_t *o,
 {
     if (!times_check(c, o))
         return 0;
-    char *json = json_dumps(o, JSON_COMPACT);
+    char *json = json_write(o, JSON_COMPACT);
     if (!json) {
         err->code = STINT_NOMEM;
         return -1;
@@ -231,7 +234,7 @@ int api_edit(stint *s, struct http_call *c, struct stint_err *err)
     /* The audit log reads the body, so hidden values go into a copy. */
     json_t *changes = json_deep_copy(call_body(c));
     int rc = api_edit_restore(s, c, changes, err);
-    char *json = rc > 0 ? json_dumps(changes, JSON_COMPACT) : NULL;
+    char *json = rc > 0 ? json_write(changes, JSON_COMPACT) : NULL;
     json_decref(changes);
     if (rc <= 0)
         return rc;
@@ -299,11 +302,7 @@ static void line_refuse(struct bulk *b, struct line *line, json_t *errors)
 
 static bool has_word(const char *text, size_t len, const char *word)
 {
-    size_t n = strlen(word);
-    for (size_t i = 0; i + n <= len; i++)
-        if (text[i] == word[0] && !memcmp(text + i, word, n))
-            return true;
-    return false;
+    return memmem(text, len, word, strlen(word)) != NULL;
 }
 
 /* Reads the next chunk of lines. Returns false if there are no more. */

@@ -3,6 +3,7 @@
  * the request, and nothing further runs. Handlers that need Redis run in a
  * fiber of stint_async_call, so that the loop goes on. The answer is sent when
  * the handler has returned. */
+#include <errno.h>
 #include <event2/buffer.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -183,25 +184,6 @@ static int type_is(const char *header, const char *type)
     return len == strlen(type) && strncasecmp(header, type, len) == 0;
 }
 
-/* Refuse deep nesting: handlers have small stacks. */
-static int text_is_flat(const char *text, size_t len)
-{
-    int depth = 0, quoted = 0;
-    for (size_t i = 0; i < len; i++) {
-        if (quoted) {
-            i += text[i] == '\\';
-            quoted = i < len && text[i] != '"';
-        } else if (text[i] == '[' || text[i] == '{') {
-            if (++depth > HTTP_JSON_DEPTH)
-                return 0;
-        } else {
-            depth -= text[i] == ']' || text[i] == '}';
-            quoted = text[i] == '"';
-        }
-    }
-    return 1;
-}
-
 static void body_refuse(struct http_call *c, const json_error_t *why)
 {
     char fault[JSON_FAULT_LEN], detail[sizeof("the body ") + JSON_FAULT_LEN];
@@ -213,17 +195,18 @@ static void body_refuse(struct http_call *c, const json_error_t *why)
 static void request_parse(struct http_call *c, const char *text, size_t len)
 {
     json_error_t why;
-    if (!text_is_flat(text, len)) {
+    /* Handlers have small stacks. */
+    if (json_text_is_deeper(text, len, HTTP_JSON_DEPTH)) {
         call_problem(c, 400, "invalid",
                      "the body is nested deeper than " HTTP_TEXT(
                          HTTP_JSON_DEPTH) " levels",
                      NULL);
         return;
     }
-    c->body = json_loadb(text, len, JSON_REJECT_DUPLICATES, &why);
-    if (c->body == NULL)
+    c->body = json_read(text, len, JSON_REJECT_DUPLICATES, &why);
+    if (c->body == NULL && errno != ENOMEM)
         body_refuse(c, &why);
-    else if (!json_is_object(c->body))
+    else if (c->body != NULL && !json_is_object(c->body))
         call_problem(c, 400, "invalid", "the body must be an object", NULL);
 }
 

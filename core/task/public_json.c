@@ -6,27 +6,16 @@
 #include "keyring.h"
 #include "task/task_kind.h"
 #include "text/json_build.h"
+#include "text/json_text.h"
 
 /* ---- Values of users -------------------------------------------------------- */
-
-/* Returns how many levels a JSON text has. It needs no recursion, and counts
- * too many if brackets stand within strings. */
-static int text_depth(const char *json)
-{
-    int depth = 0, most = 0;
-    for (; *json; json++) {
-        depth +=
-            (*json == '[' || *json == '{') - (*json == ']' || *json == '}');
-        most = depth > most ? depth : most;
-    }
-    return most;
-}
 
 /* Adds a field whose value is JSON text. */
 static void value_put(const struct task_json *how, json_t *o, const char *name,
                       const char *json)
 {
-    bool is_deep = json && how->depth_max && text_depth(json) > how->depth_max;
+    bool is_deep = json && how->depth_max &&
+                   json_text_is_deeper(json, strlen(json), how->depth_max);
     json_put(o, name,
              is_deep ? json_of_text("(nested too deeply to be shown)")
                      : json_of_value(json));

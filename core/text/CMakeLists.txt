@@ -6,7 +6,9 @@ target_sources(stintcore PRIVATE
   error_digest.c
   json_flat.c
   json_plain.c
+  json_read.c
   json_text.c
+  json_write.c
   last_line.c
   log.c
   name_map.c

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "json_text.h"
 #include "time_text.h"
 #include "utf8.h"
 
@@ -82,8 +83,9 @@ json_t *json_of_real(double d)
 
 json_t *json_of_value(const char *json)
 {
-    json_t *v =
-        json ? json_loads(json, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) : NULL;
+    json_t *v = json ? json_read(json, strlen(json),
+                                 JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL)
+                     : NULL;
     return v ? v : json_of_text(json);
 }
 

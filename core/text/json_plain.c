@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "utf8.h"
+#include "json_text.h"
 
 #define DEPTH_MAX      16
 #define INTEGER_DIGITS 18 /* so many always fit into 64 bits */
@@ -37,26 +37,12 @@ static const char *number_end(const char *at, const char *end)
     return last;
 }
 
-static const char *character_end(const char *at, const char *end)
-{
-    size_t left = (size_t)(end - at), n = utf8_size(at, left);
-    return n > 0 && n <= left ? at + n : NULL;
-}
-
 static const char *string_end(const char *at, const char *end)
 {
-    for (at++; at != NULL && at < end;) {
-        unsigned char c = (unsigned char)*at;
-        if (c == '"')
-            return at + 1;
-        if (c == '\\')
-            at = at + 1 < end && memchr("\"\\bfnrt", at[1], 7) ? at + 2 : NULL;
-        else if (c >= 0x80)
-            at = character_end(at, end);
-        else
-            at = c >= ' ' ? at + 1 : NULL;
-    }
-    return NULL;
+    at = json_literal_end(at + 1, end);
+    while (end - at > 1 && *at == '\\' && memchr("\"\\bfnrt", at[1], 7))
+        at = json_literal_end(at + 2, end);
+    return at < end && *at == '"' ? at + 1 : NULL;
 }
 
 static const char *word_end(const char *at, const char *end, const char *word)

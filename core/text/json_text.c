@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include "json_text.h"
 
-#include <errno.h>
 #include <float.h>
 #include <locale.h>
 #include <math.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "utf8.h"
 
 /* ---- Numbers ------------------------------------------------------------- */
 
@@ -57,45 +60,51 @@ char *json_number_write(char text[static NUMBER_TEXT_LEN], double x)
     return text;
 }
 
-/* ---- Reading ------------------------------------------------------------- */
-
-struct json_source {
-    const char *at, *end;
-    int failed; /* out of memory */
-};
-
-/* Piece by piece, to look at errno in between: jansson forgets it when it
- * converts a number, which it does at the byte after it. So each piece ends
- * where a number may. */
-static size_t json_piece(void *to, size_t cap, void *arg)
+double json_number_read(char *text)
 {
-    struct json_source *s = arg;
-    size_t n = 0, left = (size_t)(s->end - s->at);
-    s->failed |= errno == ENOMEM;
-    if (s->failed)
-        return (size_t)-1;
-    if (cap > left)
-        cap = left;
-    while (n < cap && (n == 0 || !is_digit(s->at[n - 1]) || is_digit(s->at[n])))
-        n++;
-    memcpy(to, s->at, n);
-    s->at += n;
-    return n;
+    point_replace(text, '.', point_here());
+    return strtod(text, NULL);
 }
 
-json_t *json_read(const char *text, size_t len, size_t flags, json_error_t *why)
+/* ---- Strings ------------------------------------------------------------- */
+
+/* Returns true if one of eight bytes is a quote, a backslash, a control
+ * character or no ASCII. A subtraction sets the top bit of a byte that is too
+ * small. */
+static bool has_special(const char *at)
 {
-    struct json_source s = {text, text + len, 0};
-    errno = 0;
-    json_t *v = json_load_callback(json_piece, &s, flags, why);
-    s.failed |= errno == ENOMEM;
-    if (s.failed) {
-        json_decref(v);
-        v = NULL;
+    const uint64_t ones = UINT64_MAX / 0xFF;
+    uint64_t x;
+    memcpy(&x, at, sizeof(x));
+    return (x | (x - ones * ' ') | ((x ^ ones * '"') - ones) |
+            ((x ^ ones * '\\') - ones)) &
+           ones * 0x80;
+}
+
+static bool is_literal_ascii(unsigned char c)
+{
+    return c >= ' ' && c < 0x80 && c != '"' && c != '\\';
+}
+
+const char *json_literal_end(const char *at, const char *end)
+{
+    for (;;) {
+        while (end - at >= 8 && !has_special(at))
+            at += 8;
+        while (at < end && is_literal_ascii((unsigned char)*at))
+            at++;
+        if (at == end || (unsigned char)*at < 0x80)
+            return at;
+        do {
+            size_t left = (size_t)(end - at), n = utf8_size(at, left);
+            if (n == 0 || n > left)
+                return at;
+            at += n;
+        } while (at < end && (unsigned char)*at >= 0x80);
     }
-    errno = s.failed ? ENOMEM : 0;
-    return v;
 }
+
+/* ---- Faults -------------------------------------------------------------- */
 
 /* jansson has one code for several of these; its text tells them apart. */
 const char *json_fault(const json_error_t *why)
@@ -131,81 +140,33 @@ void json_fault_write(char text[static JSON_FAULT_LEN], const json_error_t *why)
              why->column);
 }
 
-/* ---- Writing ------------------------------------------------------------- */
+/* ---- Bounds -------------------------------------------------------------- */
 
-/* Behind the string that begins here. */
-static const char *string_skip(const char *s)
+/* Returns the quote that ends the string which opens at `quote`, or NULL. */
+static const char *closing_quote(const char *quote, const char *end)
 {
-    for (s++; *s != '"'; s++)
-        s += *s == '\\';
-    return s + 1;
-}
-
-/* The number that begins here; 0: none does. */
-static size_t number_len(const char *s, const char *end)
-{
-    size_t n = 0;
-    while (s + n < end && (is_digit(s[n]) || s[n] == '-' || s[n] == '.' ||
-                           (n > 0 && (s[n] == 'e' || s[n] == '+'))))
-        n++;
-    return n;
-}
-
-/* The same number with the digits that it needs. An integer, and what has 15
- * digits at most, is right as it is. */
-static size_t number_shorten(char *to, const char *number, size_t len)
-{
-    char text[NUMBER_TEXT_LEN];
-    memcpy(to, number, len);
-    if (len <= 16 || len >= sizeof(text) || memchr(number, '.', len) == NULL)
-        return len;
-    memcpy(text, number, len);
-    text[len] = '\0';
-    point_replace(text, '.', point_here());
-    json_number_write(text, strtod(text, NULL));
-    memcpy(to, text, strlen(text));
-    return strlen(text);
-}
-
-/* What jansson has written, with short numbers. `to` has room for an eighth
- * more: 16666666666650152.0 becomes 1.6666666666650152e16. */
-static size_t numbers_shorten(char *to, const char *json, size_t len)
-{
-    const char *end = json + len, *from = json, *at = json;
-    char *start = to;
-    while (at < end) {
-        size_t n = *at == '"' ? 0 : number_len(at, end);
-        if (n <= 16) {
-            at = *at == '"' ? string_skip(at) : at + (n > 0 ? n : 1);
-            continue;
-        }
-        memcpy(to, from, (size_t)(at - from));
-        to += at - from;
-        to += number_shorten(to, at, n);
-        from = at += n;
+    while ((quote = memchr(quote + 1, '"', (size_t)(end - quote - 1))) !=
+           NULL) {
+        const char *first = quote;
+        while (first[-1] == '\\')
+            first--;
+        if ((quote - first) % 2 == 0)
+            break;
     }
-    memcpy(to, from, (size_t)(end - from));
-    return (size_t)(to + (end - from) - start);
+    return quote;
 }
 
-/* Most are small: writing once is enough for these. */
-char *json_write(const json_t *v, size_t flags)
+int json_text_is_deeper(const char *text, size_t len, int most)
 {
-    char small[2048], *all = small;
-    size_t len = json_dumpb(v, small, sizeof(small), flags);
-    char *text = len > 0 ? malloc(len + len / 8 + 1) : NULL;
-    if (text != NULL && len > sizeof(small)) {
-        all = malloc(len);
-        if (all == NULL || json_dumpb(v, all, len, flags) != len) {
-            free(text);
-            text = NULL;
-        }
+    int depth = 0;
+    for (const char *at = text, *end = text + len; at < end; at++) {
+        if (*at == '"' && (at = closing_quote(at, end)) == NULL)
+            break;
+        depth += (*at == '[' || *at == '{') - (*at == ']' || *at == '}');
+        if (depth > most)
+            return 1;
     }
-    if (text != NULL)
-        text[numbers_shorten(text, all, len)] = '\0';
-    if (all != small)
-        free(all);
-    return text;
+    return 0;
 }
 
 int json_is_deeper(json_t *v, int most)

@@ -182,6 +182,123 @@ TEST(test_plain_json_is_written_again_as_it_is)
         assert_false(json_is_plain(plain, len));
 }
 
+static const size_t read_flags[] = {0, JSON_DECODE_ANY | JSON_REJECT_DUPLICATES,
+                                    JSON_DECODE_ANY | JSON_ALLOW_NUL |
+                                        JSON_DECODE_INT_AS_REAL};
+
+/* Returns 1 if the text is taken. */
+static int assert_as_jansson(const char *text, size_t len, size_t flags)
+{
+    char *exact = malloc(len + !len); /* for a sanitizer to guard */
+    memcpy(exact, text, len);
+    json_t *ours = json_read(exact, len, flags, NULL);
+    json_t *theirs = json_loadb(text, len, flags, NULL);
+    int is_taken = ours != NULL;
+    if (is_taken != (theirs != NULL))
+        fail_msg("only one of them takes %.*s", (int)len, text);
+    /* With few digits, both write the same reals. */
+    const size_t any = JSON_ENCODE_ANY | JSON_REAL_PRECISION(6);
+    const size_t ways[] = {any, any | JSON_COMPACT | JSON_SORT_KEYS};
+    for (size_t i = 0; is_taken && i < 2; i++) {
+        char *wanted = json_dumps(theirs, ways[i]);
+        assert_true(json_equal(ours, theirs));
+        check_written(json_incref(ours), ways[i], wanted);
+        free(wanted);
+    }
+    json_decref(ours);
+    json_decref(theirs);
+    free(exact);
+    return is_taken;
+}
+
+TEST(changed_texts_are_read_and_written_as_jansson_does)
+{
+    static const char *const seeds[] = {
+        "{\"b\":[0,-0,-12,1.5e+3,2E-2,true,false,null],\"a\":{\"\":{},"
+        "\"\\u0061\":[],\"aa\":1,\"\xc3\xa9\":2}, \"ab\" : [ ]}\r\n",
+        "[9223372036854775807,-9223372036854775808,1.7e308,1e-400]",
+        "\"\\ud83d\\uDE00\\u00e9\\u20AC\\u001f\\u0080\\u0800\\udbff\\udfff\"",
+        "[\"\\\"\\\\\\/\\b\\f\\n\\r\\t\",{\"\\u0001\":\"\\u0000\"}]",
+        "[\"twenty bytes of text\xe2\x82\xac\xf0\x9f\x98\x80 and twenty "
+        "more.\"]",
+        "-1.0"};
+    static const char bytes[] = "\"\\/{}[],:.-+eE0189abcdfu \t\n\f\x1f\x7f\x80"
+                                "\xa0\xbf\xc0\xc3\xe0\xed\xf0\xf4\xff";
+    const int n_seeds = sizeof(seeds) / sizeof(*seeds), rounds = 120000;
+    int n_taken = 0;
+    srand(1);
+    for (int i = 0; i < rounds; i++) {
+        char text[200];
+        snprintf(text, sizeof(text), "%s", seeds[i % n_seeds]);
+        for (int k = rand() % 3; k > 0; k--) {
+            char *at = text + (size_t)rand() % strlen(text);
+            int how = rand() % 3;
+            memmove(at + (how == 1), at + (how == 2), strlen(at) + (how != 2));
+            if (how != 2)
+                *at = bytes[(size_t)rand() % (sizeof(bytes) - 1)];
+        }
+        size_t len = strlen(text);
+        n_taken +=
+            assert_as_jansson(text, rand() % 8 ? len : (size_t)rand() % len,
+                              read_flags[rand() % 3]);
+    }
+    assert_in_range(n_taken, rounds / 5, rounds * 4 / 5);
+}
+
+TEST(each_byte_is_checked_at_each_place_of_a_string)
+{
+    for (size_t at = 1; at < 20; at++)
+        for (int c = 0; c < 256; c++) {
+            char text[] = "\"nineteen plain bytes\"";
+            text[at] = (char)c;
+            assert_as_jansson(text, sizeof(text) - 1, JSON_DECODE_ANY);
+        }
+}
+
+TEST(the_depth_has_the_bound_of_jansson)
+{
+    static char text[2 * 2049 + 1];
+    for (size_t n = 2047; n <= 2049; n++)
+        for (size_t inner = 0; inner < 2; inner++) {
+            memset(text, '[', n);
+            text[n] = '1';
+            memset(text + n + inner, ']', n);
+            assert_int_equal(assert_as_jansson(text, 2 * n + inner, 0),
+                             n + inner <= 2048);
+        }
+}
+
+TEST(a_nul_behind_a_number_is_refused)
+{
+    char text[JSON_FAULT_LEN];
+    json_error_t why;
+    assert_null(json_read("[\n1\0]", 5, 0, &why));
+    json_fault_write(text, &why);
+    assert_string_equal(text, "is not JSON: unexpected NUL (line 2, column 2)");
+}
+
+TEST(a_string_that_is_not_utf8_is_not_written)
+{
+    json_t *v = json_string_nocheck("a\xc3");
+    assert_null(json_write(v, JSON_ENCODE_ANY));
+    json_decref(v);
+}
+
+TEST(brackets_in_strings_do_not_count_as_levels)
+{
+    static const struct {
+        const char *json;
+        int depth;
+    } rows[] = {{"[\"[[{\"]", 1},       {"[\"\\\"[[\",[]]", 2},
+                {"[\"\\\\\",[{}]]", 3}, {"[\"]]\",[[]]]", 3},
+                {"[\"[[", 1},           {"[\"", 1}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        const char *json = rows[i].json;
+        assert_true(json_text_is_deeper(json, strlen(json), rows[i].depth - 1));
+        assert_false(json_text_is_deeper(json, strlen(json), rows[i].depth));
+    }
+}
+
 int main(void)
 {
     setlocale(LC_ALL, ""); /* whose decimal point may be another */
