@@ -369,6 +369,9 @@ function lines.write(w, now)
     if w.empty_lines then
         redis.call('ZREM', base .. keys.LINES, unpack(w.empty_lines))
     end
+    if timers[1] then -- assign looks at timers only where the fence stands.
+        line_fence.put_up(w)
+    end
     for i = 1, #timers, 1000 do -- unpack() fails on very long lists
         redis.call('ZADD', base .. keys.TIMERS, 'LT', unpack(timers, i, math.min(i + 999, #timers)))
     end
