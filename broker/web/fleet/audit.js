@@ -24,7 +24,7 @@ function changed({changes}) {
     const shown = (value) => text(value === null ? '–'
         : typeof value === 'string' ? value : JSON.stringify(value), 200);
     return Object.entries(changes ?? {}).map(([name, change]) =>
-        h('div', null, `${name}: `, shown(change.old), ' → ', shown(change.new)));
+        h('div', null, text(name), ': ', shown(change.old), ' → ', shown(change.new)));
 }
 
 /* A change of many tasks takes several requests. Makes one row of them. */
