@@ -16,6 +16,7 @@ set(fuzz_targets
   frame
   http
   journal
+  json
   record
   reply
   rule
