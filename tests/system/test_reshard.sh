@@ -128,7 +128,8 @@ functions=$(grep -LF 'protocol.enter(ARGV)' "$here"/../../lua/verbs/*/*.lua |
 functions+=" queue_task"
 [ "$(wc -w <<<"$functions")" -gt 30 ] || fail "only $functions"
 # These read their request first, so they need a right one.
-declare -A requests=([act]="'{\"action\":\"stop\",\"id\":\"t1\"}'" [explain]=t1 [find]='{}')
+declare -A requests=([act]="'{\"action\":\"stop\",\"id\":\"t1\"}'" [explain]=t1 [find]='{}'
+    [queue]="'{}' '{\"function\":\"f\"}' '' '{}' ''" [result]=t1 [follow]=t1)
 for f in $functions; do
     answer=$(asked "$f" "${requests[$f]:-"1 0 0 asked note +0 '' '' {}"}")
     contains "$f is refused" "TRYAGAIN the slot of these keys" "$answer" \

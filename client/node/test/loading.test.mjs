@@ -24,8 +24,9 @@ test('under require, each call of a client tells why it cannot be opened', async
     const client = new (class extends required.Client {})();
     await assert.rejects(client.queueTask('f'), /set STINT_URL/);
     await assert.rejects(client.search({}).next(), /set STINT_URL/);
+    await assert.rejects(client.follow('a').next(), /set STINT_URL/);
     for (const name of Object.getOwnPropertyNames(required.Client.prototype))
-        if (!['constructor', 'close', 'search', 'events'].includes(name))
+        if (!['constructor', 'close', 'search', 'events', 'follow'].includes(name))
             await assert.rejects(client[name]('main').then(() => {}), Error, name);
     await client.close().then(() => {});
 });
