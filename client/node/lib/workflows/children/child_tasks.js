@@ -14,10 +14,11 @@ const {Trouble} = require('../journal/journal.js');
 /** @typedef {import('../../connection/routing.js').Groups} Groups */
 /** A child's result in an array, or what failureMake returns.
  * @typedef {any} Outcome */
+/** @typedef {Map<string, string[]>} Rows */
 
 const TRIES_MAX = 3;
 
-// outcomesRead throws this if somebody has requeued a child just now.
+// outcomesOf throws this if somebody has requeued a child just now.
 const REOPENED = Symbol('a child has not ended');
 
 /** Returns PART/ID for each GROUP/ID.
@@ -69,23 +70,34 @@ async function tasksFind(groups, tasks) {
     return ids.map((id) => there.has(id) ? `${group}/${id}` : '');
 }
 
-/** Returns the status of each task that is still there, by PART/ID. It is STOPPING while a
- * run is being stopped.
- * @param {Groups} groups @param {string[]} refs @param {number[]} [stops] gets when they have ended
- * @returns {Promise<Map<string, string>>} */
-async function statusesRead(groups, refs, stops) {
-    const found = new Map();
+/** Returns the rows of Groups.look for the tasks that are still there, by GROUP/ID. A task may be
+ * missing because its group has other parts.
+ * @param {Groups} groups @param {string[]} refs @param {'there' | 'outcomes'} detail
+ * @returns {Promise<Rows>} */
+async function rowsRead(groups, refs, detail = 'there') {
+    const rows = new Map();
     for (const [group, ids] of byPlace(refs)) {
-        await groups.refresh(group);
-        const here = await groups.look(group, ids);
-        for (const id of ids.filter((one) => isThere(here.get(one)?.[1] ?? ''))) {
-            const {status, rules, stop} = stateRead(here.get(id)[0]);
-            stops?.push(stop);
-            found.set(`${groups.route(group, id)}/${id}`,
-                      status === 'RUNNING' && rules.stopping ? 'STOPPING' : status);
+        let here = await groups.look(group, ids, detail);
+        const has = (/** @type {string} */ id) => isThere(here.get(id)?.[1] ?? '');
+        if (!ids.every(has)) {
+            await groups.refresh(group);
+            here = await groups.look(group, ids, detail);
         }
+        for (const id of ids.filter(has))
+            rows.set(`${group}/${id}`, here.get(id));
     }
-    return found;
+    return rows;
+}
+
+/** Returns the status of each of these tasks, by PART/ID. It is STOPPING while a run is being stopped.
+ * @param {Groups} groups @param {Rows} rows @param {number[]} [stops] gets when they have ended
+ * @returns {Map<string, string>} */
+function statusesOf(groups, rows, stops) {
+    return new Map([...rows].map(([ref, [record]]) => {
+        const {status, rules, stop} = stateRead(record);
+        stops?.push(stop);
+        return [parentPlace(groups, ref), status === 'RUNNING' && rules.stopping ? 'STOPPING' : status];
+    }));
 }
 
 /** Returns the same for the children of a requeued workflow. First it lets the stops arrive that
@@ -93,7 +105,7 @@ async function statusesRead(groups, refs, stops) {
  * @param {Groups} groups @param {import('../../worker/run.js').Run} run @param {string[]} refs */
 async function statusesAfterStops(groups, run, refs) {
     await groups.refresh(run.groupName);
-    const statuses = await statusesRead(groups, refs), part = groups.route(run.groupName, run.id);
+    const statuses = statusesOf(groups, await rowsRead(groups, refs)), part = groups.route(run.groupName, run.id);
     if ([...statuses].every(([ref, status]) => hasEnded(status) || ref.startsWith(`${part}/`)))
         return statuses;
     const {caller} = groups;
@@ -101,7 +113,7 @@ async function statusesAfterStops(groups, run, refs) {
         losses = caller.connection.losses;
         await deliver(caller, part, false);
     }
-    return statusesRead(groups, refs);
+    return statusesOf(groups, await rowsRead(groups, refs));
 }
 
 /** @param {string} id @param {string} group @param {string} status @param {string} error
@@ -135,19 +147,11 @@ function causeRead(payload = '') {
     }
 }
 
-/** @param {Groups} groups @param {string[]} refs at most CHUNK_TASKS_MAX */
-async function outcomesRead(groups, refs) {
+/** @param {string[]} refs @param {Rows} rows with their outcomes */
+async function outcomesOf(refs, rows) {
     await sealReady();
-    const placed = refsPlaced(groups, refs), replies = new Map();
-    for (const [part, left] of byPlace(placed))
-        while (left.length > 0) {
-            const reply = await groups.caller.call('task_status', part, ['outcomes', ...left]);
-            // It tells of as many as it has room for.
-            left.splice(0, Math.floor((reply.length - 1) / 5)).forEach((id, i) =>
-                replies.set(`${part}/${id}`, reply.slice(1 + 5 * i, 5 + 5 * i)));
-        }
-    return refs.map((ref, i) => outcomeOf(ref, replies.get(placed[i])));
+    return refs.map((ref) => outcomeOf(ref, rows.get(ref) ?? ['', '']));
 }
 
-module.exports = {REOPENED, causeRead, failureMake, outcomesRead, refsPlaced, statusesAfterStops,
-                  statusesRead, tasksFind, tasksQueue};
+module.exports = {REOPENED, causeRead, failureMake, outcomesOf, refsPlaced, rowsRead, statusesAfterStops,
+                  statusesOf, tasksFind, tasksQueue};

@@ -32,7 +32,7 @@ const {Trouble, WAITS} = require('../journal/journal.js');
 const {stepKey} = require('../steps/keys.js');
 const {decoded} = require('../values/step_values.js');
 const {warn} = require('../warn.js');
-const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
+const {causeRead, failureMake, outcomesOf, refsPlaced, REOPENED, rowsRead, statusesAfterStops, statusesOf,
        tasksFind, tasksQueue} = require('./child_tasks.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
 
@@ -128,6 +128,8 @@ class Children {
     #count;
     /** @type {Refused | undefined} then no more children are queued */
     #refusal;
+    /** @type {import('./child_tasks.js').Rows | undefined} of a lone child, with its outcome */
+    #loneRows;
 
     /** @param {import('../workflow.js').Workflow} flow @param {string} name
      * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap */
@@ -233,11 +235,12 @@ class Children {
             await this.#waitFor(refsPlaced(groups, [`${this.#group}/${owner}`]));
         if (this.#refusal && refs.length === 0)
             throw this.#refusal;
-        const stops = [0];
-        const left = this.#stored === undefined // they have just been queued
+        const stops = [0], isLone = refs.length === 1;
+        const rows = this.#stored && await rowsRead(groups, refs, isLone ? 'outcomes' : 'there');
+        this.#loneRows = isLone ? rows : undefined;
+        const left = rows === undefined // they have just been queued
             ? [...new Set(refsPlaced(groups, refs.slice(-CHUNK_TASKS_MAX)))]
-            : [...await statusesRead(groups, refs, stops)].flatMap(([ref, status]) =>
-                hasEnded(status) ? [] : [ref]);
+            : [...statusesOf(groups, rows, stops)].flatMap(([ref, status]) => hasEnded(status) ? [] : [ref]);
         await this.#waitFor(left);
         if (this.#stored !== undefined)
             await this.#flow.waits.follow(this.#stored, stops.reduce((a, b) => Math.max(a, b)));
@@ -351,7 +354,8 @@ class Children {
 
     /** @param {import('../../connection/routing.js').Groups} groups @param {string[]} chunk @param {number} k */
     async #outcomes(groups, chunk, k) {
-        const read = await outcomesRead(groups, chunk.filter(Boolean));
+        const refs = chunk.filter(Boolean);
+        const read = await outcomesOf(refs, this.#loneRows ?? await rowsRead(groups, refs, 'outcomes'));
         return chunk.map((ref, i) => ref ? read.shift() : failureMake(
             this.#childId(k * CHUNK_TASKS_MAX + i), this.#group, 'REFUSED',
             this.#refusal.message, 'Refused'));

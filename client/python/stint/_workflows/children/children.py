@@ -56,6 +56,7 @@ _ANYTHING = Signature(None)
 Call = tuple[Sequence[Any], Mapping[str, Any]]
 # A child's result in a list, or what `failure` returns.
 Outcome = Any
+Rows = dict[str, list[str]]
 
 
 class Callee:
@@ -166,27 +167,33 @@ def _placed(link: Link, ref: str) -> str:
     return "%s/%s" % (link.route(group, id), id)
 
 
-def _statuses(link: Link, refs: list[str],
-              stops: list[int] | None = None) -> dict[str, str]:
-    """Returns the status of each task that is still there, by PART/ID. It is
-    STOPPING while a run is being stopped. `stops` gets when they have ended."""
+def _look(link: Link, refs: list[str], detail: str = "there") -> Rows:
+    """Returns the rows of Link.look_in for the tasks that are still there, by
+    GROUP/ID. A task may be missing because its group has other parts."""
     by_group: dict[str, list[str]] = {}
     for ref in refs:
         group, id = ref.split("/")
         by_group.setdefault(group, []).append(id)
-    found = {}
-    for group, ids in by_group.items():
+
+    def look() -> Rows:
+        return {"%s/%s" % (group, id): row
+                for group, here in link.look_in(by_group, detail).items()
+                for id, row in here.items() if row[1] != "-"}
+
+    n_news, rows = link.n_news, look()
+    for group in {ref.split("/")[0] for ref in refs if ref not in rows}:
         link.refresh(group)
-        here = link.look(group, ids)
-        for id in ids:
-            if id in here and here[id][1] != "-":
-                st = _status.State(here[id][0])
-                is_stopping = st.status == "RUNNING" and st.rule("stopping")
-                found[_placed(link, "%s/%s" % (group, id))] = (
-                    "STOPPING" if is_stopping else st.status)
-                if stops is not None:
-                    stops.append(st.stop_ms)
-    return found
+    return rows if link.n_news == n_news else look()
+
+
+def _statuses(link: Link, refs: list[str]) -> dict[str, str]:
+    """Returns the status of each task that is still there, by PART/ID. It is
+    STOPPING while a run is being stopped."""
+    states = {ref: _status.State(row[0])
+              for ref, row in _look(link, refs).items()}
+    return {_placed(link, ref): "STOPPING" if st.status == "RUNNING"
+            and st.rule("stopping") else st.status
+            for ref, st in states.items()}
 
 
 def _stops_deliver(link: Link, part: str) -> None:
@@ -231,10 +238,11 @@ def failure(id: str, group: str, status: str, error: str,
             "error_class": error_class}
 
 
-def _outcome_read(ref: str, record: str, task: str, payload: str) -> Outcome:
+def _outcome_read(ref: str, rows: Rows) -> Outcome:
     group, id = ref.split("/")
-    if task in ("", "-"):
+    if ref not in rows:
         return failure(id, group, "GONE", "it has been deleted", None)
+    record, _, _, payload = rows[ref]
     st, last = _status.State(record), _status._outcome(payload)
     if not st.has_ended():  # somebody has requeued it just now
         raise Waits
@@ -257,23 +265,6 @@ def _cause_read(payload: str) -> dict[str, Any]:
         return {"cause": json.loads(text)["python"]}
     except (LookupError, TypeError, ValueError):
         return {}
-
-
-def _outcomes_read(client: Client, refs: list[str]) -> list[Outcome]:
-    by_part: dict[str, list[str]] = {}
-    for ref in refs:
-        by_part.setdefault(client._link.route(*ref.split("/")), []).append(ref)
-    found = {}
-    for part, left in by_part.items():
-        while left:
-            reply = client._link.call("task_status", part, "outcomes",
-                                      *(ref.split("/")[1] for ref in left))
-            told = (len(reply) - 1) // 5  # as many as the reply has room for
-            for i, ref in enumerate(left[:told]):
-                record, task, _, payload = reply[1 + 5 * i:5 + 5 * i]
-                found[ref] = _outcome_read(ref, record, task, payload)
-            left = left[told:]
-    return [found[ref] for ref in refs]
 
 
 # ---- The step ---------------------------------------------------------------
@@ -309,6 +300,7 @@ class Children:
         self._run, self._journal, self._manner = flow.run, flow.journal, manner
         self._flow, self._waits = flow, flow.waits
         self._stops = [0]  # of the children that this run has looked at
+        self._rows: Rows | None = None  # of a lone child, with its outcome
         self._with_client: Callable[..., Awaitable[Any]] = partial(
             manner.with_client, flow.run)
         self._name, self._callee = name, callee
@@ -534,14 +526,19 @@ class Children:
         if not self._stored:  # they have just been queued
             return list(dict.fromkeys(
                 _placed(client._link, ref) for ref in refs[-CHUNK_TASKS_MAX:]))
-        return [ref for ref, status
-                in _statuses(client._link, refs, self._stops).items()
-                if status not in _status.ENDED]
+        link, is_lone = client._link, len(refs) == 1
+        rows = _look(link, refs, "outcomes" if is_lone else "there")
+        self._rows = rows if is_lone else None
+        states = {ref: _status.State(rows[ref][0])
+                  for ref in refs if ref in rows}
+        self._stops += [st.stop_ms for st in states.values()]
+        return [_placed(link, ref) for ref, st in states.items()
+                if st.status not in _status.ENDED]
 
     async def _outcomes(self, refs: list[str], first: int) -> list[Outcome]:
-        read = iter(await self._with_client(
-            partial(_outcomes_read, refs=[ref for ref in refs if ref])))
-        return [next(read) if ref else failure(
+        rows = self._rows or await self._with_client(lambda client: _look(
+            client._link, [ref for ref in refs if ref], "outcomes"))
+        return [_outcome_read(ref, rows) if ref else failure(
             self._child_id(i), self._callee.group, "REFUSED",
             str(self._refusal), "stint.Refused")
             for i, ref in enumerate(refs, first)]
