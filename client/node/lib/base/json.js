@@ -197,15 +197,22 @@ function jsonWrite(v, onLoss = opaqueRefuse) {
     }
 }
 
+// Below these characters, the order of UTF-16 is that of UTF-8.
+const HIGH = /[\ud800-\uffff]/;
+
 // Writes what jsonRead returned, with the keys of objects in the order of their bytes.
 function jsonSorted(v) {
+    if (typeof v === 'string') {
+        const text = JSON.stringify(v);
+        return text.includes('\\u') ? jsonWrite(v) : text;
+    }
+    if (v === null || typeof v !== 'object')
+        return Number.isSafeInteger(v) ? String(v) : jsonWrite(v);
     if (Array.isArray(v))
         return `[${v.map(jsonSorted).join(',')}]`;
-    if (v === null || typeof v !== 'object')
-        return jsonWrite(v);
-    return `{${Object.keys(v).sort((a, b) =>
-        Buffer.compare(Buffer.from(a), Buffer.from(b))).map((key) =>
-        `${jsonWrite(key)}:${jsonSorted(v[key])}`).join(',')}}`;
+    const keys = Object.keys(v);
+    keys.sort(keys.some((key) => HIGH.test(key)) ? (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)) : undefined);
+    return `{${keys.map((key) => `${jsonSorted(key)}:${jsonSorted(v[key])}`).join(',')}}`;
 }
 
 // ---- Reading ----------------------------------------------------------------

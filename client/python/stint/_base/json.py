@@ -17,6 +17,8 @@ _EXPONENT = re.compile(r"(e(?:\+|-0)[0-9]+)(?![^,\]}])")
 _ESCAPE = re.compile(r"\\(?:\\|u00([01][a-f]))")
 _encode = json.JSONEncoder(ensure_ascii=False, check_circular=False,
                            separators=(",", ":")).encode
+_encode_sorted = json.JSONEncoder(ensure_ascii=False, check_circular=False,
+                                  separators=(",", ":"), sort_keys=True).encode
 _scan = vars(json.JSONDecoder())["scan_once"]
 _SHORT = 8  # items of a list
 
@@ -106,15 +108,6 @@ def _with_short_exponents(text: str) -> str:
     return "".join(pieces)
 
 
-def sort(v: Any) -> Any:
-    """The same with the keys of all objects in the order of their bytes."""
-    if isinstance(v, dict):
-        return {key: sort(v[key]) for key in sorted(v)}
-    if isinstance(v, (list, tuple)):
-        return [sort(child) for child in v]
-    return v
-
-
 def _flat(values: list[Any]) -> str | None:
     """Writes the usual arguments, a few plain strings and integers, or returns
     None. For each call, json builds an encoder, which takes longer."""
@@ -148,8 +141,17 @@ def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
     if type(v) is list and len(v) <= _SHORT and depth and (flat := _flat(v)):
         return flat
     check(v, depth)
-    text: str = (encode_basestring(v) if type(v) is str
-                 else _with_short_exponents(_encode(v)))
+    return _with_upper_escapes(encode_basestring(v) if type(v) is str
+                               else _with_short_exponents(_encode(v)))
+
+
+def canonical(v: Any) -> str:
+    """Writes a value that has passed `check`, with the keys of all objects in
+    the order of their bytes."""
+    return _with_upper_escapes(_with_short_exponents(_encode_sorted(v)))
+
+
+def _with_upper_escapes(text: str) -> str:
     if "\\u00" in text:
         return _ESCAPE.sub(
             lambda m: "\\u00" + m[1].upper() if m[1] else m[0], text)

@@ -112,6 +112,11 @@ def _names_of(fn: Any) -> dict[str, Any]:
     return names
 
 
+def _sorted(value: Any) -> str:
+    _json.check(value)
+    return _json.canonical(value)
+
+
 class Signature:
     def __init__(self, fn: Callable[..., Any] | None) -> None:
         """fn None: it takes anything."""
@@ -204,8 +209,8 @@ class Signature:
         codec = self._codecs[p.name]
         try:
             return p.default is not p.empty and (
-                _json.dumps(_json.sort(codec.shortest(codec.encode(p.default))))
-                == _json.dumps(_json.sort(data)))
+                _sorted(codec.shortest(codec.encode(p.default)))
+                == _sorted(data))
         except Unfit:
             return False
 

@@ -23,9 +23,10 @@ def has_default_key(options: Mapping[str, Any]) -> bool:
         unique or options.get("unique_for"))
 
 
-def _key(function: str, call: Arguments, as_spelled: bool = False) -> str:
-    return unique_key(function, _json.dumps(call[0]), _json.dumps(call[1]),
-                      keys_load(), as_spelled=as_spelled)
+def _keys(function: str, call: Arguments) -> tuple[str, str]:
+    """Returns the key of a call, and the one that tells 10.0 from 10."""
+    words = function, _json.dumps(call[0]), _json.dumps(call[1]), keys_load()
+    return unique_key(*words), unique_key(*words, as_spelled=True)
 
 
 def _is_held(link: Link, group: str, key: str) -> bool:
@@ -51,12 +52,11 @@ def key_of(link: Link | None, group: str, function: str, spelled: Arguments,
     from 10. If a task holds such a key, this call is its duplicate.
     Without a link, it does not look for one."""
     try:
-        own, common = _key(function, spelled), _key(function, shortest)
-        others = [own, _key(function, spelled, True),
-                  _key(function, shortest, True)]
+        own, own_spelled = _keys(function, spelled)
+        common, common_spelled = _keys(function, shortest)
     except _json.Unfit:
         return True  # queueing refuses it
-    for key in dict.fromkeys(others):
+    for key in dict.fromkeys((own, own_spelled, common_spelled)):
         if (key != common and link and not testing_switch.active
                 and _is_held(link, group, key)):
             return key

@@ -46,16 +46,20 @@ def _whole(text: str) -> float:
     return int(x) if x.is_integer() and abs(x) < 2**53 else x
 
 
+@functools.lru_cache(4)  # One call asks for its key several times.
+def _sha1(function: str, args: str, vars: str, makes_whole: bool) -> str:
+    text = _json.canonical([function, *(json.loads(
+        one, parse_float=_whole if makes_whole and ".0" in one else None)
+        for one in (args, vars))])
+    return hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest()
+
+
 def unique_key(function: str, args: str, vars: str, keys: Keys | None, *,
                as_spelled: bool = False) -> str:
     """Returns the SHA-1 of [function, args, vars] as canonical JSON. 10.0
     counts as 10, as it must in Node.js, unless `as_spelled`."""
-    parts = [_json.dumps(function)]
-    parts += [_json.dumps(_json.sort(
-        json.loads(text, parse_float=None if as_spelled or ".0" not in text
-                   else _whole))) for text in (args, vars)]
-    sha1 = hashlib.sha1(("[%s]" % ",".join(parts)).encode("utf-8"),
-                        usedforsecurity=False).hexdigest()
+    sha1 = _sha1(function, args, vars,
+                 not as_spelled and (".0" in args or ".0" in vars))
     return keys.digest(sha1) if keys else sha1
 
 
