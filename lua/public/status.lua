@@ -135,6 +135,20 @@ local function add_unread(fields, r, names)
     end
 end
 
+local all_columns
+
+-- Returns the fields in their order, each with its option and the text before its value.
+local function columns()
+    if not all_columns then
+        all_columns = {}
+        for i, name in ipairs(options.STATUS_ORDER) do
+            all_columns[i] = {name = name, option = options.BY_NAME[name],
+                              key = format('%s"%s":', i == 1 and '{' or ',', name)}
+        end
+    end
+    return all_columns
+end
+
 -- `reply` is that of task_status with the detail "runs 0". A list adds the outcome as reply.last,
 -- and does not repeat its error as the reason. `left_out` is a set of fields.
 local function write(group, id, reply, budget, left_out)
@@ -170,15 +184,18 @@ local function write(group, id, reply, budget, left_out)
         fields.progress = (progress.percent or (progress.text or '""') ~= '""')
             and format('{"percent":%s,"text":%s}', progress.percent or 'null', progress.text or '""')
     end
-    local members = {}
-    for _, name in ipairs(options.STATUS_ORDER) do
-        local value = fields[name] or options.BY_NAME[name] and status.option_value(name, r, queued)
+    local members, n = {}, 0
+    for _, column in ipairs(columns()) do
+        local name, option = column.name, column.option
+        local value = fields[name]
+        if not value and option then
+            value = (r[option.field] or queued[name]) and status.option_value(name, r, queued) or option.usual
+        end
         if value and not left_out[name] then -- A value may be large, so it is copied only once.
-            members[#members + 1] = format('%s"%s":', members[1] and ',' or '{', name)
-            members[#members + 1] = value
+            members[n + 1], members[n + 2], n = column.key, value, n + 2
         end
     end
-    members[#members + 1] = '}'
+    members[n + 1] = '}'
     return table.concat(members)
 end
 

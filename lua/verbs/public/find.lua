@@ -20,6 +20,7 @@ local status = require 'public.status'
 local syntax = require 'public.syntax'
 
 local SCAN = '100' -- how many tasks a call looks at
+local STEP = '25' -- Few more fit on a page, and the next call would read the others again.
 local FIRST = '=' -- the cursor of a search that has not begun
 local MARKS, MARKS_PER_TASK, BYTES_PER_MARK = 3000, 150, 100 -- the budget of public/syntax.lua
 
@@ -91,7 +92,7 @@ return function(KEYS, ARGV)
     local scanned, part = 0, here.name
     while part == here.name and scanned < tonumber(SCAN) and not page.is_full do
         local step = {base = here.base, part = here.name, now = here.now, now_us = here.now_us, state = {},
-                      request = {'parts', place.parts(here), 'scan', SCAN, 'errors', '1', 'by_part', '1', unpack(f)}}
+                      request = {'parts', place.parts(here), 'scan', STEP, 'errors', '1', 'by_part', '1', unpack(f)}}
         if cursor and cursor ~= FIRST then
             step.request[#step.request + 1], step.request[#step.request + 2] = 'cursor', cursor
         end
