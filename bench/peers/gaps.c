@@ -89,6 +89,19 @@ static void wait_for_all(void)
     got = count - n_failed;
 }
 
+static void count_result(size_t i, const char *status, const char *result,
+                         const char *error, void *unused)
+{
+    (void)i, (void)status, (void)error, (void)unused;
+    got += result != NULL;
+}
+
+static void results(void)
+{
+    check(stint_results(client, group, ids, count, WAIT_S, count_result, NULL,
+                        &err));
+}
+
 static int count_entry(const struct stint_entry *entry, void *unused)
 {
     (void)entry, (void)unused;
@@ -105,7 +118,7 @@ static void follow(void)
 
 static void send_signal(void)
 {
-    check(stint_signal_task(client, group, ids[0], arg, NULL, &err));
+    check(stint_signal_task(client, group, ids[0], arg, NULL, &err) < 0);
     got = 1;
 }
 
@@ -156,11 +169,11 @@ static const struct {
     const char *name;
     void (*make)(void);
 } calls[] = {
-    {"queue", queue},       {"unique", unique}, {"bulk", bulk},
-    {"costs", costs},       {"status", status}, {"result", status},
-    {"wait", wait_for_all}, {"follow", follow}, {"signal", send_signal},
-    {"search", search},     {"act", act},       {"why", why},
-    {"remote", remote}};
+    {"queue", queue},       {"unique", unique},  {"bulk", bulk},
+    {"costs", costs},       {"status", status},  {"result", status},
+    {"wait", wait_for_all}, {"follow", follow},  {"signal", send_signal},
+    {"search", search},     {"act", act},        {"why", why},
+    {"remote", remote},     {"results", results}};
 #define N_CALLS (sizeof calls / sizeof *calls)
 
 /* Returns 0 at the end of the input. */

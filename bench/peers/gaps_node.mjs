@@ -36,7 +36,7 @@ async function insert({ count, arg }) {
   return ids;
 }
 
-if (process.argv[1].endsWith('gaps_node.mjs')) {
+if (!process.env.STINT_WORKER) {
   const c = defaultClient(), idle = task('idle', () => {});
   const bulk = (r, more) => c.queueTasks(Array.from({ length: r.count }, () => (
     { function: r.name, group: r.group, args: [r.arg], ...more })));
@@ -47,7 +47,8 @@ if (process.argv[1].endsWith('gaps_node.mjs')) {
     costs: (r) => bulk(r, { limits: ['tokens'], costs: { tokens: 5 } }),
     status: ({ ids, group }) => one(c.taskStatus(ids[0], { group })),
     result: ({ ids }) => one(echo.job(ids[0]).result()),
-    wait: async ({ ids, group }) => (await c.wait(ids, { group })).size,
+    results: async ({ ids, group }) => (await c.results(ids, { group })).length,
+    wait: async ({ ids, group }) => (await c.wait(ids, { group })).length,
     follow: ({ ids, group }) => length(c.follow(ids[0], { group })),
     signal: ({ ids, group, arg }) => one(c.signalTask(ids[0], arg, { group })),
     search: ({ group, name }) => length(c.search({ group, function: name })),

@@ -73,6 +73,7 @@ def main() -> None:
             r.task(**COSTS) for _ in range(r.count)),
         "status": lambda r: one(c.task_status(r.ids[0], group=r.group)),
         "result": lambda r: one(stint.Job(r.ids[0], group=r.group).get()),
+        "results": lambda r: len(c.results(r.ids, group=r.group)),
         "wait": lambda r: len(c.wait(r.ids, group=r.group)),
         "follow": lambda r: len(list(c.follow(r.ids[0], group=r.group))),
         "signal": lambda r: one(c.signal_task(r.ids[0], r.arg, group=r.group)),

@@ -47,8 +47,8 @@ def command_line() -> Calls:
         "bulk": lambda r: run(*file, text=lines(r)),
         "costs": lambda r: run(*file, text=lines(r, **COSTS)),
         "status": lambda r: len(of_task(r, "task-status", "--json")),
-        "wait": lambda r: len(run("wait", "-", "--json", "--group-name",
-                                  r.group, text="\n".join(r.ids))),
+        "wait": lambda r: len(r.ids) * len([run(
+            "wait", "-", "--group-name", r.group, text="\n".join(r.ids))]),
         "follow": lambda r: len(of_task(r, "follow")),
         "signal": lambda r: len(
             [of_task(r, "signal", "--data", json.dumps(r.arg))]),
@@ -125,9 +125,9 @@ def in_redis() -> Calls:
         return server.fcall("stint_" + function, 1, "{stint:%s}" % r.group,
                             *words)
 
-    def pages(r: Request, function: str, **request: object) -> Iterator[Any]:
+    def pages(r: Request, verb: str, **request: object) -> Iterator[Any]:
         while request.get("cursor", "") is not None:
-            page = json.loads(call(r, function, json.dumps(request)))
+            page = json.loads(call(r, verb, json.dumps(request)))
             request["cursor"] = page["cursor"]
             yield page
 

@@ -86,17 +86,18 @@ func drive(c *stint.Client) {
 		return must(c.QueueAll(ctx, tasks))
 	}
 	calls := map[string]func() any{
-		"queue":  func() any { return []string{must(f.Queue(ctx, c, arg)).ID} },
-		"unique": func() any { return []string{must(f.Queue(ctx, c, arg, stint.WithUnique(true))).ID} },
-		"bulk":   func() any { return bulk() },
-		"costs":  func() any { return bulk(stint.WithLimits("tokens"), stint.WithCosts(map[string]int{"tokens": 5})) },
-		"status": func() any { return one(f.Job(c, ids[0]).Status(ctx)) },
-		"result": func() any { return one(f.Job(c, ids[0]).Wait(ctx)) },
-		"follow": func() any { return length(stint.Follow[string](ctx, f.Job(c, ids[0]), 0)) },
-		"signal": func() any { return must(1, f.Job(c, ids[0]).Signal(ctx, "go", arg)) },
-		"search": func() any { return length(c.Find(ctx, filter)) },
-		"act":    func() any { return must(c.Act(ctx, stint.Delete, filter)).Done },
-		"remote": func() any { return one(must(f.Queue(ctx, c, arg)).Wait(ctx)) },
+		"queue":   func() any { return []string{must(f.Queue(ctx, c, arg)).ID} },
+		"unique":  func() any { return []string{must(f.Queue(ctx, c, arg, stint.WithUnique(true))).ID} },
+		"bulk":    func() any { return bulk() },
+		"costs":   func() any { return bulk(stint.WithLimits("tokens"), stint.WithCosts(map[string]int{"tokens": 5})) },
+		"status":  func() any { return one(f.Job(c, ids[0]).Status(ctx)) },
+		"result":  func() any { return one(f.Job(c, ids[0]).Wait(ctx)) },
+		"results": func() any { return len(must(stint.Results[any](ctx, c, filter.Group, ids))) },
+		"follow":  func() any { return length(stint.Follow[string](ctx, f.Job(c, ids[0]), 0)) },
+		"signal":  func() any { return must(1, f.Job(c, ids[0]).Signal(ctx, "go", arg)) },
+		"search":  func() any { return length(c.Find(ctx, filter)) },
+		"act":     func() any { return must(c.Act(ctx, stint.Delete, filter)).Done },
+		"remote":  func() any { return one(must(f.Queue(ctx, c, arg)).Wait(ctx)) },
 	}
 	in, out := bufio.NewReader(os.Stdin), json.NewEncoder(os.Stdout)
 	must(0, out.Encode(map[string]any{"calls": slices.Collect(maps.Keys(calls)),
