@@ -36,10 +36,19 @@ until_true 30 "two tasks run" is tasks_running one 2
 equal "then the limit holds the others on purpose" "0 2 0" \
     "$(metric demand_tasks one) $(metric demand_slots one) $(metric unstarted_seconds one)"
 equal "which doctor says" "limit_clogged" "$(troubles one)"
-stops() { "$STINT" doctor | grep -c "stop-task --matching --group $1 --waits-for limit --limit-key customer/c0 "; }
+stops() { "$STINT" doctor | grep -c "stop-task --matching --group $1 .*--limit-key customer/c0 "; }
 equal "a few tasks are no reason to stop a customer" 0 "$(stops one)"
 queue one 200 1
 equal "many that do not move are" 1 "$(stops one)"
+contains "but not its schedules" "--kind due" "$("$STINT" doctor | grep "stop-task --matching --group one")"
+S limit wide --rate 1000/1 --group two
+S limit tight --rate 1/3600 --group two
+for key in wide/big wide/big tight/small; do
+    yes '{"function":"stay","group_name":"two","start_time":"-10m","limits":["'$key'"]}' |
+        head -n 100 | S queue-task --file -
+done
+contains "a customer that only lacks workers is not blamed" "tight/small has" \
+    "$("$STINT" doctor | grep "of group two wait for a limit")"
 S limit customer --rate 50/3600 --group quick
 yes '{"function":"pass","group_name":"quick","start_time":"-10m","limits":["customer/c0"]}' |
     head -n 260 | S queue-task --file -

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fleet/backlog.h"
 #include "groups/stray_limits.h"
 #include "look/search.h"
 #include "names/key_text.h"
@@ -190,10 +191,12 @@ static void limits_judge(struct trouble_look *l, const struct trouble_group *g,
     f.filter.limit_key = f.name;
     if (!is_paused && behind_limits(&g->stats) > 0)
         return;
-    if (is_paused)
+    if (is_paused) {
         f.action = "resume-limit";
-    else if (strchr(f.name, '/') != NULL && trouble_is_swamped(l, &f))
+    } else if (strchr(f.name, '/') != NULL && trouble_is_swamped(l, &f)) {
         f.action = "stop";
+        f.filter.kind = "due"; /* Schedules and begun workflows are no flood. */
+    }
     size_t n_before = l->n_told[f.code];
     wait_judge(l, f);
     if (is_paused && l->n_told[f.code] > n_before)
@@ -271,7 +274,11 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
     f.filter.waits_for = "breaker";
     if (*f.name != '\0')
         trouble_tell(l, &f);
-    limits_judge(l, g, &waits[LIMIT]);
+    struct wait held[REASONS] = {[LIMIT].late_ms = waits[LIMIT].late_ms};
+    if (waits[LIMIT].tasks > 0 &&
+        backlog_held(l->s, g->name, wait_keep, held, l->err))
+        return -1;
+    limits_judge(l, g, &held[LIMIT]);
     /* A late parent has a trouble of its own, so this one is reported only on
      * request. */
     f = facts_of(TROUBLE_PARENTS_LATE, g, &waits[PARENT]);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_backlog: adds up what the verb backlog says of each part of a group. */
+#include "backlog.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +29,7 @@ struct row {
 struct backlog {
     struct row *rows; /* the rows of one group */
     size_t n, cap;
+    int wants_held;
     stint_late_fn fn;
     void *arg;
 };
@@ -57,12 +60,13 @@ static int row_find(struct backlog *b, const char *word, const char *name,
 static int part_add(stint *s, struct backlog *b, const char *part,
                     struct stint_err *err)
 {
-    struct args none;
+    struct args a;
     size_t len;
     int rc = 0;
-    args_init(&none);
-    struct redisReply *r = client_call(s, SCRIPT_BACKLOG, part, &none, err);
-    args_close(&none);
+    args_init(&a);
+    args_add_str(&a, b->wants_held ? "1" : "0");
+    struct redisReply *r = client_call(s, SCRIPT_BACKLOG, part, &a, err);
+    args_close(&a);
     if (r == NULL)
         return -1;
     for (size_t i = 1; i + ROW <= reply_n(r) && rc == 0; i += ROW) {
@@ -114,6 +118,15 @@ static int group_tell(stint *s, const char *group, struct backlog *b,
             return 1;
     }
     return 0;
+}
+
+int backlog_held(stint *s, const char *group, stint_late_fn fn, void *arg,
+                 struct stint_err *err)
+{
+    struct backlog b = {.wants_held = 1, .fn = fn, .arg = arg};
+    int rc = group_tell(s, group, &b, err);
+    free(b.rows);
+    return rc < 0 ? -1 : 0;
 }
 
 static int name_compare(const void *a, const void *b)

@@ -66,6 +66,13 @@ local function count_line(w, line, scale, now)
     return startable, tasks, wait
 end
 
+-- Returns true if more workers would get all due tasks of the line done.
+function demand.only_lacks_workers(base, name, now)
+    local due = limit_totals.due_in(base .. keys.LINE_OF .. name, now)
+    local _, tasks = count_line({base = base, rooms = {}}, limits.parse_line(name), 1, now)
+    return due > 0 and tasks >= due
+end
+
 -- Returns how many tasks in lines are startable, how many are behind, and how long the oldest of
 -- them has been due. A list follows that has the `key` of some lines, and how many of their first
 -- `tasks` are startable.

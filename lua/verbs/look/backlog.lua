@@ -2,7 +2,9 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: none
+-- Arguments: [<held:0|1>]
+--   ARGV[3] held  With 1, only limits that hold tasks back get rows. Otherwise so do those whose
+--                 tasks only lack workers.
 -- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent> <name> <tasks> <wait>
 --        <age> <complete:0|1>]...
 --   reason    What the tasks wait for: a free worker, the end of a pause, a worker that can run
@@ -203,7 +205,8 @@ end
 -- Adds the tasks that wait for limits. The count `c` (features/limits/limit_totals.lua) may be some
 -- minutes old. It gives the totals and chooses the limits, whose own numbers are read anew. The
 -- total leaves out the tasks for which the limits have room, but the rows of the limits have them.
-local function add_limits(rows, base, now, c, n_startable)
+-- With `wants_held`, a limit gets no row if that is so for all tasks of its chosen lines.
+local function add_limits(rows, base, now, c, n_startable, wants_held)
     local chosen, is_chosen, named = {}, {}, {}
     for _, top in ipairs({c.fullest, c.oldest}) do
         for _, entry in ipairs(top) do
@@ -212,8 +215,14 @@ local function add_limits(rows, base, now, c, n_startable)
         end
     end
     local totals, is_bystander = {}, find_bystanders(base, now, chosen)
+    local holds = {}
+    for _, entry in ipairs(wants_held and chosen or {}) do
+        local name = limits.plain_name(entry.limit)
+        holds[entry.limit] = not demand.only_lacks_workers(base, entry.line, now) or holds[entry.limit] or false
+        holds[name] = holds[name] or holds[entry.limit]
+    end
     for name, t in pairs(c.totals) do
-        totals[#totals + 1] = t.due > 0 and not is_bystander[name]
+        totals[#totals + 1] = t.due > 0 and not is_bystander[name] and holds[name] ~= false
             and {reason = 'limit', name = name, tasks = t.due, wait = t.wait} or nil
     end
     add_largest(named, totals)
@@ -223,7 +232,7 @@ local function add_limits(rows, base, now, c, n_startable)
         local line = entry.line
         local in_line, line_wait = limit_totals.due_in(base .. keys.LINE_OF .. line, now)
         longest, most = max(longest, line_wait), max(most, in_line)
-        if max(tasks, in_line) > 0 and not is_bystander[entry.limit] then
+        if max(tasks, in_line) > 0 and not is_bystander[entry.limit] and holds[entry.limit] ~= false then
             add(named, 'limit', texts.limit_shown(entry.limit), max(tasks, in_line),
                 max(wait, line_wait))
         end
@@ -248,7 +257,7 @@ return function(KEYS, ARGV)
         add(rows, queue_reason, '', n_startable, wait)
         add_functions(rows, base, now, queue_reason, fronts, n_startable)
     end
-    add_limits(rows, base, now, c, n_startable)
+    add_limits(rows, base, now, c, n_startable, ARGV[3] == '1')
     add_set(rows, 'parent', base .. keys.WAITING, now)
     local is_complete = {
         ['function'] = has_all_parked, breaker = has_all_parked,
