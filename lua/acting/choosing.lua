@@ -10,6 +10,7 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local hooks = require 'features.hooks'
 local needs = require 'features.retention.needs'
+local workflows = require 'features.workflows.workflows'
 local candidates = require 'finding.candidates'
 local scope = require 'finding.scope'
 local applying = require 'acting.applying'
@@ -36,12 +37,12 @@ end
 
 -- Returns a true value if the action's narrow meaning leaves the task out. A purge that took a
 -- workflow's children would fail the workflow that it leaves.
-local function is_skipped(c, r)
+local function is_skipped(c, id, r)
     if c.f.purge then
         return r.status == 'QUEUED' and not c.f.kind
             and (recent.is_schedule(r) or r.awaits or r.step_count or r.has_state or r.caller and not r.detached)
     end
-    return c.name == 'run-now' and r.awaits == '2' and r.next > c.now
+    return c.name == 'run-now' and r.next > c.now and workflows.awaits_signal(c.base, id, r)
 end
 
 local function is_linked(r)
@@ -98,7 +99,7 @@ local function choose(c, row)
     local r = row.record and records.decode(row.record) or records.fresh(row.score, row.task)
     if is_passed(c, r) then
         return
-    elseif is_skipped(c, r) then
+    elseif is_skipped(c, row.id, r) then
         applying.count(c, 'skipped')
     elseif AT_ONCE[c.name] and c.action.states[r.status] and not is_linked(r)
         and not (c.by_kind and needs.must_stay(c.base, row.id, r, c.now))

@@ -25,6 +25,14 @@ export async function workflow() {
     contains('a step shows its value', '{"paid":7,"password":"(hidden)"}',
         await row('charge').innerText());
     await page.getByText('it waits for the signal approval').waitFor();
+    const own = page.url();
+    await page.goto(own.replace(/#.*/, '#/tasks?function=order'));
+    await page.locator('tbody input[type=checkbox]').first().check();
+    await page.getByRole('button', {name: 'Run now'}).first().click();
+    await press(page.locator('dialog'), 'Run now');
+    await page.getByText('Go on without the signal?').waitFor();
+    await page.keyboard.press('Escape');
+    await page.goto(own);
     await press(row('approval'), 'Send signal (approval)');
     equal('the dialog has the name', 'approval', await page.getByLabel('Name, if').inputValue());
     await page.getByLabel('Data as JSON').fill('"by hand"');
@@ -82,5 +90,13 @@ export async function workflow() {
     await other.getByText('The wait ends as if it had timed out').waitFor();
     await other.keyboard.press('Escape');
     await api('DELETE', '/tasks/decide-daily');
+
+    await api('POST', '/tasks', {function: 'decide', id: 'decide-held'});
+    await until('a workflow waits for a signal', async () =>
+        (await api('GET', '/tasks/decide-held/why')).reason.includes('waits for the signal'));
+    await api('PATCH', '/tasks/decide-held', {start_time: '+1h'});
+    const all = await api('POST', '/tasks/actions', {action: 'run-now', filter: {function: 'decide'}});
+    equal('Run now by a filter leaves that wait, also if an edit holds it', [0, 1], [all.done, all.skipped]);
+    await api('DELETE', '/tasks/decide-held');
     await stop(worker, 'SIGTERM');
 }

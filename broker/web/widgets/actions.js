@@ -6,6 +6,7 @@ import {post, remove, seg} from '../base/api.js';
 import {confirm, number, progress} from './dialog.js';
 import {count, short, tasks, time} from '../base/format.js';
 import {zone} from '../base/zone.js';
+import {mayRunNow} from './waits.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
 const DEPENDENTS = 'the tasks that failed because of them';
@@ -184,7 +185,8 @@ export async function actOnOne(action, task) {
  * fails because another one was changed first. */
 export async function actOnSome(action, chosen) {
     const extra = await ask(action, tasks(chosen.length), true, chosen.length, {offer: DEPENDENTS});
-    if (!extra) return false;
+    if (!extra || (action === 'run-now' && !await mayRunNow(...chosen.filter((task) => task.kind !== 'later'
+        && task.kind !== 'due')))) return false;
     const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
     const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: ${tasks(ids.length)}`,
         '/tasks/actions', {action, ids, ...extra}, ids.length);

@@ -9,10 +9,10 @@ export async function waitingSteps({id, group_name: group}) {
     return steps.filter((step) => step.status === 'WAITING');
 }
 
-/* Call it before "Run now". It asks if the task waits for a signal, because it would go on
+/* Call it before "Run now". It asks if one of the tasks waits for a signal, because that would go on
  * without one. Returns false if the reader declines. */
-export async function mayRunNow(task) {
-    return !(await waitingSteps(task)).some((step) => step.kind === 'signal')
+export async function mayRunNow(...tasks) {
+    return !(await Promise.all(tasks.map(waitingSteps))).flat().some((step) => step.kind === 'signal')
         || Boolean(await confirm('Go on without the signal?', 'The wait ends as if it had timed '
             + 'out. To approve something, send its signal instead.', 'Run now', {danger: true}));
 }

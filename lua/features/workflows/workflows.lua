@@ -159,6 +159,12 @@ function workflows.wakable_step(base, id, r, now)
     return step and (step.deadline == 0 or now <= step.deadline) and step
 end
 
+-- Returns a true value if a QUEUED task stands at a wait for a signal, even if an edit holds it.
+function workflows.awaits_signal(base, id, r)
+    local step = r.awaits and r.waits_at and journal.at(base, id, r, r.waits_at)
+    return r.awaits == steps.SIGNAL or step and step.kind == 'signal' and step.status == 'WAITING'
+end
+
 -- Returns true if a branch of the workflow waits for the signal, or if there are too many steps to
 -- search.
 function workflows.has_branch_for(base, id, r, name)
