@@ -136,11 +136,15 @@ static const char look[] =
     "for _, name in ipairs(redis.call('ZRANGE', base..':resting', 0, -1)) do\n"
     "  if not has(base..':workers', name) then fault(name, 'rests') end end\n"
     /* Whoever sleeps is woken in time. */
+    /* A worker keeps its alarm when a change of the fleet deletes :alarms. */
+    "local known = 'test:alarms:'..own\n"
+    "if verb == 'assign' and redis.call('EXISTS', base..':alarms') == 1 then\n"
+    "  redis.call('ZUNIONSTORE', known, 1, base..':alarms') end\n"
     "local function wakes(key, mark)\n"
     "  local due = redis.call('ZRANGE', key, 0, 0, 'WITHSCORES')[2]\n"
     "  local at = has(mark, 'w')\n"
     "  local alarms = due and mark == base..':wake' and\n"
-    "    redis.call('ZCOUNT', base..':alarms', '-inf', due) or 0\n"
+    "    redis.call('ZCOUNT', known, '-inf', due) or 0\n"
     "  if due and alarms == 0 and (not at or tonumber(at) > tonumber(due)) "
     "then\n"
     "    fault(key, 'wakes nobody') end end\n"

@@ -338,12 +338,12 @@ def main():
     refused(url)
     bodies(url)
     usual(url)
-    waiting(url)
     kept(url)
     gone(url)
     crowd(url, pid)
     heavy(url, pid)
     deaf(url, pid)
+    waiting(url)  # last, because a sanitizer keeps much of its memory
     for t in threads:
         t.join()
     for what, (seconds, status) in results.items():

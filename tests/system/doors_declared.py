@@ -125,8 +125,9 @@ class Declared(unittest.TestCase):
         types = re.sub(r"/\*.*?\*/|//[^\n]*", "",
                        SOURCE.text("client/node/index.d.cts"), flags=re.S)
         client = re.search(r"^export class Client {(.*?)^}", types, re.M | re.S)
-        methods = dict(re.findall(r"^    (\w+)\((.*?)\):\s+(?:Promise|Async)",
-                                  client[1].split(";\n", 1)[1], re.M | re.S))
+        methods = dict(re.findall(
+            r"^    (\w+)(?:<.*?>)?\((.*?)\):\s+(?:Promise|Async)",
+            client[1].split(";\n", 1)[1], re.M | re.S))
         del methods["close"]
         declared = {calls.camel(call.name): call for call in CALLS
                     if "node" in call.packages}

@@ -44,7 +44,7 @@ redis() {
 }
 
 clean() {
-    equal "nothing is left in Redis" "" "$(redis keys '*' | grep -v '}:format$')"
+    equal "nothing is left in Redis" "" "$(redis keys '*' | grep -Ev '}:(format|hosts)$')"
 }
 
 "$STINT" stats >/dev/null || fail "no embedded Redis"
@@ -121,7 +121,7 @@ bench drain --tasks $n --ceiling --rounds 1 \
     --url "redis://:p%40ss%2Fw@127.0.0.1:$port/3"
 has ratio
 equal "nothing is left there" "" \
-    "$(REDISCLI_AUTH='p@ss/w' redis-cli -p "$port" -n 3 keys '*' | grep -v '}:format$')"
+    "$(REDISCLI_AUTH='p@ss/w' redis-cli -p "$port" -n 3 keys '*' | grep -Ev '}:(format|hosts)$')"
 
 exits "of a cluster" 2 \
     "$STINT" bench drain --ceiling --url redis+cluster://127.0.0.1:1
