@@ -177,10 +177,13 @@ class Signature:
         return any(p.kind == p.VAR_KEYWORD for p in every) and any(
             p.kind == p.POSITIONAL_ONLY and p.name in vars for p in every)
 
-    def encode(self, args: Sequence[Any], vars: Mapping[str, Any]) -> Arguments:
-        """Returns the arguments as they travel. Raises WrongCall."""
+    def encode(self, args: Sequence[Any], vars: Mapping[str, Any],
+               checks: bool = True) -> Arguments:
+        """Returns the arguments as they travel. Raises WrongCall. Without
+        `checks`, it may leave the refusal of what is no JSON to the caller."""
         shape = len(args), *vars
-        if shape in self._shapes and _are_json(*args, *vars.values()):
+        if shape in self._shapes and (
+                not checks or _are_json(*args, *vars.values())):
             return list(args), dict(vars)
         try:
             self._own.bind(*args, **vars)

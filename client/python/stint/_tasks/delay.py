@@ -10,6 +10,7 @@ import typing
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
+from .._base.errors import Refused
 from .._base.module_key import MODULE
 from .._client import aio_calls
 from .._client.client import Client, _task_options
@@ -113,11 +114,16 @@ class Call(Generic[P, R]):
 
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """Queues a task with the default client."""
-        call = self._handler.signature.encode(args, vars)
+        call = self._handler.signature.encode(args, vars, checks=False)
         client = default_client()
         # A program that has waited for the last job will wait for this one.
         is_awaited, self._habit.is_awaited = self._habit.is_awaited, False
-        return self._job(client, *self._queue(client, call, is_awaited))
+        try:
+            return self._job(client, *self._queue(client, call, is_awaited))
+        except Refused as why:
+            refusal = why
+        self._handler.signature.encode(args, vars)  # It names the parameter.
+        raise refusal
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
