@@ -95,7 +95,8 @@ export async function workflow() {
     await until('a workflow waits for a signal', async () =>
         (await api('GET', '/tasks/decide-held/why')).reason.includes('waits for the signal'));
     await api('PATCH', '/tasks/decide-held', {start_time: '+1h'});
-    const all = await api('POST', '/tasks/actions', {action: 'run-now', filter: {function: 'decide'}});
+    const all = await api('POST', '/tasks/actions',
+        {action: 'run-now', filter: {group_name: 'main', id: 'decide-held'}});
     equal('Run now by a filter leaves that wait, also if an edit holds it', [0, 1], [all.done, all.skipped]);
     await api('DELETE', '/tasks/decide-held');
     await stop(worker, 'SIGTERM');

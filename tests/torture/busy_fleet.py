@@ -127,11 +127,12 @@ class Fleet:
                    worker.name, "has exited with", status)
             if worker.serves < math.inf:
                 continue
-            expect(time.time() < worker.started + PATIENCE_S, worker.name,
-                   "does not start")
             log = (self.folder / (worker.name + ".log")).read_text()
             if "event=child functions=" in log:
                 worker.serves = time.time()
+            expect(worker.serves < math.inf
+                   or time.time() < worker.started + PATIENCE_S,
+                   worker.name, "does not start:", log[-4000:])
         if self.leaving and self.workers[-1].serves < math.inf:
             self.stop(self.leaving, to_all=self.n_restarts % 4 in (1, 2))
             self.leaving = None
