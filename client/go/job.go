@@ -142,15 +142,16 @@ type Entry[V any] struct {
 func (e Entry[V]) HasValue() bool { return !e.Restart && e.Missed == 0 }
 
 // Follow yields what a task emits after the entry with the id `after`, or from the start with 0. It ends
-// when the task has ended in any way, or with an error. [Job.Wait] then says how the task has ended.
+// with the task. If that has not completed, the last thing it yields is the error of [Job.Wait].
 func Follow[V, R any](ctx context.Context, j *Job[R], after int64) iter.Seq2[Entry[V], error] {
 	return func(yield func(Entry[V], error) bool) {
 		c, key, last := j.client, j.client.key(j.Group), after
+		hasFailed := false
 		err := c.inbox.await(ctx, j.ID, &key, func() (bool, error) {
 			for {
 				var a struct {
-					Next    string
-					Entries []struct {
+					Next, Status string
+					Entries      []struct {
 						Entry[json.RawMessage]
 						Sealed string
 					}
@@ -167,11 +168,15 @@ func Follow[V, R any](ctx context.Context, j *Job[R], after int64) iter.Seq2[Ent
 						return true, err
 					}
 				}
+				hasFailed = a.Next == "end" && a.Status != "COMPLETED"
 				if a.Next != "call" {
 					return a.Next == "end", nil
 				}
 			}
 		})
+		if hasFailed {
+			_, err = j.Wait(ctx)
+		}
 		if err != nil {
 			yield(Entry[V]{}, err)
 		}

@@ -156,7 +156,7 @@ func TestQueueAll(t *testing.T) {
 	for _, i := range []int{602, 601, 599, 300, 0} {
 		equal(t, must(same.Job(f.c, ids[i]).Wait(f.ctx)), i)
 	}
-	ids, err := f.c.QueueAll(f.ctx, []Task{same.Task(1, other), same.Task(1, WithID("parent"), other)})
+	ids, err = f.c.QueueAll(f.ctx, []Task{same.Task(1, other), same.Task(1, WithID("parent"), other)})
 	is(t, err, ErrExists)
 	equal(t, ids, []string{"", ""})
 }
@@ -404,4 +404,11 @@ func TestStream(t *testing.T) {
 	for e, err := range Follow[string](f.ctx, job, ids[4]) {
 		equal(t, must(e, err).Value, "c")
 	}
+	stopped := must(talk.Queue(f.ctx, f.c, none{}, WithStartIn(time.Hour)))
+	must(0, stopped.Act(f.ctx, Stop))
+	var failure *TaskError
+	for _, err := range Follow[string](f.ctx, stopped, 0) {
+		errors.As(err, &failure)
+	}
+	equal(t, failure.Status, "STOPPED")
 }

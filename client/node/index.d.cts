@@ -214,8 +214,8 @@ export interface Job<Result = any> {
      * it has completed. After `timeout` seconds it throws the code TIMEOUT, and the task
      * goes on. */
     result(options?: {timeout?: number; signal?: AbortSignal}): Promise<Result>;
-    /** Yields the entries of the task's stream, once and in order, until the task has ended in any
-     * way. `after` is the id of the last entry that you have. After `timeout` seconds it throws the
+    /** Yields the entries of the task's stream, once and in order, until the task has ended. Then
+     * it throws TaskFailed unless the task has completed. `after` is the id of the last entry that you have. After `timeout` seconds it throws the
      * code TIMEOUT, and the task goes on. */
     follow<Value = any>(options?: {after?: number | string; timeout?: number; signal?: AbortSignal}):
         AsyncGenerator<Entry<Value>, void>;

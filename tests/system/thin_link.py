@@ -22,7 +22,8 @@ async def carry(source: asyncio.StreamReader, sink: asyncio.StreamWriter,
             await sink.drain()
 
 
-async def serve(listen: str, target: str, rate: float, delay: float = 0) -> None:
+async def serve(listen: str, target: str, rate: float,
+                delay: float = 0) -> None:
     up, down = asyncio.Lock(), asyncio.Lock()
 
     async def link(reader: asyncio.StreamReader,

@@ -766,8 +766,8 @@ typedef int (*stint_entry_fn)(const struct stint_entry *e, void *arg);
 
 /* Calls `fn` for each entry of the task's stream that comes after at->after,
  * once and in order, and keeps *at up to date. Returns 0 when the task has
- * ended, in whatever way, and 1 if `fn` has stopped. A negative timeout means
- * never.
+ * ended, and 1 if `fn` has stopped. The values are whole only if at->status is
+ * then COMPLETED. A negative timeout means never.
  *
  * Errors: TIMEOUT, and those of stint_task_status. To go on after an error,
  * call it again with the same `at`. */

@@ -98,6 +98,7 @@ async function rulesCheck() {
     assert.deepEqual(await values((await branched.delay()).follow()),
                      ['before slow', 'before quick', 'callback', 'after quick', 'after slow', 'over']);
     await assert.rejects((await large.delay()).result(), /larger than 65536/);
+    await assert.rejects(all((await large.delay()).follow()), {name: 'TaskFailed', message: /larger than 65536/});
 
     const unserved = await remote('nowhere').delay();
     await assert.rejects(all(unserved.follow({timeout: 0.01})), {code: 'TIMEOUT'});

@@ -8,6 +8,7 @@ import subprocess
 import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
@@ -81,6 +82,22 @@ def threaded():
     run.step("draft", draft)
     run.sleep("rest", 0.01)
     run.emit("over")
+
+
+@task
+def pooled():
+    run = current_run()
+    with ThreadPoolExecutor(1) as pool:
+        for name in "ab":
+            run.step(name, lambda v=name: pool.submit(run.emit, v).result())
+            run.sleep("rest", 0.01)
+    run.emit("over")
+
+
+@task
+def cut_off():
+    current_run().emit("half")
+    raise KeyError("no more")
 
 
 @task
@@ -164,6 +181,16 @@ class Rules:
             {"id": 1, "step": "draft", "value": 1},
             {"id": 2, "step": "draft", "restart": True},
             {"id": 3, "step": "draft", "value": 2}, {"id": 4, "value": "over"}])
+
+    def test_a_pool_emits_for_the_step_that_has_used_it(self):
+        self.assertEqual(list(pooled.delay().follow()), [
+            {"id": 1, "step": "a", "value": "a"},
+            {"id": 2, "step": "b", "value": "b"}, {"id": 3, "value": "over"}])
+
+    def test_a_failure_comes_after_the_last_value(self):
+        entries = cut_off.delay().follow()
+        self.assertEqual(next(entries)["value"], "half")
+        self.assertRaisesRegex(stint.TaskFailed, "no more", next, entries)
 
     def test_a_callback_and_a_task_emit_for_the_step_that_runs(self):
         self.assertEqual(list(called_back.delay().follow()), [

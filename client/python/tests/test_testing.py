@@ -228,7 +228,8 @@ class Applications(unittest.TestCase):
             with self.subTest(name), tempfile.TemporaryDirectory() as folder:
                 Path(folder, name).write_text(code)
                 subprocess.run([sys.executable, "-m", "pytest", "-q", "-p",
-                                "stint_program.pytest_plugin"], cwd=folder, check=True)
+                                "stint_program.pytest_plugin"],
+                               cwd=folder, check=True)
 
 
 class Hooks(unittest.TestCase):

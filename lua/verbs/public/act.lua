@@ -137,13 +137,14 @@ return function(KEYS, ARGV)
         return request.invalid(fault)
     elseif ARGV[2] and (order.name_of_action ~= 'signal' or order.data or not match(ARGV[2], '^{".*}$')) then
         return request.invalid('only a signal without data takes a body, which is a JSON object')
-    elseif order.batch then
-        return close_batch(place.enter(KEYS), order)
     elseif order.id then
         order.body = ARGV[2]
         return change_one.run(KEYS, order)
     end
     local here = place.enter(KEYS)
+    if order.batch then
+        return close_batch(here, order)
+    end
     local words, wrong = filter.words(syntax.members(order.filter, {}))
     refusal = not words and request.invalid(wrong) or not order.cursor and place.group_refusal(here, words.group_name)
     if refusal then

@@ -4,7 +4,7 @@
 const {randomBytes} = require('node:crypto');
 
 const {abortable} = require('../base/abort.js');
-const {StintError} = require('../base/errors.js');
+const {StintError, TaskFailed} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead, lostRead} = require('../base/json.js');
@@ -476,7 +476,9 @@ class Client {
             if (err.code !== 'TIMEOUT') // That comes after the entries.
                 throw err;
         });
-        yield* entriesRead(this.#caller, this.#watches, {part, id, after, until, signal});
+        const status = yield* entriesRead(this.#caller, this.#watches, {part, id, after, until, signal});
+        if (status !== 'COMPLETED')
+            throw new TaskFailed({...await this.taskStatus(id, {group, output: true}), status});
     }
 
     // Returns the statuses, and the group of each id.

@@ -15,14 +15,14 @@ function entryRead(id, text) {
     return entry;
 }
 
-/** Yields entries until the task has ended. Throws TIMEOUT at the time `until`.
+/** Yields entries until the task has ended, and returns its status. Throws TIMEOUT at the time `until`.
  * @param {any} caller @param {import('./wait.js').Watches} watches
  * @param {{part: string, id: string, after: number | string, until: number, signal?: AbortSignal}} how */
 async function* entriesRead(caller, watches, {part, id, after, until, signal}) {
-    let next = '', texts = [], pauseMs = 0;
+    let next = '', status = '', texts = [], pauseMs = 0;
     // Resolves to true if there is nothing new.
     const read = async (/** @type {string} */ waiter) => {
-        [, next, , ...texts] = await abortable(signal, () => waiter
+        [, next, status, ...texts] = await abortable(signal, () => waiter
             ? caller.call('watch_stream', part, [id, String(after), waiter])
             : caller.call('read_stream', part, [id, String(after)]));
         return next === 'wait' && texts.length === 0;
@@ -43,6 +43,7 @@ async function* entriesRead(caller, watches, {part, id, after, until, signal}) {
         if (isLate && next === 'wait')
             throw new StintError('TIMEOUT', `task ${id} has not ended; see \`stint why ${id}\``);
     }
+    return status;
 }
 
 module.exports = {entriesRead};

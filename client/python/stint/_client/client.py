@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .._base.errors import Error, NotFound, Refused, WaitTimeout
+from .._base.errors import Error, NotFound, Refused, TaskFailed, WaitTimeout
 from .._base.generated import CHUNK_TASKS_MAX
 from .._base.ids import GROUP, id_text
 from .._connection import call_order, testing_switch
@@ -595,7 +595,7 @@ class Client:
         found = self._look(_by_group(where), "outcomes")
         results = []
         for id in wanted:
-            state, text, _, outcome = found[where[id]].get(id, ["", "-", "", ""])
+            state, text, _, outcome = found[where[id]].get(id, ["-"] * 4)
             task = text != "-" and _status.completed_read("", state, outcome)
             results.append(_status.result_of(id, task or self._finished(
                 id, where[id],
@@ -650,6 +650,9 @@ class Client:
                 testing_switch.active._wait(self, [id], group, timeout)
             until = 0
         yield from follower.entries(until)
+        if follower.status != "COMPLETED":
+            task = self.task_status(id, group=group, output=True)
+            raise TaskFailed({**task, "status": follower.status})
 
     def _look(self, wanted: dict[str, Texts],
               detail: str = "there") -> dict[str, dict[str, Texts]]:

@@ -177,7 +177,8 @@ class Job(Generic[R]):
     def follow(self, *, after: int | str | None = None,
                timeout: float | None = None) -> Iterator[dict[str, Any]]:
         """Yields the entries of the task's stream, once and in order, until the
-        task has ended in any way. Each has an `id`, and one of these:
+        task has ended. Then it raises TaskFailed unless the task is COMPLETED.
+        Each entry has an `id`, and one of these:
 
         - `value`: what `run.emit` has added.
         - `restart`: work runs again, as in a retry, so its values are void.

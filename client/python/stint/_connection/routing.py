@@ -210,7 +210,8 @@ class Link:
         by_part: dict[tuple[str, str], list[str]] = {}
         for group, ids in wanted.items():
             for id in ids:
-                by_part.setdefault((group, self.route(group, id)), []).append(id)
+                place = group, self.route(group, id)
+                by_part.setdefault(place, []).append(id)
         chunks = [(place, own[at:at + CHUNK_TASKS_MAX])
                   for place, own in by_part.items()
                   for at in range(0, len(own), CHUNK_TASKS_MAX)]

@@ -22,6 +22,7 @@ class Follower:
         self._watch = Watch(link)
         self._texts: list[str] = []
         self._next = "call"
+        self.status = ""  # of the task, at the last look
         self._read("")  # It raises NotFound, and works without writes.
 
     def _read(self, waiter: str) -> bool:
@@ -30,7 +31,7 @@ class Follower:
             reply = self._link.call(
                 "watch_stream" if waiter else "read_stream", self._part,
                 self._id, self._after, *[waiter] * bool(waiter))
-        self._next, self._texts = reply[1], reply[3:]
+        self._next, self.status, self._texts = reply[1], reply[2], reply[3:]
         return self._next == "wait" and not self._texts
 
     def entries(self, until: float) -> Iterator[Entry]:

@@ -112,14 +112,16 @@ def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
         return plain(pool, fn, *args, **named)
     flow, busy = run._flow, _occupants.setdefault(pool, {})
     step = flow.step_name() if flow else None
+    submitter = step or _run.submitter.get()
 
     def work() -> Any:
         token, key = _run.own.set(run), object()
-        busy[key] = run, step
+        busy[key], of_step = (run, step), _run.submitter.set(submitter)
         try:
             return fn(*args, **named)
         finally:
             del busy[key]
+            _run.submitter.reset(of_step)
             _run.own.reset(token)
 
     token = _is_submitting.set(True)

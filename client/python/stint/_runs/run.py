@@ -505,6 +505,8 @@ _current: Run | None = None  # it has the process to itself
 plain: ContextVar[Run | None] = ContextVar("stint.plain", default=None)
 # The run that this code belongs to, also after its end.
 own: ContextVar[Run | None] = ContextVar("stint.run", default=None)
+# The step that has submitted this work to a pool of threads.
+submitter: ContextVar[str | None] = ContextVar("stint.submitter", default=None)
 OF_THREAD = "_stint_run"  # an attribute of the threads that a run starts
 
 

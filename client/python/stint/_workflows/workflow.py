@@ -20,7 +20,7 @@ from typing import Any
 from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
 from .._runs import outcome
-from .._runs.run import Again, NoRetry, Run, own
+from .._runs.run import Again, NoRetry, Run, own, submitter
 from .branches import lost_races
 from .branches.open_branches import OpenBranches
 from .branches.outside_awaits import POLL_S, Branches
@@ -116,7 +116,7 @@ class Workflow:
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
         self._watchers: list[Box] = []  # they wait for a load or for is_idle
-        # Each run.step without an outcome, with the task or thread that does it.
+        # Each run.step without an outcome, with its task or thread.
         self._working: dict[str, object] = {}
         self._callers: weakref.WeakSet[Any] = weakref.WeakSet()  # of all steps
         # The failures that wait for those, in order, each with its watchers.
@@ -800,16 +800,18 @@ class Workflow:
         """Returns the steps that a value of the calling code may belong to.
         While steps run, only the workflow's own branches emit outside of them.
         A thread or a callback works for a step, whoever has started it."""
-        name, working, caller = self.step_name(), self._working.copy(), _caller()
+        name = self.step_name() or submitter.get()
+        working, caller = self._working.copy(), _caller()
         if name is not None and (name in working or not working):
             return [name]
         if name is not None or caller in self._callers:
             is_branch = name is None and caller not in working.values()
-        elif isinstance(caller, asyncio.Task):  # It may yet take its first step.
+        elif isinstance(caller, asyncio.Task):  # Its first step may follow.
             is_branch = (self.run._main and self.run._main()
                          ) not in working.values()
         else:
-            is_branch = own.get() is self.run and not asyncio._get_running_loop()
+            is_branch = (own.get() is self.run
+                         and not asyncio._get_running_loop())
         return [] if is_branch else list(working)
 
     def key(self) -> str:
