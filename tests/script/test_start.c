@@ -95,6 +95,16 @@ TEST(test_a_retry_starts_although_the_clock_has_gone_back)
     EXPECT("OK", "start", "w1", "a", rules_ticket("a"));
 }
 
+TEST(test_so_does_a_task_that_was_stopped_and_requeued)
+{
+    rules_queue("a", "");
+    ASK("stop_task", "a");
+    ASK("requeue_task", "a", "0");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
+    rules_now -= 1000;
+    EXPECT("OK", "start", "w1", "a", rules_ticket("a"));
+}
+
 TEST(test_past_stop_time)
 {
     rules_queue_at("a", "f", "+0", "+1000", "");

@@ -116,7 +116,8 @@ static int is_ticket_of(const struct sim_task *t, const char *said,
 /* The clock has gone back since the task was assigned for its first run. */
 static int is_before_its_time(const struct sim *s, const struct sim_task *t)
 {
-    return t->rec.start_ms == 0 && t->rec.next_ms > sim_redis_ms(s);
+    return t->rec.start_ms == 0 && t->rec.stop_ms <= sim_redis_ms(s) &&
+           t->rec.next_ms > sim_redis_ms(s);
 }
 
 /* A start that happened, but was not heard of, is asked again. */

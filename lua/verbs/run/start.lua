@@ -58,9 +58,9 @@ local function start(w, id, r, tally, now, paused_turn)
     end
     -- The clock may have gone back since the assignment. A task that is taken from its worker stays
     -- due, as in moves.give_back. One that would begin its first run waits for its time again, as
-    -- it would in the queue (verbs/duties/rewind.lua).
+    -- it would in the queue (verbs/duties/rewind.lua), unless that time counts from its requeue.
     local is_taken = paused_turn or r.limits and obstacles.stop_holder(w, id, r, now)
-    local is_early = not is_taken and r.next > now and r.start == 0
+    local is_early = not is_taken and r.next > now and r.start == 0 and r.stop <= now
     if is_taken or is_early then
         r.token = '-'
         local verb = events.tell_as(w, 'release')
