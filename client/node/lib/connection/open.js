@@ -106,17 +106,6 @@ function clusterOpen(redis, url, turn) {
     }};
 }
 
-// Returns the core of the driver, or null if the package manager hides it. It loads faster than the
-// whole, which has the commands of Redis's modules.
-function coreRedis() {
-    try {
-        // @ts-ignore: a checkout has no node_modules.
-        return require('@redis/client');
-    } catch {
-        return null;
-    }
-}
-
 // Returns the driver that this package depends on, or null. Its name is written out, and stands
 // within `try`, so that a bundler takes it along if it is there.
 function ownRedis() {
@@ -138,7 +127,7 @@ function library() {
     if (!loading.isDone)
         loading.note();
     loading.isDone = true;
-    const redis = coreRedis() ?? ownRedis() ?? optionalPackage('redis');
+    const redis = ownRedis() ?? optionalPackage('redis');
     if (redis === null)
         throw new StintError('INVALID', 'the package redis is not installed: npm install redis');
     return redis;
