@@ -204,15 +204,6 @@ def is_named(call, name, door):
             and not (call.takes_tasks() and door == "http"))
 
 
-def only_warns(call, door):
-    """test_corner_cases of the system and of Node.js try these."""
-    if door == "node":
-        return call.name not in ("act", "command", "events", "schedules",
-                                 "pause_limit", "resume_limit", "search",
-                                 "set_limit", "sync_schedules")
-    return door == "http" and call.name in ("about", "autoscale", "stream")
-
-
 class Doors(unittest.TestCase):
     def failure_of(self, door, call, first, named):
         with self.assertRaises(Failed) as caught:
@@ -254,8 +245,6 @@ class Doors(unittest.TestCase):
             v = next(v for v in VECTORS if v["call"] == call.name)
             meant = next(iter(v.get("named", call.named[-1:])), "")
             for name, door in doors_of(call).items():
-                if only_warns(call, name):
-                    continue
                 typo = calls.over_http(meant) if name == "http" else meant
                 named = {**v.get("named", {}), typo + "x": 1}
                 with self.subTest(call.name, door=name):

@@ -164,14 +164,9 @@ A call means the same on the command line, over HTTP, in Python and in Node.js.
 
 - An unknown argument is refused, and the message names the nearest one if
   any is near. For a word of Celery or BullMQ, such as `countdown` or
-  `attempts`, it names Stint's word. Node.js only warns, except for the
-  options of a task, `dry_run` when it stops or deletes, and the
-  methods `act`, `command`, `events`, `pauseLimit`, `resumeLimit`,
-  `schedules`, `search`, `setLimit` and `syncSchedules`.
-  [Three routes](../http.md#rules-for-all-routes) warn, too.
+  `attempts`, it names Stint's word.
 - `None` and `null` mean that an argument other than a filter is not given.
-  Only as the `limit` of
-  a list in Python and Node.js do they mean all.
+  As the `limit` of a list, they mean all.
 - An action on many tasks needs a filter. A filter without a value, and one that
   is given twice, are refused in searches and actions. `from` with 0 matches
   every task.
