@@ -41,6 +41,8 @@ local function is_skipped(c, id, r)
     if c.f.purge then
         return r.status == 'QUEUED' and not c.f.kind
             and (recent.is_schedule(r) or r.awaits or r.step_count or r.has_state or r.caller and not r.detached)
+    elseif c.name == 'stop' or c.name == 'delete' then -- Of a schedule, only one run waits.
+        return c.f.waits_for and not (c.f.kind or c.f.scheduled or c.f.id) and recent.is_schedule(r)
     end
     return c.name == 'run-now' and r.next > c.now and workflows.awaits_signal(c.base, id, r)
 end

@@ -58,6 +58,18 @@ ends COMPLETED calls
 s run-now approves
 ends COMPLETED approves
 
+# ---- A customer's backlog ---------------------------------------------------------------
+
+s limit closed --running 0 --group jam
+s queue-task once --group-name jam --limit closed/a
+s queue-task daily --group-name jam --limit closed/a --period 86400 --repeats 0
+jam=(delete-task --matching --group jam --waits-for limit --limit-key closed/a --yes)
+exits "a deletion of what waits" 0 "$STINT" "${jam[@]}" --json
+equal "leaves the schedule" "1 1" "$(numbers)"
+exits "again" 0 "$STINT" "${jam[@]}"
+contains "and says so" "1 schedules are left out" "$errout"
+equal "unless it is named" "1 task deleted" "$("$STINT" "${jam[@]}" --kind schedule)"
+
 # ---- A task that has expired after a failed run ----------------------------------------
 
 s queue-task hook --id expired --retry-failed -1 --retry-delay 600 --stop-time +1h

@@ -85,11 +85,11 @@ async function purge(name, look) {
     const n = found.matched;
     if (n === 0) {
         const spares = body.status !== 'QUEUED';
-        toast(`No task of it is ${status.value}${spares ? ', or all are still needed' : ''}.${othersText(found, true)}`);
+        toast(`No task of it is ${status.value}${spares ? ', or all are still needed' : ''}.${othersText(found, 'purge')}`);
         return;
     }
     const sure = await confirm(`Delete ${tasks(n)}?`,
-        `All that are ${status.value} in the group.${kindsText(kinds)}${othersText(found, true)} This cannot be undone.`,
+        `All that are ${status.value} in the group.${kindsText(kinds)}${othersText(found, 'purge')} This cannot be undone.`,
         `Delete ${tasks(n)}`, {danger: true, typed: name});
     if (!sure) return;
     const sum = await carryOut('Purging', path, body, n);

@@ -195,8 +195,9 @@ export async function actOnSome(action, chosen) {
 }
 
 /* Says which tasks an action leaves out, and which others it would end. */
-export function othersText({lone_children: lone, skipped, others_ended: others}, isPurge = false) {
-    const why = isPurge ? 'they are schedules, workflows that have begun, or their children' : 'they wait for a signal';
+export function othersText({lone_children: lone, skipped, others_ended: others}, action) {
+    const why = {'purge': 'they are schedules, workflows that have begun, or their children',
+        'run-now': 'they wait for a signal'}[action] ?? 'they are schedules';
     return (lone ? ` Left out, because their workflows have gone on without them: ${tasks(lone)}.` : '')
         + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '')
         + (others ? ` This also ends or deletes ${tasks(others)} that depend on them or were called by them.` : '');
@@ -217,7 +218,7 @@ function tell(action, sum, counted) {
         + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
         + differenceText(sum, counted)
         + neededText(needed)
-        + othersText(sum)
+        + othersText(sum, action)
         + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
             + 'may have undone the work.' : '');
     toast(text, failed > 0);
@@ -283,7 +284,7 @@ export async function actOnAll(action, filter, error = null) {
     const counted = found.matched;
     const note = (action === 'requeue' && !filter.status && !filter.id
         ? ' A filter without a state requeues only failed tasks.' : '')
-        + neededText(found.needed) + othersText(found);
+        + neededText(found.needed) + othersText(found, action);
     if (counted === 0) {
         toast(`No task matches that this could be done with.${note}`);
         return false;

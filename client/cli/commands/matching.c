@@ -180,6 +180,8 @@ static void others_print(const struct matching *m,
             m->is_purge
                 ? "schedules, workflows that have begun and their children are "
                   "left out. To delete them, name them with --kind"
+            : strcmp(m->act.action, "run-now") != 0
+                ? "schedules are left out. To take them, add --kind schedule"
                 : "tasks that wait for a signal are left out. To end such a "
                   "wait, name the task's id");
     if (sum->others_ended)

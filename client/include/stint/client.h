@@ -1011,7 +1011,8 @@ struct stint_acted {
     /* It is always 0. */
     uint64_t reserved;
     /* The tasks that a purge has left out, or "run-now" because they wait for a
-     * signal. They are not in the other counts. */
+     * signal, or the filter waits_for because they are schedules. They are not
+     * in the other counts. */
     uint64_t skipped;
     /* In a dry run of "stop" or "delete": the other tasks that would end, because
      * they depend on the matched ones or were called by them. */

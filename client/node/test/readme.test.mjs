@@ -98,7 +98,7 @@ test('the declarations name what there is', () => {
     const body = (name) => new RegExp(
         `^export (?:class|interface) ${name}\\b.*?\\{\n(.*?)^\\}`, 'ms')
         .exec(types)[1];
-    const methods = [...body('Client').matchAll(/^    (\w+)\(/gm)]
+    const methods = [...body('Client').matchAll(/^    (\w+)[(<]/gm)]
         .map((m) => m[1]);
     assert.deepEqual(methods.sort(),
                      Object.getOwnPropertyNames(stint.Client.prototype).sort());
