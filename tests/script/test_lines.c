@@ -411,6 +411,17 @@ TEST(test_a_faster_worker_starves_no_function)
     REDIS("0", "EXISTS {stint:main}:timers {stint:main}:claims:api");
 }
 
+TEST(test_an_edit_keeps_the_turn_of_a_function)
+{
+    share_a_limit();
+    const char *version = rules_text("%.40s", ASK("edit_task", "g"));
+    EXPECT("CHANGED", "edit_task", "g", version, "1", "0", "+0", "",
+           "limit=api", "g {\"args\":[1]}");
+    assert_string_equal(rules_field("g", "for"), "g");
+    assert_string_equal(take("w2", "f"), "");
+    assert_string_equal(take("w1", "g"), "g");
+}
+
 TEST(test_a_slot_is_not_kept_for_a_worker_that_is_gone)
 {
     share_a_limit();

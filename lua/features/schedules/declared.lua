@@ -225,6 +225,8 @@ function declared.change_waiting(w, id, r, task, new, now)
         r.planned = r.step_count and r.planned -- The keys of a workflow's steps contain it.
     elseif r.zone_was_missing or old_name ~= payloads.asked_as(r, new.task) then
         r.parked = nil
+    else -- It keeps its turn in the line of its function.
+        r.left_for = r.line_function
     end
     r.zone_was_missing = nil -- The task may have another time zone now.
     moves.requeue(w, id, r, due, new.task, turn)
