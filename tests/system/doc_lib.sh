@@ -16,7 +16,7 @@ doc_start() { # PAGE
 doc_clients() {
     local client=$here/../../client
     mkdir -p "$tmp/site" "$tmp/node_modules"
-    cp -r "$client/python/stint" "$tmp/site" # a copy, where Python may cache code
+    cp -r "$client"/python/stint{,_program} "$tmp/site" # a copy, where Python may cache code
     ln -s "$client/node" "$tmp/node_modules/stint"
     ln -s "${PYTHON:-/usr/bin/python3}" "$tmp/bin/python3"
     STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua

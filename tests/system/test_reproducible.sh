@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Another build of the same source, in a folder of another name and depth, is equal
-# to the one under test byte for byte.
+# Two builds of the same source, in folders of other names and depths, are equal byte
+# for byte. The build under test is none of them, because ccache rewrites its paths.
 . "$(dirname "$0")/lib.sh"
 
 top=$(cd "$here/../.." && pwd)
@@ -9,18 +9,22 @@ build=$(dirname "$STINT")
 cached() { # NAME: of the build under test
     sed -n "s/^$1:[A-Z]*=/-D$1=/p" "$build/CMakeCache.txt"
 }
-mkdir -p "$tmp/some/where"
-(cd "$top" && tar cf - CMakeLists.txt core client worker broker reaper testing lua cmake docs \
-    deploy bench LICENSE README.md CHANGELOG.md) | tar xf - -C "$tmp/some/where"
-{ cmake -S "$tmp/some/where" -B "$tmp/out" -DBUILD_TESTING=OFF \
-    -G "$(cached CMAKE_GENERATOR | cut -d= -f2)" \
-    "$(cached CMAKE_C_COMPILER)" "$(cached CMAKE_C_FLAGS)" \
-    -DSTINT_COMMIT="$("$STINT" version | sed -n '/unknown/!s/^commit //p')" \
-    "$(cached CMAKE_BUILD_TYPE)" &&
-    cmake --build "$tmp/out" -j "$(nproc)" --target stint-cli --target stint; } \
-    >"$tmp/build.log" 2>&1 || fail "the build: $(tail -n 20 "$tmp/build.log")"
+build_in() { # SOURCE BUILD
+    mkdir -p "$1"
+    (cd "$top" && tar cf - CMakeLists.txt core client worker broker reaper testing lua cmake docs \
+        deploy bench LICENSE README.md CHANGELOG.md) | tar xf - -C "$1"
+    { cmake -S "$1" -B "$2" -DBUILD_TESTING=OFF \
+        -G "$(cached CMAKE_GENERATOR | cut -d= -f2)" \
+        "$(cached CMAKE_C_COMPILER)" "$(cached CMAKE_C_FLAGS)" \
+        -DSTINT_COMMIT="$("$STINT" version | sed -n '/unknown/!s/^commit //p')" \
+        "$(cached CMAKE_BUILD_TYPE)" &&
+        cmake --build "$2" -j "$(nproc)" --target stint-cli --target stint; } \
+        >"$tmp/build.log" 2>&1 || fail "the build: $(tail -n 20 "$tmp/build.log")"
+}
+build_in "$tmp/source" "$tmp/source/build/plain"
+build_in "$tmp/some/where" "$tmp/out"
 for file in stint libstint.so; do
-    cmp "$build/$file" "$tmp/out/$file" || fail "$file differs"
+    cmp "$tmp/source/build/plain/$file" "$tmp/out/$file" || fail "$file differs"
     ok "$file is the same"
 done
 passed
