@@ -30,9 +30,10 @@ static struct walk {
     struct worker workers[WORKERS];
 } walk;
 
-/* Per group; ARGV: the verb, the group, the other group. What it finds. */
+/* Per group; ARGV: the verb, the group, the other group, its first alarm.
+ * What it finds. */
 static const char look[] =
-    "local verb, own, other = unpack(ARGV)\n"
+    "local verb, own, other, alarm = unpack(ARGV)\n"
     "local base, far = '{stint:'..own..'}', '{stint:'..other..'}'\n"
     "local bad = {}\n"
     "local ENDED = {COMPLETED=1, FAILED=1, TIMEOUT=1, STOPPED=1, EXPIRED=1}\n"
@@ -136,16 +137,11 @@ static const char look[] =
     "for _, name in ipairs(redis.call('ZRANGE', base..':resting', 0, -1)) do\n"
     "  if not has(base..':workers', name) then fault(name, 'rests') end end\n"
     /* Whoever sleeps is woken in time. */
-    /* A worker keeps its alarm when a change of the fleet deletes :alarms. */
-    "local known = 'test:alarms:'..own\n"
-    "if verb == 'assign' and redis.call('EXISTS', base..':alarms') == 1 then\n"
-    "  redis.call('ZUNIONSTORE', known, 1, base..':alarms') end\n"
     "local function wakes(key, mark)\n"
     "  local due = redis.call('ZRANGE', key, 0, 0, 'WITHSCORES')[2]\n"
     "  local at = has(mark, 'w')\n"
-    "  local alarms = due and mark == base..':wake' and\n"
-    "    redis.call('ZCOUNT', known, '-inf', due) or 0\n"
-    "  if due and alarms == 0 and (not at or tonumber(at) > tonumber(due)) "
+    "  local rings = due and mark == base..':wake' and alarm + 0 <= due + 0\n"
+    "  if due and not rings and (not at or tonumber(at) > tonumber(due)) "
     "then\n"
     "    fault(key, 'wakes nobody') end end\n"
     "wakes(base..':queued', base..':wake')\n"
@@ -274,8 +270,18 @@ static void walk_look(const char *verb)
 {
     static const char *const groups[] = {"main", "other", "main"};
 
-    for (int i = 0; i < 2; i++)
-        REDIS("", "EVAL %s 0 %s %s %s", look, verb, groups[i], groups[i + 1]);
+    /* A worker keeps its alarm when a change of the fleet deletes :alarms. */
+    static char alarms[2][32] = {"1e99", "1e99"};
+
+    for (int i = 0; i < 2; i++) {
+        const char *first = strrchr(
+            rules_redis("ZRANGE {stint:%s}:alarms 0 0 WITHSCORES", groups[i]),
+            ' ');
+        if (first != NULL)
+            snprintf(alarms[i], sizeof(alarms[i]), "%s", first + 1);
+        REDIS("", "EVAL %s 0 %s %s %s %s", look, verb, groups[i], groups[i + 1],
+              alarms[i]);
+    }
 }
 
 static const char *walk_call(const char *verb, int n, const char *const *args)
