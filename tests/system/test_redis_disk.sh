@@ -188,7 +188,8 @@ export STINT_URL=unix://$tmp/r/s
 # ---- 26, 27: the disk is full
 dir=$tmp/small
 mkdir "$dir"
-if mount -t tmpfs -o size=3m tmpfs "$dir" 2>/dev/null; then
+# It has room for several copies of the library: worker and client may both load it.
+if mount -t tmpfs -o size=12m tmpfs "$dir" 2>/dev/null; then
     redis_up --appendfsync everysec --auto-aof-rewrite-percentage 0
     redis_wait
     worker w3
