@@ -36,7 +36,7 @@ until_true 30 "two tasks run" is tasks_running one 2
 equal "then the limit holds the others on purpose" "0 2 0" \
     "$(metric demand_tasks one) $(metric demand_slots one) $(metric unstarted_seconds one)"
 equal "which doctor says" "limit_clogged" "$(troubles one)"
-stops() { "$STINT" doctor | grep -c "stop-task --matching --group $1 .*--limit-key customer/c0 "; }
+stops() { "$STINT" doctor | grep -c "stop-task --matching --group $1 .*--waits-for limit.* --limit-key customer/c0 "; }
 equal "a few tasks are no reason to stop a customer" 0 "$(stops one)"
 queue one 200 1
 equal "many that do not move are" 1 "$(stops one)"
