@@ -29,7 +29,8 @@ TEST(test_a_list_ends_an_offer_and_gives_its_task_back)
     EXPECT("", "offer", "w1", "8", "f");
     ASK("heartbeat", "w1", "1000", "1");
     assert_string_equal(rules_status("a"), "QUEUED");
-    REDIS("0", "EXISTS {stint:main}:idle {stint:main}:offers");
+    REDIS("0", "EXISTS {stint:main}:idle");
+    REDIS("1", "HEXISTS {stint:main}:offers w1");
 }
 
 RULES_MAIN()

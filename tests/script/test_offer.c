@@ -51,11 +51,24 @@ TEST(test_a_list_stands_for_many_functions)
     ASK("assign", "w1", "t", "1", "0", list);
     assert_string_equal(rules_status("b"), "RUNNING");
 
-    ASK("heartbeat", "w2", "60000", "1"); /* Redis forgets its functions. */
+    ASK("heartbeat", "w2", "0", "0"); /* Redis forgets its functions. */
+    ASK("heartbeat", "w2", "60000", "1");
     assert_non_null(strstr(ASK("assign", "w2", "t", "1", "0", list), "LEASE"));
     REDIS("1", "ZCARD " G ":lists");
     EXPECT("", "offer", "w1", "0", "f");
     REDIS("", "KEYS " G ":list*");
+}
+
+TEST(test_the_functions_of_a_worker_last_as_long_as_its_lease)
+{
+    ASK("heartbeat", "w1", "1000", "0");
+    EXPECT("", "offer", "w1", "-7", "f");
+    ASK("heartbeat", "w1", "1000", "1");
+    REDIS("0", "EXISTS " G ":idle");
+    REDIS("1", "HEXISTS " G ":offers w1");
+    rules_now += 1001;
+    ASK("heartbeat", "w1", "1000", "1");
+    REDIS("0", "HEXISTS " G ":offers w1");
 }
 
 TEST(test_a_report_offers_again_and_counts_the_start)

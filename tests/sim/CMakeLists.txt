@@ -65,6 +65,8 @@ sim_test(busy_long --busy --from 101 --seeds 900)
 sim_test(busy_part --busy --seed 193)
 # A function has little room, and an empty group stands beside a backlog.
 sim_test(busy_narrow --busy --seed 530)
+# doctor looks while the only worker of a function lists its tasks.
+sim_test(busy_listing --busy --seed 726)
 
 # Rare courses: a task is declared anew during the run that opens its breaker,
 # and a rollback brings back a task while it is refused for a cycle.

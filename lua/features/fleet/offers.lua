@@ -58,13 +58,18 @@ function offers.has_name(base, text, name)
     return type(text) == 'string' and find(text, ' ' .. name .. ' ', 1, true) ~= nil
 end
 
--- Deletes the offer and the functions of a worker that connects, leaves or is lost. The fleet is
--- changing then, so no alarm is relied on any longer (base/markers.lua).
+-- Deletes the offer of a worker that may have missed replies. It may have missed an alarm, too, so
+-- none is relied on any longer (base/markers.lua).
+function offers.withdraw(base, worker)
+    redis.pcall('ZREM', base .. keys.IDLE, worker)
+    redis.call('UNLINK', base .. keys.ALARMS)
+end
+
+-- Deletes the offer and the functions of a worker that gets a new lease, leaves or is lost.
 function offers.forget(base, worker)
     leave_list(base, worker)
-    redis.pcall('ZREM', base .. keys.IDLE, worker)
     redis.pcall('HDEL', base .. keys.OFFERS, worker)
-    redis.call('UNLINK', base .. keys.ALARMS)
+    offers.withdraw(base, worker)
 end
 
 -- Returns true if the worker is disabled or about to end, and so takes no tasks.

@@ -258,10 +258,12 @@ return function(KEYS, ARGV)
         put(w, 'ZADD', base .. keys.WORKERS, num(now + tonumber(ARGV[4])), worker)
     end
     writer.flush(w, now)
-    if listed == '1' or leaves then
-        -- A worker withdraws its offer to run a task (features/fleet/offers.lua) before it sends
-        -- its list or leaves. So delete what Redis still has of that offer.
+    -- A worker withdraws its offer to run a task (features/fleet/offers.lua) before it sends its
+    -- list or leaves. Its functions last as long as its lease, or its tasks would count as unknown.
+    if leaves or listed == '1' and reply[2] == 'NEW' then
         offers.forget(base, worker)
+    elseif listed == '1' then
+        offers.withdraw(base, worker)
     end
     if leaves then
         namesakes.forget(base, worker, now)
