@@ -27,21 +27,16 @@ head -c 4096 /dev/zero >clock
 ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$CLOCK_SHIM \
     STINT_TEST_CLOCK=$tmp/clock release old 1 other alone
 old=$worker_pid
-release foreign 2 other shared
-until_true 10 "a module of the same name with other functions" logged foreign \
-    "worker old serves it from a module tasks with other functions"
-until_true 10 "the old one, too" logged old "worker foreign serves it from a module tasks"
-until_true 10 "doctor names it" doctor_says "a module tasks with other functions"
-leave
-until_true 10 "the warning ends with the worker" logged old 'of=modules text="it is over"'
-release new 3 other alone shared
+release new 2 other shared # It has renamed one of the two functions.
 ahead=0
 old_warns() {
     printf '%020d' $((ahead += 1000)) 1<>clock
-    logged old "worker new serves it from a module tasks whose code stays"
+    logged old "worker new serves it from a module tasks whose code stays different"
 }
 until_true 30 "other code for longer than a deployment" old_warns
+until_true 10 "doctor names it" doctor_says "a module tasks whose code stays different"
 equal "a new release does not warn meanwhile" 0 "$(grep -c of=modules new.log)"
 leave
+until_true 10 "the warning ends with the worker" logged old 'of=modules text="it is over"'
 leave "$old"
 passed

@@ -6,8 +6,8 @@
  * found.
  *
  * Modules of one name may be two releases or two applications. They count as two
- * applications if they have few functions in common, or if their code differs
- * for longer than a deployment takes.
+ * applications if their code differs for longer than a deployment takes. Their
+ * functions do not tell, because a release may rename any number of them.
  *
  * A look reads the records of the whole fleet. So the larger the fleet, the
  * longer the pause between looks. */
@@ -44,43 +44,20 @@ static int is_leaving(const json_t *record)
            strcmp(status, "KILLED") == 0;
 }
 
-/* Has each of the two modules as many functions of its own as they share? */
-static int have_little_in_common(const struct config *c, const json_t *modules,
-                                 const char *module)
-{
-    int ours = 0, theirs = 0, both = 0;
-    const char *name;
-    json_t *v;
-    json_object_foreach ((json_t *)(uintptr_t)modules, name, v)
-        theirs += json_is_string(v) && !strcmp(json_string_value(v), module);
-    for (int i = 0; i < c->n_types; i++) {
-        if (strcmp(c->types[i].module, module) != 0)
-            continue;
-        ours++;
-        both += json_object_get(modules, c->types[i].name) != NULL;
-    }
-    return ours >= 2 * both && theirs >= 2 * both;
-}
-
-/* The record has t in a module of the same name. Returns why that module seems
- * to be another application's, or NULL. */
-static const char *module_doubt(struct worker *w, const struct task_type *t,
-                                const json_t *record)
+/* The record has t in a module of the same name. Returns 1 if that module seems
+ * to be another application's. */
+static int is_foreign(struct worker *w, const struct task_type *t,
+                      const json_t *record)
 {
     struct namesakes *n = &w->namesakes;
     int64_t source = json_integer_value(
         json_object_get(json_object_get(record, "sources"), t->module));
     if (source == 0 || t->source == 0 || source == t->source)
-        return NULL;
+        return 0;
     n->has_other_code = 1;
     if (n->other_wall_ms == 0)
         n->other_wall_ms = w->clock.wall_ms();
-    if (w->clock.wall_ms() - n->other_wall_ms > DEPLOY_MIN * 60000)
-        return "whose code stays different";
-    return have_little_in_common(w->config, json_object_get(record, "modules"),
-                                 t->module)
-               ? "with other functions"
-               : NULL;
+    return w->clock.wall_ms() - n->other_wall_ms > DEPLOY_MIN * 60000;
 }
 
 static void record_compare(struct worker *w, const json_t *record)
@@ -98,14 +75,13 @@ static void record_compare(struct worker *w, const json_t *record)
             json_string_value(json_object_get(modules, t->name));
         if (theirs == NULL || strcmp(theirs, t->module) != 0)
             continue;
-        const char *doubt = module_doubt(w, t, record);
-        n->has_found = doubt != NULL;
+        n->has_found = is_foreign(w, t, record);
         if (n->has_found)
             trouble_set(w, "modules",
                         "it serves %s from %s, and worker %s serves it from "
-                        "a module %s %s in group %s: give the tasks different "
-                        "names or groups",
-                        t->name, t->module, name, theirs, doubt, group);
+                        "a module %s whose code stays different in group %s: "
+                        "give the tasks different names or groups",
+                        t->name, t->module, name, theirs, group);
     }
 }
 
