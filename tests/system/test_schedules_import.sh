@@ -25,7 +25,6 @@ CRON_TZ=Europe/Rome
 WORD=later
 #0 0 * * * disabled
 @yearly /bin/cat >letter%Dear all,%%50\% off
-@reboot start
 
 0	0  1 1 *	/bin/cat >/dev/null
 END
@@ -36,7 +35,6 @@ equal "its schedules" '{"id":"echo-8d635f24","function":"echo-8d635f24","cronlin
 contains "MAILTO is named" "crontab:2: warning: MAILTO is not carried over" "$errout"
 contains "and the PATH" "crontab:6: warning: the jobs get PATH=/usr/bin:/bin" "$errout"
 contains "and CRON_TZ" "crontab:7: warning: CRON_TZ moves the times" "$errout"
-contains "and @reboot" "crontab:11: warning: @reboot is not carried over: use a systemd" "$errout"
 equal "the configuration is private" 600 "$(stat -c %a worker.json)"
 echo "$out" >schedules.jsonl
 exits "a configuration is not overwritten" 2 "$STINT" schedules import crontab --config worker.json
@@ -103,10 +101,26 @@ printf '%s\n' PATH=/bin '*/10 * * * * * poll' '@daily good' >seconds
 exits "a field for seconds" 1 "$STINT" schedules import seconds --json --timezone UTC
 contains "is left out" "seconds:2: left out: the job has six fields" "$errout"
 equal "and a PATH of its own gets no note" 1 "$(pick "len(j['notes'])")"
+printf '%s\n' PATH=/bin '@reboot app start' '@daily app backup &' '@daily app good' >lost
+exits "jobs that would not do their work" 1 "$STINT" schedules import lost --json --timezone UTC --user-column yes
+contains "@reboot is left out" "lost:2: left out: Stint has no @reboot" "$errout"
+contains "and so is a user's job in the background" "lost:3: left out: Stint would end" "$errout"
+equal "the rest is printed" 1 "$(pick "len(j['schedules'])")"
 seq 1001 | sed 's/^/@daily job/' >long
 exits "too many jobs" 1 "$STINT" schedules import long --config long.json --timezone UTC
 contains "the first that does not fit" "long:1001: left out" "$errout"
 exits "no job" 1 "$STINT" schedules import /dev/null --timezone UTC
 exits "a file without an end" 2 "$STINT" schedules import /dev/zero --timezone UTC
 exits "an unknown zone" 2 "$STINT" schedules import crontab --timezone Nowhere/Atall
+
+# This takes a command that fills the empty /etc, and then imports.
+# shellcheck disable=SC2016
+on_host=(env -u TZ unshare -rm sh -c
+    'mount -t tmpfs none /etc && "$@" && exec "$0" schedules import lax --json' "$STINT")
+if unshare -rm true 2>/dev/null; then
+    exits "a host whose zone has no name" 2 "${on_host[@]}" cp /usr/share/zoneinfo/Asia/Tokyo /etc/localtime
+    contains "must be told it" "pass --timezone" "$errout"
+    exits "a host without a zone" 0 "${on_host[@]}" true
+    equal "has UTC" UTC "$(pick "j['schedules'][0]['timezone']")"
+fi
 passed

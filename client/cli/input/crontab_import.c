@@ -273,9 +273,11 @@ static void job_take(struct crontab_import *c)
     names_shorten(c->line.when);
     bool had_long_step = steps_shorten(c->line.when);
     if (!strcmp(l->when, "@reboot"))
-        note_add(c, "warning",
-                 "@reboot is not carried over: use a systemd unit, or let the "
-                 "host run stint queue-task when it starts");
+        line_refuse(c, "Stint has no @reboot: use a systemd unit, or let the "
+                       "host run stint queue-task when it starts");
+    else if (l->user[0] && l->text[strlen(l->text) - 1] == '&')
+        line_refuse(c, "Stint would end what a job with a user leaves in the "
+                       "background: remove the &");
     else if (has_sixth_field(l))
         line_refuse(c, "the job has six fields, and none is for seconds: for "
                        "every 10 seconds, declare a task with --period 10 "
@@ -297,10 +299,6 @@ static void job_take(struct crontab_import *c)
         note_add(c, "warning",
                  "as in cron, the text after % is the command's input; write "
                  "\\% for a percent sign");
-    if (zone && l->user[0] && l->text[strlen(l->text) - 1] == '&')
-        note_add(c, "warning",
-                 "Stint ends the processes that a job with a user leaves in "
-                 "the background: remove the &");
     zone_close(zone);
 }
 

@@ -86,6 +86,7 @@ static const char *zone_of_path(const char *path)
     return at ? at + strlen("zoneinfo/") : path;
 }
 
+/* Returns NULL if the host has a zone but does not name it. */
 static const char *host_zone(char text[static ZONE_BYTES])
 {
     const char *variable = getenv("TZ");
@@ -102,9 +103,7 @@ static const char *host_zone(char text[static ZONE_BYTES])
         fclose(file);
     if (is_named)
         return text;
-    message("warning: this host does not name its time zone, so the schedules "
-            "use UTC; pass --timezone for another one");
-    return "UTC";
+    return access("/etc/localtime", F_OK) == 0 ? NULL : "UTC";
 }
 
 /* ---- The result --------------------------------------------------------- */
@@ -206,6 +205,9 @@ int schedules_import_run(const struct command *c,
     struct crontab_import import = {.group = o->group ? o->group : "cron",
                                     .zone = o->timezone ? o->timezone
                                                         : host_zone(zone)};
+    if (!import.zone)
+        return usage_fail(c, "this host does not name its time zone: pass "
+                             "--timezone");
     int status = defaults_check(c, &import);
     if (!status)
         status = crontab_load(&all, path, name);
