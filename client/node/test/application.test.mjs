@@ -2,7 +2,7 @@
 // What applications do to a real worker: runs that go wrong beside others, settings
 // by function, and a worker inside the application.
 import assert from 'node:assert/strict';
-import {spawn} from 'node:child_process';
+import {spawn, spawnSync} from 'node:child_process';
 import {once} from 'node:events';
 import {existsSync, readFileSync, writeFileSync} from 'node:fs';
 import path from 'node:path';
@@ -400,3 +400,14 @@ test('startWorker says why it cannot start', (t) => Promise.all([
     assert.match(said.stderr, text);
     assert.match(said.stdout, /^(start\nstop\n)?$/);
 })));
+
+test('startWorker refuses two tasks with one name', () => {
+    const {status, stderr} = spawnSync(process.execPath, ['--input-type=module', '-e', `
+        import {startWorker, task} from '${new URL('../index.js', import.meta.url)}';
+        task('cleanup', () => 'drafts');
+        task('cleanup', () => 'accounts');
+        await (await startWorker(${JSON.stringify({program: STINT, url: server.url})})).close();`],
+    {encoding: 'utf8'});
+    assert.equal(status, 1);
+    assert.match(stderr, /startWorker: task cleanup: there is one already/);
+});

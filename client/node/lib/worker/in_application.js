@@ -114,7 +114,9 @@ async function serveAttached(options, onReady) {
     if (registry.tasks.size === 0)
         throw new StintError('INVALID', 'startWorker: there is no task to serve: ' +
                              'import the module of the tasks first');
-    registry.clashes.forEach((clash) => process.stderr.write(`stint: ${clash}\n`));
+    const [clash] = registry.clashes.values();
+    if (clash !== undefined)
+        throw new StintError('INVALID', `startWorker: ${clash}`);
     errorsGuard();
     const program = programStart(options), ended = programEnd(program);
     const forget = () => ended.then(() => child.isIdle && children.delete(child));
