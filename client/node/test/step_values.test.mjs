@@ -225,15 +225,14 @@ scenario('errors whose copies have no room warn, and the step completes', async 
     assert.match(await outputOf(job), /step a could not be kept: it holds an object Error/);
 });
 
-scenario('the key is a member of the argument of a step, also for delay', async () => {
-    const keyed = task('keyed', (run, {key} = {}) => note(key.length));
-    const job = await queue(async (run) => {
+scenario('the key is a member of the argument of a step, but a delay gets no argument', async () => {
+    const keyed = task('keyed', (run, days = 30) => note(days));
+    await queue(async (run) => {
         await run.step('keyed', keyed.delay);
         note(await run.step('spread', (given) => Object.keys({...given})));
     });
     await t.run();
-    assert.deepEqual(done, [['key'], 32]);
-    assert.match(await outputOf(job), /step keyed passes its {key} to keyed as the first argument/);
+    assert.deepEqual(done, [['key'], 30]);
 });
 
 class Client {

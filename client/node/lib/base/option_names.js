@@ -16,7 +16,7 @@ const SENT_IDS = Symbol('the ids of all tasks, as they were sent'); // of a Refu
 // A method of Client for workflows, and what they need of a function that task() returned.
 const GROUPS = Symbol('the groups of a client');
 const CALLEE = Symbol.for('stint.callee.1'); // Another copy of the package may have defined it.
-const QUEUES = Symbol('the name of the function that a delay() queues');
+const QUEUES = Symbol('marks a delay()');
 
 /** @param {{group?: string, group_name?: string}} options */
 function groupOf({group, group_name: other}) {

@@ -164,7 +164,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             return clientGet().schedule(id, name, {...declared, cronline, args});
         },
         ...direct && {direct}};
-    methods.delay[QUEUES] = name;
+    methods.delay[QUEUES] = true;
     return methods;
 }
 

@@ -12,7 +12,7 @@ const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {calleeRead, Children} = require('./children/children.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./steps/retries.js');
-const {refusal, warn} = require('./warn.js');
+const {refusal} = require('./warn.js');
 
 /** Returns +MS. A span that is over already counts as none.
  * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
@@ -89,9 +89,8 @@ class Steps {
             if (options !== undefined && typeof options !== 'object')
                 throw new TypeError(`pass the options as an object. To give step ${name} an ` +
                                     'argument, write run.step(name, () => fn(argument))');
-            if (QUEUES in fn)
-                warn(this.flow.run, `step ${name} passes its {key} to ${fn[QUEUES]} as the first ` +
-                    'argument. Choose the arguments yourself, as in run.step(name, () => task.delay()).');
+            // A delay() would queue {key} as the task's argument.
+            const work = QUEUES in fn ? () => Reflect.apply(fn, undefined, []) : fn;
             options = inSnakeCase(options);
             if (options !== undefined)
                 namesCheck(options, ['result', ...RULE_OPTIONS]);
@@ -99,7 +98,7 @@ class Steps {
                 schemaCheck(`step ${name}: result`, options.result);
             const rules = options === undefined ? NO_RULES : rulesRead(name, options);
             return this.flow.begin('step', name, (counted, timers) =>
-                this.flow.step(counted, fn, options?.result, rules, timers));
+                this.flow.step(counted, work, options?.result, rules, timers));
         });
     }
 
