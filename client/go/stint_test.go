@@ -412,3 +412,10 @@ func TestStream(t *testing.T) {
 	}
 	equal(t, failure.Status, "STOPPED")
 }
+
+func TestAnEmptyURLIsRefused(t *testing.T) {
+	t.Setenv("STINT_URL", "")
+	if _, err := findURL(context.Background(), "", "stint"); err == nil || !strings.Contains(err.Error(), "STINT_URL is empty") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -37,6 +37,9 @@ func findURL(ctx context.Context, given, program string) (string, error) {
 	if text := cmp.Or(given, os.Getenv("STINT_URL")); text != "" {
 		return text, nil
 	}
+	if _, isSet := os.LookupEnv("STINT_URL"); isSet {
+		return "", errorf("INVALID", "STINT_URL is empty: set it, or unset it to use the embedded Redis")
+	}
 	out, err := exec.CommandContext(ctx, program, "embedded", "url").Output()
 	if err != nil {
 		return "", errorf("INVALID", "STINT_URL is not set, and `stint embedded url` fails: %v", err)

@@ -65,8 +65,14 @@ static int is_service(void)
 
 static int embedded_permit(struct stint_err *err)
 {
+    const char *url = getenv("STINT_URL");
+
     if (is_inside_run())
         return access_refuse(err);
+    if (url && !*url) /* mostly a variable that a script has failed to set */
+        return err_set(err, STINT_INVALID,
+                       "STINT_URL is empty: set it, or unset it to use the "
+                       "embedded Redis");
     if (is_service())
         return err_set(err, STINT_INVALID,
                        "STINT_URL is not set, and a service starts no "

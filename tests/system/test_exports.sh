@@ -172,8 +172,13 @@ exits "a new group in parts" 0 "$STINT" group wide --parts 2
 exits "a group in use" 0 "$STINT" group mails --pause
 equal "has none" "" "$errout"
 
-exits "an empty STINT_URL" 0 env STINT_URL= "$STINT" queue-task say --disabled
-equal "is warned of" "stint: warning: STINT_URL is empty, so Stint uses the embedded Redis" "$errout"
-exits "an empty --url" 0 "$STINT" stats --url ''
-contains "is warned of" "--url is empty" "$errout"
+for command in "queue-task say --id astray" "worker --drain --python none" "broker --listen 127.0.0.1:0"; do
+    # shellcheck disable=SC2086
+    exits "$command with an empty STINT_URL" 2 env STINT_URL= timeout 20 "$STINT" $command
+    contains "is refused" "STINT_URL is empty" "$errout"
+done
+exits "an empty --url" 2 env STINT_URL="unix://$STINT_HOME/redis/redis.sock" \
+    "$STINT" queue-task say --id astray --url ''
+contains "does not stand for STINT_URL" "--url has no value" "$errout"
+exits "neither has queued a task" 1 "$STINT" task-status astray
 passed

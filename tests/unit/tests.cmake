@@ -35,8 +35,8 @@ stint_link_cli(test_text output/safe_text)
 stint_link_cli(test_terminal output/safe_text output/terminal)
 stint_link_cli(test_top output/safe_text
   top/top_frame top/top_model top/top_panes top/top_view)
-set(entries_parts input/csv input/csv_task input/empty_url input/entries
-  input/entry_options input/options input/source input/typed_time
+set(entries_parts input/csv input/csv_task input/entries input/entry_options
+  input/options input/service_url input/source input/typed_time
   output/log_print output/print output/safe_text ../../core/text/json_build)
 stint_link_cli(test_entries ${entries_parts})
 stint_link_cli(test_histogram bench/histogram)

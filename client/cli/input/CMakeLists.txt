@@ -5,12 +5,12 @@ target_sources(stint-cli PRIVATE
   crontab_import.c
   csv.c
   csv_task.c
-  empty_url.c
   doubts.c
   entries.c
   entry_options.c
   filter.c
   lines.c
   options.c
+  service_url.c
   source.c
   typed_time.c)

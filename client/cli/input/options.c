@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "empty_url.h"
+#include "service_url.h"
 #include "text/word_distance.h"
 #include "time/sheet_time.h"
 
@@ -365,6 +365,8 @@ int options_parse(const struct command *c, const struct option_row *rows,
                      argv[used_next ? i + 1 : i] + (used_next ? 0 : len + 3));
         i += used_next;
     }
+    if (common->url && !*common->url)
+        return usage_fail(c, "--url has no value");
     const char *color = common->color;
     if (color && strcmp(color, "auto") && strcmp(color, "always") &&
         strcmp(color, "never"))
@@ -408,7 +410,7 @@ stint *common_open(const struct common *common, int *status)
     if (!s)
         *status = error_print(&err);
     else
-        empty_url_warn(common->url);
+        service_url_warn(common->url);
     return s;
 }
 

@@ -69,15 +69,14 @@ test('results, by import and by require', async () => {
         await assert.rejects(add.options({priorty: 1}).delay(), stint.Refused)`);
 });
 
-test('without STINT_URL, the embedded Redis; but not in a run', () => {
+test('without STINT_URL, the embedded Redis; but not in a run, nor if it is empty', () => {
     symlinkSync('.', at('redis'));
     return program('cjs', `
         await assert.rejects(add.delay(1), {code: 'NOAUTH'});
         delete process.env.STINT_WORKER;
-        const warnings = [];
-        process.on('warning', (warning) => warnings.push(warning.message));
-        await add.delay(1);
-        assert.match(warnings.join(), /STINT_URL is empty/)`,
+        await assert.rejects(add.delay(1), {code: 'INVALID', message: /STINT_URL is empty/});
+        delete process.env.STINT_URL;
+        await add.delay(1)`,
         {STINT_URL: '', STINT_HOME: server.folder, STINT_WORKER: 'w'});
 });
 

@@ -76,13 +76,10 @@ class Plain(unittest.TestCase):
                          {"function", "args", "vars", "group"})
 
     @mock.patch.dict(os.environ, STINT_URL="")
-    @mock.patch("stint._client.default_client.Client")
-    @mock.patch("stint._client.default_client._embedded_url", return_value="unix:///embedded")
-    def test_an_empty_url_is_warned_of(self, _, client):
-        with self.assertLogs("stint") as said:
-            stint._client.default_client._own.__wrapped__()
-        self.assertIn("STINT_URL is empty", said.output[0])
-        client.assert_called_once_with("unix:///embedded")
+    @mock.patch("os.path.exists", return_value=True)
+    def test_an_service_url_is_refused_beside_an_embedded_redis(self, _):
+        with self.assertRaisesRegex(stint.Error, "STINT_URL is empty"):
+            stint._client.default_client._own.__wrapped__().stats()
 
     @mock.patch("stint._client.default_client._wait_end", return_value=0)
     def test_the_embedded_redis_is_found_outside_of_runs(self, _):

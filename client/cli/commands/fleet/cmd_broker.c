@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "input/empty_url.h"
+#include "input/service_url.h"
 #include "output/log_print.h"
 #include "server/broker.h"
 
@@ -82,7 +82,7 @@ static int broker_serve(const struct command *c, const struct common *common,
             level);
     if (log_form_find(form, &how.is_json) < 0)
         return usage_fail(c, "--log: must be text or json");
-    empty_url_warn(common->url);
+    service_url_warn(common->url);
     o->url = common->url;
     o->name_space = common->name_space;
     o->log = log_print;

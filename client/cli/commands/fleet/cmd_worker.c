@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "bounds.h"
-#include "input/empty_url.h"
+#include "input/service_url.h"
 #include "launcher.h"
 #include "output/log_print.h"
 #include "text/log.h"
@@ -453,7 +453,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         application_apply(django, &o, &asked_groups);
     }
     if (status < 0)
-        empty_url_warn(o.url);
+        service_url_warn(o.url);
     if (status < 0 && child_flags_are_given(&g.child)) {
         o.tasks = tasks = child_flags_write(&g.child);
         if (tasks == NULL)

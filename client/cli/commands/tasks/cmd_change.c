@@ -288,8 +288,6 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
     }
     n += filter_rows(rows + n, &p.m.filter);
     int status = options_parse(c, rows, n, &common, argc, argv);
-    if (status < 0 && matches && common.url && !*common.url)
-        status = usage_fail(c, "--url has no value");
     if (status < 0 && p.from_step && (matches || common.words.n != 1))
         status = usage_fail(c, "--from-step needs one ID");
     if (status < 0)

@@ -113,6 +113,8 @@ function nowhere() {
         return new StintError('NOAUTH', 'this run has no access to Redis: ' +
             `"may_queue": true for ${process.env.STINT_FUNCTION ??
             'its function'} in the worker's configuration gives it`);
+    if (process.env.STINT_URL === '')
+        return new StintError('INVALID', 'STINT_URL is empty: set it, or unset it to use the embedded Redis');
     return new StintError('INVALID', 'Client: pass a connected client of redis or ' +
                                      'ioredis, or a URL, or set STINT_URL (`stint ' +
                                      'embedded url` prints that of the embedded Redis)');

@@ -20,11 +20,11 @@ let waitEnd;
 
 // Returns the URL of the user's embedded Redis (core/redis/embedded.h), if that
 // exists. If it does not run, the package's program starts it again. A run gets only
-// the Redis that its worker names.
+// the Redis that its worker names, and an empty STINT_URL gets none.
 function embeddedUrl() {
     const folder = embeddedFolder();
     if (process.env.STINT_WORKER || process.env.STINT_EMBEDDED === 'no' ||
-        !path.isAbsolute(folder))
+        process.env.STINT_URL === '' || !path.isAbsolute(folder))
         return undefined;
     const program = ownProgram(), socket = path.join(folder, 'redis.sock');
     const sign = program === undefined ? socket : path.join(folder, 'redis.conf');
@@ -57,8 +57,6 @@ function defaultClientOf(Class) {
     const url = process.env.STINT_URL || embeddedUrl();
     if (url === undefined)
         return new Class(); // it says what is missing
-    if (process.env.STINT_URL === '')
-        process.emitWarning('STINT_URL is empty, so Stint uses the embedded Redis');
     current = new Class(url, {unref: true});
     return current;
 }

@@ -2,7 +2,6 @@
 """The client with which `delay` queues tasks."""
 from __future__ import annotations
 
-import logging
 import os
 import subprocess
 import threading
@@ -23,8 +22,9 @@ _making = threading.RLock()  # or each thread may make one, with its connections
 def _embedded_url() -> str | None:
     """Returns the URL of the user's embedded Redis, if that exists. If it does
     not run, the package's program starts it again. A run gets only the Redis
-    that its worker names."""
-    if (os.environ.get("STINT_WORKER")
+    that its worker names. With STINT_URL it returns None, even if that is
+    empty."""
+    if (os.environ.get("STINT_WORKER") or "STINT_URL" in os.environ
             or os.environ.get("STINT_EMBEDDED") == "no"):
         return None
     folder, can_start = _embedded_folder(), _PROGRAM.exists()
@@ -60,12 +60,7 @@ def _embedded_folder() -> str:
 
 @cache
 def _own() -> Client:
-    named = os.environ.get("STINT_URL")
-    url = None if named else _embedded_url()
-    if url is not None and named == "":
-        logging.getLogger("stint").warning(
-            "STINT_URL is empty, so Stint uses the embedded Redis")
-    return Client(url)
+    return Client(_embedded_url())
 
 
 def _after_fork() -> None:

@@ -177,6 +177,9 @@ def _target() -> str:
                     "%s in the worker's configuration gives it"
                     % os.environ.get("STINT_FUNCTION", "its function"),
                     "NOAUTH")
+    if target is not None:
+        raise Error("STINT_URL is empty: set it, or unset it to use the "
+                    "embedded Redis", "INVALID")
     raise Error("no Redis is named: give a URL or a client, or set STINT_URL "
                 "(`stint embedded url` prints that of the embedded one)",
                 "INVALID")

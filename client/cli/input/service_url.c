@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "empty_url.h"
+#include "service_url.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,16 +14,13 @@ static bool is_service(void)
     return pid && strtol(pid, NULL, 10) == getpid();
 }
 
-void empty_url_warn(const char *url)
+void service_url_warn(const char *url)
 {
-    const char *variable = getenv("STINT_URL");
     const char *worker = getenv("STINT_WORKER");
     const char *embedded = getenv("STINT_EMBEDDED");
-    if ((url && *url) || (variable && *variable) ||
-        (!url && !variable && !is_service()))
+    if ((url && *url) || getenv("STINT_URL") || !is_service())
         return;
     if ((worker && *worker) || (embedded && !strcmp(embedded, "no")))
         return; /* The library refuses these cases. */
-    message("warning: %s is %s, so Stint uses the embedded Redis",
-            url ? "--url" : "STINT_URL", url || variable ? "empty" : "not set");
+    message("warning: STINT_URL is not set, so Stint uses the embedded Redis");
 }
