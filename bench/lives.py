@@ -11,6 +11,7 @@ from typing import Any
 BASE = '{stint:main}'
 WORKER = 'host-12345-0a1b2c3d'
 NOW_MS = 1800000000123
+CELERY = 'retry=-1 delay=0 crashes=-1'  # the rules of a task of Celery
 
 
 @dataclasses.dataclass(frozen=True)
@@ -25,6 +26,7 @@ class Case:
     n_functions: int = 1  # the tasks take turns among these
     n_children: int = 0  # each parent is followed by so many children
     is_handed: bool = False  # the worker offers its slot before each task
+    saves: bool = False  # each run saves a state, which counts as its report
     # The options of the functions. With None, no worker has declared them.
     declared: str | None = ''
 
@@ -56,6 +58,9 @@ CASES = {
     'handed_limit': Case(
         'retry=3 limit=api/customer-{key}', step=1, is_handed=True
     ),
+    'celery': Case(CELERY, step=10, saves=True),
+    'lone_celery': Case(CELERY, step=1, saves=True),
+    'handed_celery': Case(CELERY, step=1, saves=True, is_handed=True),
 }
 
 
@@ -137,12 +142,11 @@ class Lives:
         """`tasks` has the id, the record and the payload of each task."""
         words = []
         for task, record, payload in zip(tasks[::3], tasks[1::3], tasks[2::3]):
-            words += [
-                task,
-                ' '.join(record.split()[1:3]),
-                'COMPLETED @' + payload.split()[0],
-                '',
-            ]
+            ticket = ' '.join(record.split()[1:3])
+            if self.case.saves:
+                self.metered('report', 'save_state', task, ticket, 1,
+                             '{"state":{"started":"%s"}}' % task)
+            words += [task, ticket, 'COMPLETED @' + payload.split()[0], '']
         verdicts = self.metered('report', 'report', worker, *words)[1:]
         assert verdicts[: len(tasks) // 3] == ['OK'] * (len(tasks) // 3), (
             verdicts

@@ -356,8 +356,8 @@ function lone.report(base, worker, argv, now, now_us)
         return nil
     end
     local time, now_text = clock_texts(now_us)
-    local text, rules, start, unique_key, line = simple.ended(old, from, 'COMPLETED', now,
-                                                              now_text)
+    local text, rules, start, unique_key, line, has_state =
+        simple.ended(old, from, 'COMPLETED', now, now_text)
     local names = line and limits.names(line)
     if not text or unique_key or rules.batch or rules.has_children
         or names and limits.are_awaited(base, names) then
@@ -369,6 +369,9 @@ function lone.report(base, worker, argv, now, now_us)
     end
     text = waiter and text .. ' woke=' .. waiter or text
     redis.call('HSET', k.STATE, id, text)
+    if has_state then
+        redis.call('UNLINK', base .. keys.STEP_OF .. id)
+    end
     for i = 1, names and #names or 0 do -- A key of a wrong type holds no slots.
         redis.pcall('ZREM', base .. keys.SLOTS_OF .. names[i], id)
     end

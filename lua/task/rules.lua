@@ -27,7 +27,9 @@ local function parse(text)
         local key, value = string.match(rule, '^(%l+)=(-?%d[%d.]*)$')
         if fields.RULES[key or ''] and tonumber(value) then
             parsed[fields.RULES[key]] = value
-            parsed.is_handed = parsed.is_handed and fields.HANDED[key]
+            -- A task that is handed to a worker that has just died counts as lost with it. That
+            -- costs the task nothing if it may be lost any number of times.
+            parsed.is_handed = parsed.is_handed and (fields.HANDED[key] or rule == 'crashes=-1')
             parsed.is_ordinary = parsed.is_ordinary and (fields.HANDED[key] or fields.SIMPLE[key])
         else
             parsed.caller, parsed.is_handed, parsed.is_ordinary = read_caller(rule), false, false

@@ -1,8 +1,8 @@
 -- The first run of a *simple* task: one whose record has only simple fields (schema/record.toml),
--- and at its end perhaps limits, or the size of a workflow's journal. Most tasks are simple. Such a
--- run changes the words at the head of the record, and its end adds one count. So assign and report
--- edit the text of the record, which costs a fifth of decoding and encoding it. Any other run goes
--- through task/moves.lua and the hooks.
+-- and at its end perhaps limits, the size of a workflow's journal, or the flag of a saved state.
+-- Most tasks are simple. Such a run changes the words at the head of the record, and its end adds
+-- one count. So assign, save_state and report edit the text of the record, which costs a fifth of
+-- decoding and encoding it. Any other run goes through task/moves.lua and the hooks.
 --
 -- The rule that must not break: both ways leave the same data. tests/system/test_fast_paths.sh
 -- checks that.
@@ -21,11 +21,14 @@ local C = byte('c')
 -- The count that the record gets when its run ends, for each status.
 local COUNTED = {COMPLETED = ' run=1', FAILED = ' failed=1', TIMEOUT = ' failed=1', STOPPED = ''}
 
+local SAVED = ' saved=1'
+
 local simple = {}
 
 -- Takes the pairs that many tasks share: those after the times, without a unique key. Returns them
 -- as the fields of a decoded record, or nil unless they are simple and in their order. The field
--- n_before_count says how many bytes of the text stand before the count of runs.
+-- n_before_count says how many bytes of the text stand before the count of runs, and may_save
+-- whether SAVED would stand behind the text.
 local rules_of = memo.of(function(text)
     for key in string.gmatch(text, ' (%l+)=') do
         if not fields.SIMPLE[key] then
@@ -39,7 +42,9 @@ local rules_of = memo.of(function(text)
     end
     rules.times_run = '1'
     rules.n_before_count = find(records.encode_pairs(rules), COUNTED.COMPLETED, 1, true) - 1
-    rules.times_run = nil
+    rules.times_run, rules.has_state = nil, '1'
+    rules.may_save = records.encode_pairs(rules) == text .. SAVED
+    rules.has_state = nil
     return rules
 end)
 
@@ -140,11 +145,20 @@ function simple.read_queued(text, score, batch)
     return line and rules, due, line and sub(text, from, cut - 1), stop_time, line, costs
 end
 
+-- Takes the record of a task whose run saves its first state. `seal` is the key of that state, if
+-- it is encrypted. Returns the new record, or a false value unless the task is simple.
+function simple.saved(text, seal)
+    local from = match(text, '^RUNNING %d+ %S+ %S+ %d+ %d+ 0()')
+    local rules, _, _, _, unique_key, limits_at = read_pairs(text, from or #text + 1)
+    return from and rules and rules.may_save and not unique_key and not limits_at
+        and (rules.seal or not seal) and text .. SAVED
+end
+
 -- Takes the record of a RUNNING task whose run has ended with `status` at `now`, as text `stop`.
 -- `from` is the position of the due time in the record. Returns nil unless the task is simple and
 -- ends with that status. Otherwise it returns the new record, the task's rules, when the run began,
--- and the task's unique key and limits. The caller adds the field `counted` for a member of a
--- batch.
+-- the task's unique key and limits, and whether it has a saved state. The caller deletes that state,
+-- and adds the field `counted` for a member of a batch.
 function simple.ended(text, from, status, now, stop)
     local after_due, start, after_head = match(text, '^%d+() (%d+) 0()', from)
     if not start or status ~= 'COMPLETED' and after_head <= #text then
@@ -152,7 +166,8 @@ function simple.ended(text, from, status, now, stop)
     end
     local journal_at = after_head <= #text and find(text, ' steps=', after_head, true)
     local journal = journal_at and match(text, '^ steps=%d+ bytes=%d+$', journal_at)
-    text = journal and sub(text, 1, -#journal - 1) or text
+    local has_state = not journal and after_head <= #text and sub(text, -#SAVED) == SAVED
+    text = (journal or has_state) and sub(text, 1, -#(journal or SAVED) - 1) or text
     local rules, at, has_start_time, _, unique_key, limits_at = read_pairs(text, after_head)
     local line, _, cut
     if limits_at then
@@ -169,7 +184,7 @@ function simple.ended(text, from, status, now, stop)
     at = at + rules.n_before_count
     return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
         .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1) .. (journal or ''),
-        rules, start, unique_key, line
+        rules, start, unique_key, line, has_state
 end
 
 return simple

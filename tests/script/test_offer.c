@@ -26,6 +26,14 @@ TEST(test_one_task_takes_an_offer)
     assert_string_equal(queued_as("b", ""), "QUEUED");
 }
 
+TEST(test_a_task_is_handed_over_unless_a_loss_would_count)
+{
+    EXPECT("", "offer", "w1", "-7", "f");
+    assert_string_equal(queued_as("a", "retry=-1 crashes=-1"), "RUNNING");
+    EXPECT("", "offer", "w1", "-8", "f");
+    assert_string_equal(queued_as("b", "crashes=1"), "QUEUED");
+}
+
 /* Offers f and 32 more functions. Returns the word for their list. */
 static const char *offer_many(const char *worker)
 {

@@ -15,7 +15,7 @@ from server import Connection  # noqa: E402
 DECLINES = {
     "alike.validate": "(select(2, ...))", "alike.store": "(select(3, ...))",
     "simple.first_pairs": "nil", "simple.read_queued": "nil",
-    "simple.ended": "nil",
+    "simple.saved": "nil", "simple.ended": "nil",
     "lone.queue": "nil", "lone.report": "nil", "new_step.complete": "nil"}
 BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
 RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
@@ -188,8 +188,16 @@ class Trial:
                       "s" + name if verb == "sleep_step" else
                       "c" if verb == "open_call" else name, detail, value)
 
+    def save(self):
+        for task, ticket in self.held[:self.dice.choice([1, 4])]:
+            self.call("save_state", task,
+                      self.often(ticket, "1 old", ticket.split()[0]),
+                      self.dice.choice([1, 2]),
+                      self.often('{"state":1}', '{"sealed":"2.AA"}'))
+
     def whole_lives(self, n, rules, stop="", has_children=False, steps=""):
-        """Takes n tasks that are alike through their lives, without faults."""
+        """Takes n tasks that are alike through their lives, without faults.
+        Each letter of `steps` is the name of a step, and ! saves a state."""
         ids = ["n%04d" % (len(self.ids) + i) for i in range(n)]
         self.ids += ids
         json = '{"batch":"b"}' if "batch=" in rules else "{}"
@@ -208,7 +216,10 @@ class Trial:
                 ticket = " ".join(record.split()[1:3])
                 words += [task, ticket, "COMPLETED @f", "{}"]
                 for name in steps:
-                    self.call("complete_step", task, ticket, name, 1, "{}")
+                    if name == "!":
+                        self.call("save_state", task, ticket, 1, "{}")
+                    else:
+                        self.call("complete_step", task, ticket, name, 1, "{}")
             self.call("report", "w", *words)
 
     def check_shortcuts(self, shortcuts, *lives):
@@ -237,12 +248,19 @@ class Trial:
         for rules in "", "retry=3 ttl=900000":
             self.check_shortcuts(["lone.report"], 1, rules, "", False, "ab")
             self.check_shortcuts(["simple.ended"], 4, rules, "", False, "ab")
+        for rules in "", "retry=-1 delay=0 crashes=-1", "discard=1":
+            for n, ends in (1, "lone.report"), (4, "simple.ended"):
+                self.check_shortcuts(["simple.saved", ends], n, rules, "",
+                                     False, "!")
+        for rules in "", "unique=KEY", "batch=b", "limit=wide":
+            self.whole_lives(4, rules, has_children=not rules, steps="!")
+            self.whole_lives(4, rules, steps="!a")
         self.whole_lives(4, "discard=1", steps="ab")
         self.whole_lives(4, "retry=1", has_children=True, steps="ab")
 
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
-        steps += [self.step] * 2
+        steps += [self.step, self.save] * 2
         for _ in range(60):
             self.now += self.dice.choice([0, 0, 1, 5])
             self.dice.choice(steps)()

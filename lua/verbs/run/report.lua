@@ -290,7 +290,7 @@ local function end_simple(c, from)
     local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
     local i, n_states, n_running, n_finished = from, #states, #running, #finished
     local text, word, result, status, record, rules, start, unique_key, line, event
-    local kept_until, has_children, drops_key, failed
+    local kept_until, has_children, drops_key, failed, has_state
     -- Neighbours often have the same record or the same result, and then share the work on it.
     -- From the index `first` on, the tasks have the same result, rules and start.
     local first, first_result, first_rules, first_start = from, nil, nil, nil
@@ -308,7 +308,7 @@ local function end_simple(c, from)
                 if not text or find(text, c.prefix, 1, true) ~= 1 then
                     break
                 end
-                record, rules, start, unique_key, line =
+                record, rules, start, unique_key, line, has_state =
                     simple.ended(text, #c.prefix + 1, status, c.now, c.now_text)
                 if not record then
                     break
@@ -349,6 +349,9 @@ local function end_simple(c, from)
             local dropped = c.unique or {keys = {}, ids = {}, n = 0}
             local n = dropped.n + 1
             c.unique, dropped.n, dropped.keys[n], dropped.ids[n] = dropped, n, unique_key, id
+        end
+        if has_state then
+            writer.put(w, 'UNLINK', steps.key(w.base, id))
         end
         if line then
             limits.give_back(w, id, line)

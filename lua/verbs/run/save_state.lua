@@ -15,12 +15,14 @@
 -- Refuses: INVALID
 -- end generated: call
 local bounds = require 'base.bounds'
+local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local simple = require 'task.simple'
 local hooks = require 'features.hooks'
 local steps = require 'features.workflows.steps'
 local streams = require 'features.observing.streams'
@@ -34,7 +36,15 @@ return function(KEYS, ARGV)
         return redis.error_reply('INVALID save_state takes the number of the save, and a state '
             .. 'of 1 byte to 512 KiB')
     end
-    local r, key = steps.held_with(base, id, ticket), steps.key(base, id)
+    local key, text = steps.key(base, id), redis.call('HGET', base .. keys.STATE, id)
+    local saved = text and find(text, 'RUNNING ' .. ticket .. ' ', 1, true) == 1
+        and find(ticket, '^%d+ %S+$') and simple.saved(text, payloads.seal_of(state))
+    if saved then -- Only the first of these writes can fail.
+        redis.call('HSET', key, 'state', state, 'save', ticket .. ' ' .. number)
+        redis.call('HSET', base .. keys.STATE, id, saved)
+        return {num(now_us), 'OK'}
+    end
+    local r = steps.held_with(base, id, ticket)
     if not r then
         return {num(now_us), 'STALE'}
     end
