@@ -387,10 +387,10 @@ static void free_a_slot(const char *id)
     EXPECT("OK", "report", "w2", id, rules_ticket(id), "COMPLETED", "");
 }
 
-static void share_a_limit(void)
+static void share_a_limit_with(const char *rules_of_g)
 {
     limit("api", "2");
-    rules_queue_at("g", "g", "+0", "", "limit=api");
+    rules_queue_at("g", "g", "+0", "", rules_of_g);
     for (int i = 0; i < 5; i++)
         rules_queue(rules_text("f%d", i), "limit=api");
     assert_string_equal(take("w2", "f"), "f0 f1"); /* g takes no slot */
@@ -402,6 +402,11 @@ static void share_a_limit(void)
     assert_string_equal(take("w2", "f"), "f3");
     free_a_slot("f2");
     assert_string_equal(take("w2", "f"), ""); /* It is the turn of g. */
+}
+
+static void share_a_limit(void)
+{
+    share_a_limit_with("limit=api");
 }
 
 TEST(test_a_faster_worker_starves_no_function)
@@ -417,6 +422,17 @@ TEST(test_an_edit_keeps_the_turn_of_a_function)
     const char *version = rules_text("%.40s", ASK("edit_task", "g"));
     EXPECT("CHANGED", "edit_task", "g", version, "1", "0", "+0", "",
            "limit=api", "g {\"args\":[1]}");
+    assert_string_equal(rules_field("g", "for"), "g");
+    assert_string_equal(take("w2", "f"), "");
+    assert_string_equal(take("w1", "g"), "g");
+}
+
+TEST(test_a_replacement_keeps_the_turn_of_a_function)
+{
+    const char *rules = "limit=api unique=k dup=2";
+    share_a_limit_with(rules);
+    EXPECT("0 REPLACED id g", "queue_task", "0", "new", "g", "+0", "", rules,
+           "{\"args\":[1]}");
     assert_string_equal(rules_field("g", "for"), "g");
     assert_string_equal(take("w2", "f"), "");
     assert_string_equal(take("w1", "g"), "g");

@@ -360,7 +360,10 @@ local function keep_place(w, q, i, r, was, set)
         r.slot, r.keeps_place = was.slot, was.keeps_place
     elseif was.limits then
         r.keeps_place = stays and was.keeps_place or nil
-        r.left_for = stays and was.line_function == payloads.asked_as(r, q.tasks[i]) and was.line_function or nil
+        if stays and was.line_function == payloads.asked_as(r, q.tasks[i]) then
+            -- It keeps its turn in the line of its function, and the worker for which a slot is kept.
+            r.left_for, r.sought_by = was.line_function, was.sought_by
+        end
         if keeps and was.slot then
             q.places[i].turn = limits.turn_of_holder(w, id, was)
         end
