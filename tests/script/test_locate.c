@@ -171,6 +171,17 @@ TEST(gone_meanwhile)
     assert_int_equal(other, 2);
 }
 
+TEST(a_wait_for_many_ids_names_both_groups)
+{
+    const char *ids[300];
+    struct stint_err err = {0};
+    for (size_t i = 0; i < 300; i++)
+        ids[i] = i == 249 ? "twice" : "once";
+    assert_int_equal(stint_wait(s, NULL, ids, 300, 0, NULL, NULL, NULL, &err),
+                     -1);
+    assert_int_equal(err.code, STINT_INVALID);
+}
+
 static void hear_result(size_t i, const char *status, const char *result,
                         const char *error, void *arg)
 {

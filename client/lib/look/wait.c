@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Waits for tasks to end. It looks at those that have not ended, watches the
  * last of them, and sleeps until one of these ends. Once the group of a task is
- * known, it is looked for only there. With a few ids, all groups are asked
- * first, because several may have the same id. With many, that would take too
- * long, so the first group that has an id counts. */
+ * known, it is looked for only there. All groups are asked for the first chunk
+ * of ids, because several may have the same id. For all ids that would take too
+ * long, so the first group that has a later one counts. */
 #include "wait.h"
 
 #include <hiredis/hiredis.h>
@@ -37,9 +37,10 @@ struct waiting {
     size_t n, ended, not_completed;
     /* For each task, the index of its group, or WAIT_LOST or WAIT_ENDED. */
     int *where;
-    /* As `where`, but it stays when the task has ended. It is NULL with many
-     * ids. */
-    int *holder;
+    /* As `where` for the first n_checked ids, but it stays when the task has
+     * ended. */
+    int holder[CHUNK_TASKS_MAX];
+    size_t n_checked;
     size_t twice; /* The index plus 1 of an id that two groups have, or 0. */
     int second;
     unsigned short *slots; /* part_slot of each */
@@ -73,15 +74,15 @@ static void wait_hear(struct waiting *w, size_t id, int group,
     const char *text = reply_str(r, at, &len);
     reply_str(r, at + 1, &task_len);
     if (task_len == 0 && (w->where[id] == WAIT_LOST ||
-                          (w->holder != NULL && w->holder[id] != group)))
+                          (id < w->n_checked && w->holder[id] != group)))
         return;
-    if (w->holder != NULL && w->holder[id] != WAIT_LOST &&
+    if (id < w->n_checked && w->holder[id] != WAIT_LOST &&
         w->holder[id] != group) {
         w->twice = id + 1;
         w->second = group;
         return;
     }
-    if (w->holder != NULL)
+    if (id < w->n_checked)
         w->holder[id] = group;
     w->where[id] = group;
     if (task_len == 0)
@@ -102,7 +103,7 @@ static int wait_ask_part(struct waiting *w, int group, int part, int parts,
     part_name(base, w->groups[group], part);
     for (size_t i = 0; i < w->n; i++) {
         int is_asked =
-            w->where[i] == from || (from == WAIT_LOST && w->holder != NULL);
+            w->where[i] == from || (from == WAIT_LOST && i < w->n_checked);
         int may_be_here = w->named[i] < 0 ? (size_t)group < w->n_common
                                           : w->named[i] == group;
         if (is_asked && may_be_here && w->slots[i] % parts == part) {
@@ -296,12 +297,10 @@ static int wait_read(struct waiting *w, const char *group, const char **ids,
         w->where[i] = WAIT_LOST;
         w->slots[i] = (unsigned short)part_slot(ids[i]);
     }
-    if (w->groups == NULL || w->n > CHUNK_TASKS_MAX || w->n_groups < 2)
-        return w->groups != NULL ? 0 : -1;
-    w->holder = calloc(w->n + 1, sizeof(*w->holder));
-    for (size_t i = 0; w->holder != NULL && i < w->n; i++)
-        w->holder[i] = WAIT_LOST;
-    return w->holder != NULL ? 0 : err_set(err, STINT_NOMEM, "out of memory");
+    while (w->n_groups > 1 && w->n_checked < w->n &&
+           w->n_checked < CHUNK_TASKS_MAX)
+        w->holder[w->n_checked++] = WAIT_LOST;
+    return w->groups != NULL ? 0 : -1;
 }
 
 static int wait_all(stint *s, const char *group, const char *const *ids,
@@ -346,7 +345,6 @@ static int wait_all(stint *s, const char *group, const char *const *ids,
     free(w.groups);
     free(w.named);
     free(w.where);
-    free(w.holder);
     free(w.slots);
     return rc;
 }

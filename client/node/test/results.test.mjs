@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import {Client, startWorker, task} from '../index.js';
+import {Groups} from '../lib/connection/routing.js';
 import {STINT, Server} from './server.mjs';
 
 task('same', (run, value) => value);
@@ -32,4 +33,25 @@ test('many results', async (context) => {
 
     const statuses = await Promise.all(Array.from({length: 20000}, () => hasty.taskStatus(ids[1], {group: 'main'})));
     assert.ok(statuses.every(({status}) => status === 'COMPLETED'));
+});
+
+test('many ids are not looked for in every group', async (context) => {
+    const server = await new Server().start();
+    const client = new Client(server.url);
+    context.after(async () => {
+        await client.close();
+        await server.stop();
+    });
+    const queue = (n, group) => client.queueTasks(
+        Array.from({length: n}, () => ({function: 'unserved', group_name: group})));
+    for (let i = 0; i < 20; i++)
+        await queue(1, `g${i}`);
+    const ids = [...await queue(2500, 'g7'), ...await queue(2500, 'g18')];
+    const look = context.mock.method(Groups.prototype, 'look');
+    await assert.rejects(client.wait(ids, {timeout: 0}), {code: 'TIMEOUT'});
+    const asked = look.mock.calls.flatMap((call) => call.arguments[1]).length;
+    assert.ok(asked >= ids.length && asked < 5 * ids.length, String(asked));
+    await assert.rejects(client.wait([...ids, 'nowhere']), {code: 'NOTFOUND'});
+    await client.queueTasks([{function: 'unserved', group_name: 'g3', id: ids[249]}]);
+    await assert.rejects(client.wait(ids), /which one/);
 });

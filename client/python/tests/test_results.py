@@ -74,6 +74,26 @@ class Results(WithWorker):
         task, n = self.trips(lambda: self.client.task_status(ids[7]))
         self.assertEqual((task["group_name"], n), ("g7", 3))
 
+    def test_many_ids_are_not_looked_for_in_every_group(self):
+        for i in range(19):
+            self.queue([i], group_name="g%d" % i)
+        plain = self.queue(range(1000))
+        ids = [id for group in ("g7", "g18")
+               for id in self.queue(range(2500), group_name=group)]
+        self.work("--group", "main", "--group", "g7", "--group", "g18")
+        real = scripts.Caller.plain_command
+        self.client.wait([*plain, *ids], 60)
+        with mock.patch.object(scripts.Caller, "plain_command", autospec=True,
+                               side_effect=real) as command:
+            self.client.wait(ids)
+        asked = sum(len(call.args[3]) for call in command.call_args_list)
+        self.assertIn(asked, range(len(ids), 5 * len(ids)))
+        self.assertEqual(self.trips(lambda: self.client.results(plain)),
+                         ([*range(1000)], 3))
+        self.assertRaises(stint.NotFound, self.client.wait, [*ids, "no"])
+        self.queue([0], group_name="g3", id=ids[249])
+        self.assertRaisesRegex(stint.Error, "which one", self.client.wait, ids)
+
     def test_no_call_is_late_while_redis_answers_others(self):
         ids = self.queue(range(3000))
         self.work()

@@ -493,27 +493,21 @@ class Client {
         const until = performance.now() + timeout * 1000;
         const where = new Map(); // id -> group
         const ended = new Map(); // id -> status
-        const look = async (name, some) => {
-            const bare = await this.#groups.look(name, some.map(bareId));
-            const found = new Map(some.filter((id) => bare.has(bareId(id)))
-                .map((id) => [id, bare.get(bareId(id))]));
-            for (const [id, [record, text]] of found) {
-                const {status} = stateRead(record);
-                if (hasEnded(status) || !isThere(text))
-                    ended.set(id, hasEnded(status) ? status : 'GONE');
-            }
-            return found;
+        const endNote = (id, [record, text] = ['', '']) => {
+            const {status} = stateRead(record);
+            if (hasEnded(status) || !isThere(text))
+                ended.set(id, hasEnded(status) ? status : 'GONE');
         };
         const groupNamed = (id) => /^[^/]+(?=\/)/.exec(id)?.[0] ?? group;
         for (const named of new Set(all.map(groupNamed))) {
-            const own = all.filter((id) => groupNamed(id) === named);
-            const names = await this.#groups.wanted(named);
-            const looks = await Promise.all(names.map((name) => look(name, own)));
-            for (const [i, name] of names.entries()) {
-                for (const id of looks[i].keys()) {
+            const own = [...new Set(all.filter((id) => groupNamed(id) === named))];
+            const found = await this.#groups.find(await this.#groups.wanted(named), own.map(bareId));
+            for (const [name, here] of found) {
+                for (const id of here.size > 0 ? own.filter((one) => here.has(bareId(one))) : []) {
                     if (where.has(id))
                         throw several(where.get(id), name, id);
                     where.set(id, name);
+                    endNote(id, here.get(bareId(id)));
                 }
             }
         }
@@ -534,9 +528,8 @@ class Client {
                 pauseMs, signal);
             for (const name of new Set(open.map((id) => where.get(id)))) {
                 const some = open.filter((id) => where.get(id) === name);
-                const found = await look(name, some);
-                some.filter((id) => !found.has(id))
-                    .forEach((id) => ended.set(id, 'GONE'));
+                const here = await this.#groups.look(name, some.map(bareId));
+                some.forEach((id) => endNote(id, here.get(bareId(id))));
             }
         }
     }

@@ -125,6 +125,27 @@ class Groups {
         return found;
     }
 
+    /** Returns what look() does, by group, for ids that may be in any of the groups. It asks all
+     * groups for one chunk of ids, and a group that has some of these for all that are still
+     * missing. So only the first chunk is sure to show an id that two groups have.
+     * @param {string[]} groups @param {string[]} ids
+     * @returns {Promise<Map<string, Map<string, string[]>>>} */
+    async find(groups, ids) {
+        const found = new Map(groups.map((name) => [name, new Map()]));
+        let left = [...groups].sort((a, b) => Number(b === 'main') - Number(a === 'main'));
+        while (ids.length > 0 && left.length > 0) {
+            const holder = left.find((name) => found.get(name).size > 0), likely = holder ?? left[0];
+            const chunk = holder ? [] : ids.slice(0, CHUNK_TASKS_MAX);
+            await Promise.all(left.map(async (name) => {
+                for (const [id, row] of await this.look(name, name === likely ? ids : chunk))
+                    found.get(name).set(id, row);
+            }));
+            ids = ids.slice(chunk.length).filter((id) => !found.get(likely).has(id));
+            left = left.filter((name) => name !== likely);
+        }
+        return found;
+    }
+
     // Is the id there, live or retained?
     async hasId(group, id) {
         const before = nNews;

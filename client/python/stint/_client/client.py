@@ -620,16 +620,17 @@ class Client:
                                     else timeout)
         where: dict[str, str] = {}  # the group of each
         ended: dict[str, str] = {}
-        asked: dict[str, Texts] = {}
         for named, own in _by_group(
                 {id: id.rpartition("/")[0] or group for id in wanted}).items():
-            for name in self._link.groups_wanted(named):
-                asked.setdefault(name, []).extend(own)
-        for name, here in self._look(asked).items():
-            for id in here:
-                if where.setdefault(id, name) != name:
-                    raise _several(where[id], name, id)
-            ended.update(_ended(here))
+            given = _by_group({id: _bare(id) for id in own})  # by bare id
+            found = self._link.find(self._link.groups_wanted(named), [*given])
+            for name, bare in found.items():
+                here = {id: row for key, row in bare.items()
+                        for id in given[key]}
+                for id in here:
+                    if where.setdefault(id, name) != name:
+                        raise _several(where[id], name, id)
+                ended.update(_ended(here))
         for id in wanted:
             if id not in where:
                 raise _not_found(id)

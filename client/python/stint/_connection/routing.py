@@ -228,6 +228,25 @@ class Link:
                            for at in range(told, len(own), told)]
         return found
 
+    def find(self, groups: list[str],
+             ids: list[str]) -> dict[str, dict[str, list[str]]]:
+        """Does what `look_in` does, for ids that may be in any of the groups.
+        It asks all groups for one chunk of ids, and a group that has some of
+        these for all that are still missing. So only the first chunk is sure
+        to show an id that two groups have."""
+        found: dict[str, dict[str, list[str]]] = {name: {} for name in groups}
+        left = sorted(groups, key=lambda name: name != "main")
+        while ids and left:
+            likely = next((name for name in left if found[name]), None)
+            chunk = [] if likely else ids[:CHUNK_TASKS_MAX]
+            likely = likely or left[0]
+            looks = self.look_in({**dict.fromkeys(left, chunk), likely: ids})
+            for name, here in looks.items():
+                found[name].update(here)
+            ids = [id for id in ids[len(chunk):] if id not in looks[likely]]
+            left.remove(likely)
+        return found
+
     def look(self, group: str, ids: Iterable[str]) -> dict[str, list[str]]:
         """Does what `look_in` does, for one group."""
         return self.look_in({group: ids})[group]
