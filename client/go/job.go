@@ -71,7 +71,8 @@ func (j *Job[R]) result(ctx context.Context, key string, a *ending) (result R, e
 
 // Results waits for tasks of one group, and returns their results in the order of the ids. It reads
 // a thousand in a few round trips. It stops at the first task without a result, and returns the
-// results before it and the error of [Job.Wait].
+// results before it and the error of [Job.Wait]. It does not wait for the tasks that come after a
+// missing id.
 func Results[R any](ctx context.Context, c *Client, group string, ids []string) ([]R, error) {
 	results, group := make([]R, 0, len(ids)), cmp.Or(group, "main")
 	for some := range slices.Chunk(ids, 1000) {
@@ -94,9 +95,10 @@ func Results[R any](ctx context.Context, c *Client, group string, ids []string) 
 }
 
 // readEndings asks once for all tasks that have not ended, and returns the index of the last of them
-// that still has not, or -1. It leaves errors to the call that waits for the task.
+// that still has not, or -1. Tasks after a missing id do not count. It leaves errors to the call that
+// waits for the task.
 func (c *Client) readEndings(ctx context.Context, ids, keys []string, endings []ending) (last int) {
-	pipeline, calls := c.redis.Pipeline(), map[int]*redis.Cmd{}
+	pipeline, calls := c.redis.Pipeline(), make([]*redis.Cmd, len(ids))
 	for i, id := range ids {
 		if !endings[i].Ended {
 			calls[i] = pipeline.FCall(ctx, "stint_result", []string{keys[i]}, id)
@@ -105,10 +107,18 @@ func (c *Client) readEndings(ctx context.Context, ids, keys []string, endings []
 	_, _ = pipeline.Exec(ctx)
 	last = -1
 	for i, call := range calls {
+		if call == nil {
+			continue
+		}
 		var e *Error
-		if text, err := call.Text(); err == nil && json.Unmarshal([]byte(text), &endings[i]) == nil && !endings[i].Ended {
-			last = max(last, i)
-		} else if err != nil && errors.As(refusal(err.Error()), &e) && e.Code == "KEY" {
+		text, err := call.Text()
+		if err == nil {
+			if json.Unmarshal([]byte(text), &endings[i]) == nil && !endings[i].Ended {
+				last = i
+			}
+		} else if err = refusal(err.Error()); errors.Is(err, ErrNotFound) {
+			break
+		} else if errors.As(err, &e) && e.Code == "KEY" {
 			keys[i], _, _ = strings.Cut(e.Message, " ")
 		}
 	}

@@ -161,6 +161,20 @@ func TestQueueAll(t *testing.T) {
 	equal(t, ids, []string{"", ""})
 }
 
+func TestResultsStopAtTheFirstTaskWithoutOne(t *testing.T) {
+	f := begin(t)
+	same := Define("same", echo[int], f.in)
+	ids := must(f.c.QueueAll(f.ctx, []Task{same.Task(0), same.Task(1)}))
+	must(0, f.c.Job(f.group, ids[0]).Act(f.ctx, Stop))
+	ctx, cancel := context.WithTimeout(f.ctx, 30*time.Second)
+	defer cancel()
+	_, err := Results[int](ctx, f.c, f.group, []string{ids[0], "nowhere", ids[1]})
+	is(t, err, ErrStopped)
+	_, err = Results[int](ctx, f.c, f.group, []string{"nowhere", ids[0], ids[1]})
+	is(t, err, ErrNotFound)
+	equal(t, ctx.Err(), nil) // It has not waited for the task behind the missing one.
+}
+
 func TestLostResult(t *testing.T) {
 	f := begin(t)
 	same := Define("same", echo[json.RawMessage], f.in)

@@ -1253,7 +1253,7 @@ export class Client {
     }): Promise<Ending[]>;
     /** Waits as wait() does, and returns the results in the same order, as plain JSON. It reads
      * thousands of them in a few round trips. For the first task without a result, it throws
-     * what Job.result() throws. */
+     * what Job.result() throws. It does not wait for the tasks that come after a missing id. */
     results<R = unknown>(ids: Iterable<Id> & object, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<R[]>;

@@ -208,6 +208,25 @@ TEST(results_of_several_groups)
     assert_string_equal(heard[2], "STOPPED -");
 }
 
+TEST(results_before_a_missing_id)
+{
+    const char *const ids[] = {"once", "nowhere", "a/twice", "b/twice"};
+    char heard[4][32] = {""};
+    struct stint_err err = {0};
+    assert_int_equal(stint_stop_task(s, NULL, "a/twice", NULL), 0);
+    assert_int_equal(
+        stint_results(s, NULL, ids, 4, 0, hear_result, heard, &err), -1);
+    assert_int_equal(err.code, STINT_TIMEOUT);
+    assert_int_equal(stint_stop_task(s, NULL, "once", NULL), 0);
+    err = (struct stint_err){0};
+    assert_int_equal(
+        stint_results(s, NULL, ids, 4, 0, hear_result, heard, &err), -1);
+    assert_int_equal(err.code, STINT_NOT_FOUND);
+    assert_non_null(strstr(err.text, "nowhere"));
+    assert_string_equal(heard[0], "STOPPED -");
+    assert_string_equal(heard[2], "");
+}
+
 /* A group that this user may not look into does not keep others from being
  * found. */
 TEST(with_a_group_that_is_closed)

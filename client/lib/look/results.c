@@ -82,10 +82,17 @@ int stint_results(stint *s, const char *group, const char *const *ids, size_t n,
     struct reading g = {s, ids, n, calloc(n + 1, sizeof(group_name)), fn, arg};
     if (g.parts == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    int rc = wait_placing(s, group, ids, n, timeout_s, g.parts, err);
-    for (size_t i = 0; i < n && rc == 0; i++)
+    struct stint_err why = {0};
+    int has_failed = wait_placing(s, group, ids, n, timeout_s, g.parts, &why);
+    int rc = 0;
+    /* The tasks before a missing id are passed on, because one may have failed. */
+    if (has_failed)
+        g.n = 0;
+    while (why.code == STINT_NOT_FOUND && *g.parts[g.n] != '\0')
+        g.n++;
+    for (size_t i = 0; i < g.n && rc == 0; i++)
         if (*g.parts[i] != '\0')
             rc = results_read(&g, i, err);
     free(g.parts);
-    return rc;
+    return rc == 0 && has_failed ? err_set(err, why.code, "%s", why.text) : rc;
 }

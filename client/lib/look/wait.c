@@ -52,6 +52,7 @@ struct waiting {
     stint_end_fn on_end; /* may be NULL */
     void *arg;
     group_name *parts; /* It gets the part of each task, and may be NULL. */
+    const char *lost;  /* a missing id, at which `n` was cut, or NULL */
     int64_t limit_ms;  /* The time limit of a look: see client_limit. */
 };
 
@@ -136,6 +137,20 @@ static int wait_ask(struct waiting *w, int group, int from,
     return rc;
 }
 
+static int wait_not_found(const char *id, struct stint_err *err)
+{
+    return err_set(err, STINT_NOT_FOUND, "there is no task %.100s" ERR_WHY_GONE,
+                   id);
+}
+
+/* Goes on only with the tasks before ids[lost]. */
+static void wait_cut(struct waiting *w, size_t lost)
+{
+    w->lost = w->ids[lost];
+    while (w->n > lost)
+        w->ended -= w->where[--w->n] == WAIT_ENDED;
+}
+
 /* Finds the group of each task. Groups that are away matter only if a task is
  * in none of the others. */
 static int wait_locate(struct waiting *w, struct stint_err *err)
@@ -159,9 +174,10 @@ static int wait_locate(struct waiting *w, struct stint_err *err)
     for (size_t i = 0; i < w->n; i++)
         if (w->where[i] == WAIT_LOST && away.code != STINT_OK)
             return err_set(err, away.code, "%s", away.text);
+        else if (w->where[i] == WAIT_LOST && w->parts == NULL)
+            return wait_not_found(w->ids[i], err);
         else if (w->where[i] == WAIT_LOST)
-            return err_set(err, STINT_NOT_FOUND,
-                           "there is no task %.100s" ERR_WHY_GONE, w->ids[i]);
+            wait_cut(w, i);
     return 0;
 }
 
@@ -213,7 +229,7 @@ static int wait_loop(struct waiting *w, int64_t until_ms, stint_progress_fn fn,
         if (fn != NULL)
             fn(w->ended, w->n, w->arg);
         if (w->ended == w->n)
-            return 0;
+            return w->lost != NULL ? wait_not_found(w->lost, err) : 0;
         int64_t left = until_ms - clock_mono_ms();
         if (until_ms != 0 && left <= 0)
             return err_set(err, STINT_TIMEOUT, "%zu of %zu have not ended",

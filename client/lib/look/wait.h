@@ -8,7 +8,8 @@
  * its group, and Redis may know the watch. */
 int wait_queued(struct watch *watch, const char *group, const char *id,
                 double timeout_s, struct stint_err *err);
-/* As stint_wait, and sets parts[i] to the part in which ids[i] has ended. */
+/* As stint_wait, and sets parts[i] to the part in which ids[i] has ended. It
+ * fails with NOT_FOUND only when the tasks before the missing id have ended. */
 int wait_placing(stint *s, const char *group, const char *const *ids, size_t n,
                  double timeout_s, group_name *parts, struct stint_err *err);
 

@@ -31,6 +31,12 @@ test('many results', async (context) => {
     await assert.rejects(client.results([ids[1], await client.queueTask('fail')]), /RangeError/);
     await assert.rejects(client.results([await client.queueTask('unserved')], {timeout: 0}), {code: 'TIMEOUT'});
 
+    // The first task without a result decides the error.
+    const failed = await client.queueTask('fail'), unserved = await client.queueTask('unserved');
+    await assert.rejects(client.results([failed, 'nowhere', unserved]), /RangeError/);
+    await assert.rejects(client.results([ids[1], 'nowhere', failed, unserved]), {code: 'NOTFOUND'});
+    await assert.rejects(client.results([unserved, 'nowhere'], {timeout: 0}), {code: 'TIMEOUT'});
+
     const statuses = await Promise.all(Array.from({length: 20000}, () => hasty.taskStatus(ids[1], {group: 'main'})));
     assert.ok(statuses.every(({status}) => status === 'COMPLETED'));
 });

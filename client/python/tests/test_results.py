@@ -53,11 +53,20 @@ class Results(WithWorker):
     def test_a_task_without_a_result_raises(self):
         ids = self.queue([1])
         self.assertRaises(stint.WaitTimeout, self.client.results, ids, 0)
-        self.assertRaises(stint.NotFound, self.client.results, [*ids, "no"])
+        self.assertRaises(stint.NotFound, self.client.results, ["no", *ids])
         self.assertRaises(TypeError, self.client.results, ids[0])
         self.work()
         with self.assertRaisesRegex(stint.TaskFailed, "KeyError"):
             self.client.results([*ids, self.job(fail.name, retry_failed=0).id])
+
+    def test_the_first_task_without_a_result_decides_the_error(self):
+        results, (queued, stopped) = self.client.results, self.queue([1, 2])
+        self.client.stop_task(stopped)
+        self.assertRaises(stint.TaskFailed, results, [stopped, "no", queued])
+        self.assertRaises(stint.NotFound, results, ["no", stopped, queued])
+        self.assertRaises(stint.WaitTimeout, results, [queued, "no"], 0)
+        self.work()
+        self.assertRaises(stint.NotFound, results, [queued, "no", stopped])
 
     def test_a_lost_result_is_an_error(self):
         self.work()

@@ -443,7 +443,7 @@ class Client {
         if (!Array.isArray(ids))
             throw new StintError('INVALID', 'ids: must be a list');
         const {timeout = Infinity, signal} = options, until = performance.now() + timeout * 1000;
-        const {where} = await this.#wait(ids, options);
+        const {where, lost} = await this.#wait(ids, options, true);
         await sealReady();
         const found = new Map(await Promise.all([...new Set(where.values())].map(async (name) => {
             const own = [...where.keys()].filter((id) => where.get(id) === name).map(bareId);
@@ -451,6 +451,8 @@ class Client {
         })));
         const results = [];
         for (const id of ids) {
+            if (id === lost)
+                throw notFound(id);
             const [state = '', text, , outcome = ''] = found.get(where.get(id)).get(bareId(id)) ?? [];
             const {result, locked} = outcomeRead(outcome);
             // A job knows the errors, and waits again for a task that somebody has requeued.
@@ -483,8 +485,9 @@ class Client {
             throw new TaskFailed({...await this.taskStatus(id, {group, output: true}), status});
     }
 
-    // Returns the statuses, and the group of each id.
-    async #wait(ids, options) {
+    // Returns the statuses, and the group of each id. With `stopsAtLost`, it returns the first
+    // missing id as `lost` instead of throwing, and waits only for the tasks before it.
+    async #wait(ids, options, stopsAtLost = false) {
         const {timeout = Infinity, signal, group} = options;
         if (Number.isNaN(Number(timeout)))
             throw new StintError('INVALID', 'timeout: must be a number of seconds');
@@ -512,12 +515,14 @@ class Client {
             }
         }
         const lost = all.find((id) => !where.has(id));
-        if (lost !== undefined)
+        if (lost !== undefined && !stopsAtLost)
             throw notFound(lost);
+        if (lost !== undefined)
+            all.length = all.indexOf(lost);
         for (let pauseMs = 0; ;) {
             const open = all.filter((id) => !ended.has(id));
             if (open.length === 0)
-                return {statuses: all.map((id) => ended.get(id)), where};
+                return {statuses: all.map((id) => ended.get(id)), where, lost};
             if (performance.now() >= until)
                 throw new StintError('TIMEOUT', `${open.length} of ${
                     all.length} have not ended; see \`stint why ${open[0]}\``);

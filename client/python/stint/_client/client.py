@@ -7,7 +7,7 @@ import logging
 import os
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from itertools import islice
+from itertools import islice, takewhile
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._base.errors import Error, NotFound, Refused, TaskFailed, WaitTimeout
@@ -580,21 +580,30 @@ class Client:
         left."""
         wanted = ([_id(one) for one in ids] if isinstance(ids, Iterable)
                   and not isinstance(ids, str) else [_id(ids)])
-        _, ended = self._await_all(wanted, timeout, group)
+        until, where, ended = self._find_all(wanted, timeout, group)
+        for id in wanted:
+            if id not in where:
+                raise _not_found(id)
+        self._wait(Watch(self._link), wanted, where, ended, until)
         return {id: ended[id] for id in wanted}
 
     def results(self, ids: Iterable[TaskId], timeout: float | None = None, *,
                 group: str | None = None) -> Reply:
         """Waits as `wait` does, and returns the results in the same order, as
         plain JSON. It reads thousands of them in a few round trips. For the
-        first task without a result, it raises what `Job.get` raises."""
+        first task without a result, it raises what `Job.get` raises. It does
+        not wait for the tasks that come after a missing id."""
         if isinstance(ids, str):
             raise TypeError("pass a list of ids")
         wanted, began = [_id(one) for one in ids], time.monotonic()
-        where, _ = self._await_all(wanted, timeout, group)
-        found = self._look(_by_group(where), "outcomes")
+        until, where, ended = self._find_all(wanted, timeout, group)
+        there = {id: where[id] for id in takewhile(where.__contains__, wanted)}
+        self._wait(Watch(self._link), [*there], where, ended, until)
+        found = self._look(_by_group(there), "outcomes")
         results = []
         for id in wanted:
+            if id not in there:
+                raise _not_found(id)
             state, text, _, outcome = found[where[id]].get(id, ["-"] * 4)
             task = text != "-" and _status.completed_read("", state, outcome)
             results.append(_status.result_of(id, task or self._finished(
@@ -611,9 +620,10 @@ class Client:
             task = self.task_status(id, group=group, output=True)
         return task
 
-    def _await_all(self, wanted: Texts, timeout: float | None,
-                   group: str | None) -> tuple[dict[str, str], dict[str, str]]:
-        """Returns the group of each task, and the status of each."""
+    def _find_all(self, wanted: Texts, timeout: float | None, group: str | None
+                  ) -> tuple[float, dict[str, str], dict[str, str]]:
+        """Begins a wait. Returns when it times out, the group of each task that
+        is there, and the status of each that has ended."""
         if testing_switch.active:
             testing_switch.active._wait(self, wanted, group, timeout)
         until = time.monotonic() + (float("inf") if timeout is None
@@ -631,11 +641,7 @@ class Client:
                     if where.setdefault(id, name) != name:
                         raise _several(where[id], name, id)
                 ended.update(_ended(here))
-        for id in wanted:
-            if id not in where:
-                raise _not_found(id)
-        self._wait(Watch(self._link), wanted, where, ended, until)
-        return where, ended
+        return until, where, ended
 
     def follow(self, id: TaskId, *, after: int | str | None = None,
                timeout: float | None = None,
@@ -665,8 +671,7 @@ class Client:
 
     def _wait(self, watch: Watch, wanted: Texts, where: dict[str, str],
               ended: dict[str, str], until: float) -> None:
-        while len(ended) < len(where):
-            still = [id for id in wanted if id not in ended]
+        while still := [id for id in wanted if id not in ended]:
             if time.monotonic() >= until:
                 raise WaitTimeout("%d of %d have not ended"
                                   % (len(still), len(wanted)), still)
