@@ -88,8 +88,10 @@ static void check_report(struct sim *s, struct sim_task *t, const char *worker,
         r != NULL && (r->fate == FATE_REPORTED || t->judged != NULL);
     if (is_live != (strcmp(word, "OK") == 0))
         sim_fail(s, "the report of %s %s is answered %s", t->id, ticket, word);
-    /* The kept id of a deleted task does not tell which run has ended it. */
-    if (strcmp(word, "AGAIN") == 0 && !is_counted && !t->pruned)
+    /* The kept id of a deleted task does not tell which run has ended it. The
+     * id of a broadcast's part is not kept. */
+    int is_id_kept = t->pruned && t->of == NULL;
+    if (strcmp(word, "AGAIN") == 0 && !is_counted && !is_id_kept)
         sim_fail(s, "a report of %s that was never counted is answered AGAIN",
                  t->id);
     /* Of a part, and of what was deleted, nothing is kept that could tell. */
