@@ -43,8 +43,17 @@ redis() {
     redis-cli -s "$STINT_HOME/redis/redis.sock" "$@"
 }
 
+# The host of the workers stays noted. Without that note, the next worker here would report a
+# loss of data after a restart of Redis.
+leftovers() { # REDIS-COMMAND...
+    local key
+    for key in $("$@" keys '*' | grep -v '}:format$'); do
+        [[ $key =~ ^\{[^:]*\}:hosts$ && $("$@" zcard "$key") == 1 ]] || echo "$key"
+    done
+}
+
 clean() {
-    equal "nothing is left in Redis" "" "$(redis keys '*' | grep -Ev '}:(format|hosts)$')"
+    equal "nothing is left in Redis" "" "$(leftovers redis)"
 }
 
 "$STINT" stats >/dev/null || fail "no embedded Redis"
@@ -121,7 +130,7 @@ bench drain --tasks $n --ceiling --rounds 1 \
     --url "redis://:p%40ss%2Fw@127.0.0.1:$port/3"
 has ratio
 equal "nothing is left there" "" \
-    "$(REDISCLI_AUTH='p@ss/w' redis-cli -p "$port" -n 3 keys '*' | grep -Ev '}:(format|hosts)$')"
+    "$(REDISCLI_AUTH='p@ss/w' leftovers redis-cli -p "$port" -n 3)"
 
 exits "of a cluster" 2 \
     "$STINT" bench drain --ceiling --url redis+cluster://127.0.0.1:1
