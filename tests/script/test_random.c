@@ -28,6 +28,7 @@ static struct walk {
     int step, done, log_next;
     char log[LOG][400];
     struct worker workers[WORKERS];
+    char alarms[2][32]; /* the first of each group, or "" */
 } walk;
 
 /* Per group; ARGV: the verb, the group, the other group, its first alarm.
@@ -266,22 +267,29 @@ static void walk_log(const char *verb, int n, const char *const *args,
     snprintf(line + used, cap - used, " => %s", words);
 }
 
+/* Returns the time of a group's first alarm. A heartbeat or a recovery deletes
+ * :alarms when the fleet changes, and sets no marker. The workers that stay keep
+ * their alarms. For those that are gone, the group's next assign or wake has to
+ * set the marker. No other verb may do without it. */
+static const char *walk_alarm(char alarm[static 32], const char *group,
+                              const char *verb)
+{
+    const char *first = strrchr(
+        rules_redis("ZRANGE {stint:%s}:alarms 0 0 WITHSCORES", group), ' ');
+    int is_anew = strcmp(group, rules_group) == 0 &&
+                  (strcmp(verb, "assign") == 0 || strcmp(verb, "wake") == 0);
+    if (first != NULL || is_anew)
+        snprintf(alarm, 32, "%s", first != NULL ? first + 1 : "");
+    return *alarm != '\0' ? alarm : "1e99";
+}
+
 static void walk_look(const char *verb)
 {
     static const char *const groups[] = {"main", "other", "main"};
 
-    /* A worker keeps its alarm when a change of the fleet deletes :alarms. */
-    static char alarms[2][32] = {"1e99", "1e99"};
-
-    for (int i = 0; i < 2; i++) {
-        const char *first = strrchr(
-            rules_redis("ZRANGE {stint:%s}:alarms 0 0 WITHSCORES", groups[i]),
-            ' ');
-        if (first != NULL)
-            snprintf(alarms[i], sizeof(alarms[i]), "%s", first + 1);
+    for (int i = 0; i < 2; i++)
         REDIS("", "EVAL %s 0 %s %s %s %s", look, verb, groups[i], groups[i + 1],
-              alarms[i]);
-    }
+              walk_alarm(walk.alarms[i], groups[i], verb));
 }
 
 static const char *walk_call(const char *verb, int n, const char *const *args)
@@ -420,7 +428,7 @@ static void worker_assign(struct worker *w, int run, int prefetch,
     const char *ids = rules_assign(w->name, run, prefetch, functions);
     walk.log_next--;
     walk_log("assign", 4, args, ids);
-    walk_look("assign");
+    walk_look(*ids == '-' ? "refused assign" : "assign");
     if (*ids == '-') {
         assert_memory_equal(ids, "-LEASE", 6);
         return;
