@@ -235,6 +235,7 @@ local function take_copies(a)
                 assignment.take(a, id, task, r, tally, true)
                 a.n_copies = a.n_copies - 1
             else
+                moves.leave(w, id, r, task)
                 moves.finish(w, id, r, 'SKIPPED', a.now)
             end
         end

@@ -419,6 +419,15 @@ TEST(test_onward)
 }
 
 /* Dropped while it waits for its second try: that try was no run. */
+TEST(test_skipped_before_the_retry)
+{
+    fired("retry=1 delay=0");
+    run("w1", "FAILED");
+    REDIS("b@1", "ZRANGE {stint:main}:retries 0 -1");
+    assert_string_equal(rules_assign("w1", 9, 9, "other"), "");
+    REDIS("", "ZRANGE {stint:main}:retries 0 -1");
+}
+
 TEST(test_dropped_before_the_retry)
 {
     fired("retry=1 delay=5000");

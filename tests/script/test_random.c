@@ -137,6 +137,9 @@ static const char look[] =
     "end\n"
     "for _, name in ipairs(redis.call('ZRANGE', base..':resting', 0, -1)) do\n"
     "  if not has(base..':workers', name) then fault(name, 'rests') end end\n"
+    "for _, id in ipairs(redis.call('ZRANGE', base..':retries', 0, -1)) do\n"
+    "  if not recs[id] or recs[id].status ~= 'QUEUED' then\n"
+    "    fault(id, 'is in :retries') end end\n"
     /* Whoever sleeps is woken in time. */
     "local function wakes(key, mark)\n"
     "  local due = redis.call('ZRANGE', key, 0, 0, 'WITHSCORES')[2]\n"
