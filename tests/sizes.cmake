@@ -61,7 +61,7 @@ include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
 list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
   "sim/.*_more" "torture/(busy_day|outbox|short_campaign|workflows)"
-  "system/test_(.*_acl|acl|brevity|clock|skew|completion|failover|fast_paths|go|golden.*|guard|init)"
+  "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|go|golden.*|guard|init)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
   "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"

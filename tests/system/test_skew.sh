@@ -24,7 +24,8 @@ until_true 30 "a worker behind the link has compared the clocks" has_told far
 for seconds in 60 -60; do
     head -c 4096 /dev/zero >"$tmp/clock$seconds"
     printf '%020d' "$seconds" 1<>"$tmp/clock$seconds"
-    LD_PRELOAD=$CLOCK_SHIM STINT_TEST_CLOCK=$tmp/clock$seconds worker "off$seconds" --heartbeat 1
+    ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$CLOCK_SHIM \
+        STINT_TEST_CLOCK=$tmp/clock$seconds worker "off$seconds" --heartbeat 1
     until_true 30 "so has one whose clock is $seconds s ahead" has_told "off$seconds"
     ((skew * seconds > 0)) || fail "its clock is off by $skew ms"
 done
