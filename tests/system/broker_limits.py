@@ -25,6 +25,15 @@ def rss_mib(pid):
         return int(f.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") >> 20
 
 
+def memory_check(what, pid, most_mib):
+    """The address sanitizer needs several times the broker's own memory, so
+    only a build without it tells how much that is."""
+    with open(f"/proc/{pid}/maps", encoding="utf-8") as f:
+        if "libasan" in f.read():
+            return
+    check(what, rss_mib(pid) < most_mib, rss_mib(pid))
+
+
 def refused(url):
     get, post = b"GET /healthz HTTP/1.1\r\n", b"POST /login HTTP/1.1\r\n"
     rows = [
@@ -141,7 +150,7 @@ def usual(url: str) -> None:
     link.close()
 
 
-def waiting(url: str) -> None:
+def waiting(url: str, pid: str) -> None:
     """As many clients as may wait for a task do so, and others go on."""
     links = [connect(url) for _ in range(1001)]
     for link in links:
@@ -154,6 +163,7 @@ def waiting(url: str) -> None:
             selector.register(link, selectors.EVENT_READ, link)
         first = selector.select(50)[0][0].data
     equal("one of 1,001 may not wait", 503, status_of(read_all(first)))
+    memory_check("those who wait take little", pid, 150)
     equal("others go on", 200,
           ask(url, "POST", "/api/v1/tasks/1/stop", JSON, b"").status)
     equal("all get the task's end", 1000,
@@ -245,7 +255,7 @@ def crowd(url, pid):
         links.append(connect(url))
     told = count_refused(links, 80)
     check("those beyond 2048 are told so", 80 <= told <= 100, told)
-    check("they take little", rss_mib(pid) < 150, rss_mib(pid))
+    memory_check("they take little", pid, 150)
     for link in links:
         link.close()
     end = time.monotonic() + 120
@@ -269,7 +279,7 @@ def heavy(url, pid):
             pass
     told = count_refused(links, 5)
     check("who comes with too much is told so", 5 <= told <= 30, told)
-    check("memory is bounded", rss_mib(pid) < 250, rss_mib(pid))
+    memory_check("memory is bounded", pid, 250)
     equal("others go on", 200, ask(url, "GET", "/healthz").status)
     for link in links:
         link.close()
@@ -288,8 +298,7 @@ def deaf(url, pid):
         except (BlockingIOError, ConnectionError):
             pass
     time.sleep(0.3)
-    check("answers that nobody reads are bounded", rss_mib(pid) < 250,
-          rss_mib(pid))
+    memory_check("answers that nobody reads are bounded", pid, 250)
     equal("others go on", 200, ask(url, "GET", "/healthz").status)
     for link in links:
         link.close()
@@ -338,12 +347,12 @@ def main():
     refused(url)
     bodies(url)
     usual(url)
+    waiting(url, pid)
     kept(url)
     gone(url)
     crowd(url, pid)
     heavy(url, pid)
     deaf(url, pid)
-    waiting(url)  # last, because a sanitizer keeps much of its memory
     for t in threads:
         t.join()
     for what, (seconds, status) in results.items():
