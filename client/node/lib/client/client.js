@@ -496,7 +496,8 @@ class Client {
         const until = performance.now() + timeout * 1000;
         const where = new Map(); // id -> group
         const ended = new Map(); // id -> status
-        const endNote = (id, [record, text] = ['', '']) => {
+        /** @param {string} id @param {string[]} row of Groups.look */
+        const endNote = (id, [record = '', text = ''] = []) => {
             const {status} = stateRead(record);
             if (hasEnded(status) || !isThere(text))
                 ended.set(id, hasEnded(status) ? status : 'GONE');
