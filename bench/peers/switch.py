@@ -2,8 +2,8 @@
 """bench/compare --celery: one unchanged Celery application, on `celery worker`
 and on `stint worker --celery`. Only broker_transport differs.
 
-drain    A worker drains a queue of empty tasks. Then the memory of all its
-         processes is added up, with shared pages counted once.
+drain    A worker drains a queue of empty tasks, or of chains of them. Then the
+         memory of all its processes is added up, with shared pages counted once.
 sigkill  Two workers run 1,000 tasks of 50 ms. Three times, one of them is
          killed with all its processes, and another starts in its place."""
 
@@ -113,16 +113,17 @@ class Side:
         return {json.loads(base64.b64decode(json.loads(one)[0]["body"]))[0][0]
                 for one in self.server.call("HVALS", "unacked")}
 
-    def drain(self, count: int) -> dict[str, float]:
-        self.queue("empty", count)
+    def drain(self, work: str, count: int) -> dict[str, float]:
+        self.queue(work, count)
         worker, call = self.worker(), self.server.call
         self.until(lambda: call("LLEN", "times") > 0, worker)
-        cpu_s = worker.cpu_s() + self.server.cpu_s()
+        worker_s, redis_s = worker.cpu_s(), self.server.cpu_s()
         self.until(lambda: call("LLEN", "times") > 1, worker)
-        cpu_s = worker.cpu_s() + self.server.cpu_s() - cpu_s
+        worker_s, redis_s = worker.cpu_s() - worker_s, self.server.cpu_s() - redis_s
         seconds = (float(call("LINDEX", "times", 1))
                    - float(call("LINDEX", "times", 0)))
-        values = {"rate": count / seconds, "cpu_us": cpu_s / count * 1e6,
+        values = {"rate": count / seconds, "worker_us": worker_s / count * 1e6,
+                  "redis_us": redis_s / count * 1e6,
                   "memory_mb": memory_mb(worker.pid)}
         self.children.end(worker)
         return values
@@ -169,11 +170,13 @@ def measure(children: Children, server: RedisOnTcp,
     results: dict[str, Any] = {row: {} for row in ROWS if row in args.rows}
     if "drain" in results:
         server.fresh()  # it has an address only then
-        for case, settings in (("no result backend", {}), (
-                "results in Redis",
-                {"result_backend": f"redis://{server.address}/1"})):
+        for case, work, settings in (
+                ("no result backend", "empty", {}),
+                ("the same, in chains of five", "chained", {}),
+                ("results in Redis", "empty",
+                 {"result_backend": f"redis://{server.address}/1"})):
             install.say(f"a Celery application, {case}")
-            rounds = [[side.drain(500 if args.quick else DRAIN_TASKS)
+            rounds = [[side.drain(work, 500 if args.quick else DRAIN_TASKS)
                        for side in sides(**settings)]
                       for _ in range(args.rounds)]
             results["drain"][case] = dict(
@@ -192,11 +195,12 @@ def figures(results: dict[str, Any]) -> str:
     lines = []
     if "drain" in results:
         lines += [f"| {PROCESSES} processes, empty tasks | worker | tasks a "
-                  "second | times Celery's | CPU for a task, with Redis's | "
-                  "memory |", "|---|---|--:|--:|--:|--:|"]
+                  "second | times Celery's | the worker's CPU for a task | "
+                  "Redis's CPU | memory |", "|---|---|--:|--:|--:|--:|--:|"]
         lines += [f"| {case} | {side} | {v['rate']:,.0f} | "
                   f"{v['rate'] / sides['Celery']['rate']:.1f} | "
-                  f"{v['cpu_us']:,.0f} µs | {v['memory_mb']:.0f} MiB |"
+                  f"{v['worker_us']:,.0f} µs | {v['redis_us']:,.0f} µs | "
+                  f"{v['memory_mb']:.0f} MiB |"
                   for case, sides in results["drain"].items()
                   for side, v in sides.items()] + [""]
     if "sigkill" in results:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The Celery application of switch.py, the same on both workers.
-Run as a program, it queues so many tasks of one function."""
+Run as a program, it queues so many tasks of one function, or
+with "chained" so many links of chains."""
 
 import json
 import os
@@ -9,6 +10,8 @@ import time
 
 import celery
 import redis
+
+LINKS = 5
 
 app = celery.Celery("bench", broker=os.environ["BROKER"])
 app.conf.update(json.loads(os.environ["SETTINGS"]))
@@ -30,5 +33,9 @@ def short(number: int, _count: int) -> None:
 
 if __name__ == "__main__":
     total = int(sys.argv[2])
-    for n in range(total):
-        app.tasks[sys.argv[1]].delay(n, total)
+    if sys.argv[1] == "chained":
+        for n in range(0, total, LINKS):
+            celery.chain(empty.si(n + i, total) for i in range(LINKS)).delay()
+    else:
+        for n in range(total):
+            app.tasks[sys.argv[1]].delay(n, total)

@@ -38,7 +38,8 @@ _SHARED = _SIMPLE | {"id", "limits", "costs", "unique", "unique_for",
 _OWN = ("args", "vars", "traceparent", "context")  # differ from task to task
 # A batch has to stay the last member: see batch_of in lua/base/payloads.lua.
 _BATCH_AT = STORED.index("batch")
-_ARGS, _VARS, _TRACE, _CONTEXT = (CHECKS[name][1] for name in _OWN)
+_ARGS, _VARS, _TRACE, _CONTEXT, _ID = (CHECKS[name][1]
+                                       for name in (*_OWN, "id"))
 
 
 def _whole(text: str) -> float:
@@ -145,6 +146,13 @@ class Form:
             "timezone": f.get("timezone", "UTC"), "level": int(level or 1),
             "replicas": int(replicas or level == "3")}
 
+    def with_id(self, id: str) -> Form:
+        """Returns a copy with that id in place of its own."""
+        form = object.__new__(Form)
+        form.__dict__ = {**self.__dict__, "options": {**self.options, "id": id},
+                         "fields": {**self.fields, "id": id}}
+        return form
+
 
 @functools.lru_cache(FORMS_KEPT, typed=True)  # typed, since True == 1
 def _kept_form(**options: Any) -> Form:
@@ -164,7 +172,10 @@ def _form(given: Mapping[str, Any]) -> Form:
             options[name] = tuple(value)
         else:
             return Form(options)
-    return _kept_form(**options)
+    if "id" not in options or "broadcast" in options:  # that allows fewer ids
+        return _kept_form(**options)
+    id, options["id"] = _ID(options["id"], 0, 0), "any"
+    return _kept_form(**options).with_id(id)
 
 
 class Task:

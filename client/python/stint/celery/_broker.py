@@ -7,9 +7,8 @@ import functools
 import os
 from typing import Any
 
-import redis
-
 from .. import Client
+from .._connection.driver import client_class
 from ._url import url_of
 
 
@@ -22,7 +21,7 @@ def _client(url: str, _pid: int) -> Client:
 class Broker:
     def __init__(self, channel: Any) -> None:
         self._url = url_of(channel.connection.client)
-        self.redis = redis.Redis(connection_pool=channel.pool)
+        self.redis = client_class()(connection_pool=channel.pool)
         #: What the application wants in front of all keys.
         self.prefix: str = channel.global_keyprefix
 
