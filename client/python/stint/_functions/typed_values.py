@@ -12,7 +12,6 @@ import contextlib
 import copy
 import dataclasses
 import datetime
-import decimal
 import importlib
 import json
 import re
@@ -21,7 +20,7 @@ import types
 import typing
 import uuid
 from collections.abc import Callable, Iterable, Iterator
-from functools import cached_property, lru_cache
+from functools import cache, cached_property, lru_cache
 from typing import Any
 
 from .._base import json as _json
@@ -51,9 +50,6 @@ _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
           abc.Iterable, *_UNIONS)
 _DICTS = (dict, abc.Mapping, abc.MutableMapping)
 _LEAVES = frozenset((str, int, float, bool, type(None)))
-# Their values have no members, and == compares them.
-_WHOLE = _LEAVES | {bytes, datetime.date, datetime.time, datetime.timedelta,
-                    decimal.Decimal, uuid.UUID}
 _MANY = (list, set, frozenset)
 _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
 
@@ -136,11 +132,20 @@ def _is_same(a: Any, b: Any) -> bool:
     return _are_same((a,), (b,))
 
 
+@cache
+def _whole() -> frozenset[type]:
+    """Returns the types whose values have no members, and that == compares."""
+    from decimal import Decimal  # importing it is slow
+    return _LEAVES | {bytes, datetime.date, datetime.time, datetime.timedelta,
+                      Decimal, uuid.UUID}
+
+
 def _are_same(these: Iterable[Any], those: Iterable[Any]) -> bool:
     """Compares two rows of equal length. It makes no call for a scalar."""
+    whole = _whole()
     for a, b in zip(these, those):
         kind = type(a)
-        if kind in _WHOLE and type(b) in _WHOLE:
+        if kind in whole and type(b) in whole:
             if a != b:
                 return False
             continue
@@ -187,12 +192,13 @@ def _unset(v: Any, even_if_set: bool = False) -> dict[Any, Any]:
     if given is not None and getattr(v, "__pydantic_root_model__", False):
         return _unset(v.root, even_if_set)
     unset: dict[Any, Any] = {}
+    whole = _whole()
     for key, one in (x.items() if isinstance(x, dict)
                      else enumerate(x) if isinstance(x, list) else ()):
         if given is not None and (even_if_set or key not in given) and \
                 _may_be_left_out(v, key, even_if_set):
             unset[key] = True
-        elif type(one) not in _WHOLE and type(one) is not datetime.datetime \
+        elif type(one) not in whole and type(one) is not datetime.datetime \
                 and (below := _unset(one, even_if_set)):
             unset[key] = below
     return unset

@@ -23,7 +23,7 @@ from .._client.declared_schedules import sync_again
 from .._client.default_client import _PROGRAM, _embedded_url
 from .._connection import testing_switch
 from .._control import declaring
-from .._functions.registry import handlers
+from .._functions.registry import check_environment, handlers
 from .event_loop import SIGNAL_S, Loop
 from .protocol import GRACE_S, Session
 
@@ -138,6 +138,7 @@ class Worker:
             guest = _Guest(ours, own, self._grace, started)
             if self._url is not None or self._namespace is not None:
                 guest.client = functools.cache(self._client_make)
+            check_environment()
             guest.start()
             stack.callback(guest.stop)
             if self._closing.is_set():

@@ -16,7 +16,7 @@ from typing import NoReturn
 
 from .._base.files import PACKAGE
 from .._client.declared_schedules import sync_loaded
-from .._functions.registry import Handler, handlers
+from .._functions.registry import Handler, check_environment, handlers
 from .._runs import hooks, tracing
 from . import output, preload
 from .event_loop import Loop
@@ -118,6 +118,7 @@ def _serve(on_terminating: Callable[[], object] | None) -> None:
     sock = _socket()
     options = json.loads(os.environ.pop("STINT_CHILD_OPTIONS", "{}"))
     try:
+        check_environment()
         sync_loaded()
     except Exception as e:
         tell(e)

@@ -33,7 +33,7 @@ from .._base.generated import JSON_DEPTH_MAX
 from .._base.own_threads import to_own_thread
 from .._client.client import Client
 from .._connection.open import before_import
-from .._functions.registry import Handler, check_environment, handlers, registry
+from .._functions.registry import Handler, handlers, registry
 from .._outbox.duty import Duty
 from .._outbox.outbox import duties_start
 from .._runs import leftovers, outcome, run as _run
@@ -651,7 +651,6 @@ class Session:
     def start(self) -> None:
         """Calls the start hooks, and raises what they raise. The process may
         have forked, and the socket's number may have got another socket."""
-        check_environment()
         self._pid = os.getpid()
         self._outlet.adopt()
         invoke.start(self._loop, self._context)
