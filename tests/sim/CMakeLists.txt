@@ -60,7 +60,9 @@ sim_test(busy --busy --seeds 20)
 sim_test(idle --idle --seeds 20)
 sim_test(idle_long --idle --from 21 --seeds 200)
 sim_test(busy_more --busy --from 21 --seeds 80)
-sim_test(busy_long --busy --from 101 --seeds 900)
+foreach(from 101 401 701)
+  sim_test(busy_${from}_long --busy --from ${from} --seeds 300)
+endforeach()
 # The prefetched tasks of one part go back again and again.
 sim_test(busy_part --busy --seed 193)
 # A function has little room, and an empty group stands beside a backlog.
