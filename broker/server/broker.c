@@ -369,6 +369,10 @@ static void server_close(struct server *s)
     for (int i = 0; i < 3; i++)
         if (s->signals[i] != NULL)
             event_free(s->signals[i]);
+    /* libevent frees a connection only after its deferred callbacks have run. */
+    if (s->base != NULL)
+        (void)event_base_loop(s->base, EVLOOP_ONCE | EVLOOP_NONBLOCK);
+    webhooks_free(s->hooks);
     if (s->base != NULL)
         event_base_free(s->base);
 }

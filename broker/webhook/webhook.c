@@ -58,7 +58,6 @@ struct webhooks {
     struct log_limit log_limit;
     stint_async *async;
     struct webhook_net net;
-    size_t n_calls; /* calls under way */
     int is_stopping;
 };
 
@@ -66,8 +65,10 @@ struct webhooks {
     log_at(&(h)->w->log, level, log_event("webhook"),                          \
            log_text("name", (h)->c.name), __VA_ARGS__)
 
-static void webhooks_free(struct webhooks *w)
+void webhooks_free(struct webhooks *w)
 {
+    if (w == NULL)
+        return;
     for (size_t i = 0; i < w->n; i++) {
         webhook_page_close(&w->hooks[i].page);
         json_decref(w->hooks[i].counts);
@@ -207,12 +208,8 @@ static void hook_on_call(int rc, const struct stint_err *err, void *arg)
     struct hook *h = arg;
     struct webhooks *w = h->w;
     h->call = NULL;
-    w->n_calls--;
-    if (w->is_stopping) {
-        if (w->n_calls == 0)
-            webhooks_free(w);
+    if (w->is_stopping)
         return;
-    }
     if (*h->warning != '\0')
         hook_say(h, STINT_LOG_WARN, log_text("text", h->warning));
     *h->warning = '\0';
@@ -247,9 +244,7 @@ static void hook_on_timer(evutil_socket_t fd, short what, void *arg)
                          &err)) {
         h->call = NULL;
         hook_later(h, TAKEN_MS);
-        return;
     }
-    h->w->n_calls++;
 }
 
 struct webhooks *webhooks_new(const json_t *array, const struct hide *hide,
@@ -350,6 +345,4 @@ void webhooks_stop(struct webhooks *w)
         if (h->call != NULL)
             stint_async_cancel(h->call);
     }
-    if (w->n_calls == 0)
-        webhooks_free(w);
 }

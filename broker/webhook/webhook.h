@@ -30,8 +30,11 @@ struct webhooks *webhooks_new(const json_t *array, const struct hide *hide,
  * stint_async_close. -1: err, NOMEM. */
 int webhooks_start(struct webhooks *w, struct event_base *base,
                    stint_async *async, struct stint_err *err);
-/* Ends and frees them. The broker that goes on sends again what was on its way.
+/* Ends them. The broker that goes on sends again what was on its way.
  * Calls of `async` may end after this. NULL is fine. */
 void webhooks_stop(struct webhooks *w);
+/* Call it after stint_async_close, and before the event base is freed. NULL is
+ * fine. */
+void webhooks_free(struct webhooks *w);
 
 #endif
