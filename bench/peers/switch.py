@@ -3,7 +3,8 @@
 and on `stint worker --celery`. Only broker_transport differs.
 
 drain    A worker drains a queue of empty tasks, or of chains of them. Then the
-         memory of all its processes is added up, with shared pages counted once.
+         memory of all its processes is added up, with shared pages counted
+         once.
 sigkill  Two workers run 1,000 tasks of 50 ms. Three times, one of them is
          killed with all its processes, and another starts in its place."""
 
@@ -119,7 +120,8 @@ class Side:
         self.until(lambda: call("LLEN", "times") > 0, worker)
         worker_s, redis_s = worker.cpu_s(), self.server.cpu_s()
         self.until(lambda: call("LLEN", "times") > 1, worker)
-        worker_s, redis_s = worker.cpu_s() - worker_s, self.server.cpu_s() - redis_s
+        worker_s = worker.cpu_s() - worker_s
+        redis_s = self.server.cpu_s() - redis_s
         seconds = (float(call("LINDEX", "times", 1))
                    - float(call("LINDEX", "times", 0)))
         values = {"rate": count / seconds, "worker_us": worker_s / count * 1e6,

@@ -133,7 +133,7 @@ def _is_same(a: Any, b: Any) -> bool:
 
 
 @cache
-def _whole() -> frozenset[type]:
+def _whole() -> frozenset[object]:
     """Returns the types whose values have no members, and that == compares."""
     from decimal import Decimal  # importing it is slow
     return _LEAVES | {bytes, datetime.date, datetime.time, datetime.timedelta,
