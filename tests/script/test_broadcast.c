@@ -418,7 +418,6 @@ TEST(test_onward)
     assert_int_equal(rules_number("b", "run"), 0);
 }
 
-/* Dropped while it waits for its second try: that try was no run. */
 TEST(test_skipped_before_the_retry)
 {
     fired("retry=1 delay=0");
@@ -428,6 +427,7 @@ TEST(test_skipped_before_the_retry)
     REDIS("", "ZRANGE {stint:main}:retries 0 -1");
 }
 
+/* Dropped while it waits for its second try: that try was no run. */
 TEST(test_dropped_before_the_retry)
 {
     fired("retry=1 delay=5000");

@@ -122,5 +122,7 @@ if unshare -rm true 2>/dev/null; then
     contains "must be told it" "pass --timezone" "$errout"
     exits "a host without a zone" 0 "${on_host[@]}" true
     equal "has UTC" UTC "$(pick "j['schedules'][0]['timezone']")"
+else
+    echo "skipped: a host without a named zone needs a namespace for mounts"
 fi
 passed

@@ -77,7 +77,7 @@ class Plain(unittest.TestCase):
 
     @mock.patch.dict(os.environ, STINT_URL="")
     @mock.patch("os.path.exists", return_value=True)
-    def test_an_service_url_is_refused_beside_an_embedded_redis(self, _):
+    def test_an_empty_url_is_refused_beside_an_embedded_redis(self, _):
         with self.assertRaisesRegex(stint.Error, "STINT_URL is empty"):
             stint._client.default_client._own.__wrapped__().stats()
 

@@ -17,7 +17,8 @@ _HEAD_WORDS = 6  # of FCALL, which are the same for all calls of a verb and part
 
 
 def is_frequent(command: Sequence[Any]) -> bool:
-    return bool(command[0] in ("BZPOPMIN", "MGET") or  # Celery's revocations
+    """With MGET, a run of a Celery task asks whether the task is revoked."""
+    return bool(command[0] in ("BZPOPMIN", "MGET") or
                 (command[0] == "FCALL" and command[1] in _VERBS))
 
 

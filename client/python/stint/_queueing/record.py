@@ -172,7 +172,9 @@ def _form(given: Mapping[str, Any]) -> Form:
             options[name] = tuple(value)
         else:
             return Form(options)
-    if "id" not in options or "broadcast" in options:  # that allows fewer ids
+    # Tasks with their own ids share a form, too. A broadcast does not, because
+    # the form checks the length of its id.
+    if "id" not in options or "broadcast" in options:
         return _kept_form(**options)
     id, options["id"] = _ID(options["id"], 0, 0), "any"
     return _kept_form(**options).with_id(id)
