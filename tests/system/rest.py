@@ -871,6 +871,9 @@ def limits():
         queue(function="nap", id=id, args=[seconds], limits=["api/acme"] * 2)
     same("as it was queued", ["api/acme", "api/acme"],
          c.get(f"{API}/tasks/l2")["limits"])
+    # Both tasks wait in the limit's line until a worker has taken the first.
+    until("the first runs",
+          lambda: c.get(f"{API}/tasks/l1")["status"] == "RUNNING")
     same("it waits", 1, c.get(f"{path}?limit=api/acme")["limits"][0]
          ["tasks_waiting"])
     same("its key is in the backlog", [("api", 1), ("api/acme", 1)],
