@@ -146,6 +146,7 @@ TEST(test_the_maximum_passes_over_failed_tasks_that_are_needed)
     rules_now += 60000;
     prune("1");
     REDIS("bad2", FAILED);
+    REDIS("0", "HEXISTS {stint:main}:settings passed");
 }
 
 /* An older version has no index, and no time of their own for these. */

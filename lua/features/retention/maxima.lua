@@ -14,11 +14,12 @@ local PASSED_MS = 60000
 
 local maxima = {}
 
+-- Returns how many tasks are passed over, and the field if there is one.
 local function read_passed(base, now)
     local text = redis.call('HGET', base .. keys.SETTINGS, 'passed')
     local n, ends = string.match(text or '', '^(%d+) (%d+)$')
     local left = n and ends - now or 0
-    return left > 0 and left <= PASSED_MS and tonumber(n) or 0
+    return left > 0 and left <= PASSED_MS and tonumber(n) or 0, text
 end
 
 -- Returns how many tasks count against the maximum of failed tasks, and against that of the others.
@@ -45,11 +46,13 @@ function maxima.oldest_failed(w, now, n)
     return ids
 end
 
--- Notes that n of the tasks from oldest_failed() have to stay.
+-- Notes that n of the tasks from oldest_failed() have to stay, or deletes a note that has expired.
 function maxima.pass_over(w, now, n)
+    local key, n_before, text = w.base .. keys.SETTINGS, read_passed(w.base, now)
     if n > 0 then
-        put(w, 'HSET', w.base .. keys.SETTINGS, 'passed',
-            num(read_passed(w.base, now) + n) .. ' ' .. num(now + PASSED_MS))
+        put(w, 'HSET', key, 'passed', num(n_before + n) .. ' ' .. num(now + PASSED_MS))
+    elseif text and n_before == 0 then
+        put(w, 'HDEL', key, 'passed')
     end
 end
 

@@ -86,9 +86,7 @@ return function(KEYS, ARGV)
     has_more = has_more or #old_ids > 0 and #ids == limit
 
     local n, n_kept = kept_ids.prune_ids(w, ids, now, #old_ids, reason)
-    if reason then
-        maxima.pass_over(w, now, n_kept)
-    end
+    maxima.pass_over(w, now, reason and n_kept or 0)
     has_more = kept_ids.drop_hour(w, now, ARGV[2] ~= '0') or has_more or w.has_more
     if dependencies.own_group(base) == batches.HOME then
         batch_home.prune(w, now, needs.of_batch)
