@@ -238,12 +238,22 @@ scenario('a renamed step warns although the workflow saves a state', async () =>
     assert.match(await deployed(saving('a'), saving('new')), /has not come to the stored step a\./);
 });
 
-scenario('a map over more items warns', async () => {
+scenario('a map over another number of items fails', async () => {
     const doubles = (...items) => (run) => run.map('all', double, items)
-        .then(() => run.waitFor('go'));
-    assert.match(await deployed(doubles(1, 2), doubles(1, 2, 3)),
-                 /step all was stored with 2 items, and now has 3/);
-    assert.equal(await deployed(doubles(1, 2), doubles(1, 2)), '');
+        .then((results) => run.waitFor('go').then(() => results));
+    for (const [items, fromStep, result] of [[[2], undefined, [2, 4]], [[0, 1, 2], 'all', [0, 2, 4]]]) {
+        const job = await queue(doubles(1, 2), {retry_failed: 3});
+        await t.run();
+        deploy(doubles(...items));
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        assert.match((await failureOf(job)).error,
+                     new RegExp(`step all began with 2 items, and now has ${items.length}`));
+        if (!fromStep)
+            deploy(doubles(1, 2));
+        await t.client.requeueTask(job.id, {fromStep});
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        assert.deepEqual(await job.result(), result);
+    }
 });
 
 scenario('an added step, a moved step and a slow branch do not warn of names', async () => {

@@ -222,14 +222,24 @@ class Names(Case):
                       self.deployed(steps("a"), lambda run: "handled"))
         self.assertEqual(self.deployed(steps("a"), lambda run: run.state), "")
 
-    def test_a_map_over_more_items_warns(self):
+    def test_a_map_over_another_number_of_items_fails(self):
         def doubles(*items):
             return lambda run: [run.map("all", double, items),
-                                run.wait_for("go")]
+                                run.wait_for("go")][0]
 
-        self.assertIn("step all was stored with 2 items, and now has 3",
-                      self.deployed(doubles(1, 2), doubles(1, 2, 3)))
-        self.assertEqual(self.deployed(doubles(1, 2), doubles(1, 2)), "")
+        for items, from_step, result in (((2,), None, [2, 4]),
+                                         ((0, 1, 2), "all", [0, 2, 4])):
+            job = self.queue(doubles(1, 2), retry_failed=3)
+            self.t.run()
+            body.side_effect = doubles(*items)
+            self.client.signal_task(job.id, True, name="go")
+            self.assertIn("step all began with 2 items, and now has %d"
+                          % len(items), self.failure(job).error)
+            if not from_step:
+                body.side_effect = doubles(1, 2)
+            self.client.requeue_task(job.id, from_step=from_step)
+            self.client.signal_task(job.id, True, name="go")
+            self.assertEqual(job.get(), result)
 
     def test_a_map_follows_a_set_whose_order_differs_in_each_run(self):
         orders = [["c", "a", "b"], ["b", "c", "a"], ["a", "c", "b"]]

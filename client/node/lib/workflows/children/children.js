@@ -163,10 +163,16 @@ class Children {
         const outcomes = step.parts
             ? Array.from({length: step.parts}, (_, k) => this.#part('results', k).outcomes).flat()
             : (this.#isMap ? step.result : [step.result]).map((one) => [one]);
-        if (outcomes.length !== this.#calls.length)
-            warn(this.#run, `step ${this.#name} was stored with ${outcomes.length} items, and ` +
-                `now has ${this.#calls.length}. It returns what is stored.`);
+        this.#countCheck(outcomes.length);
         return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap, step.cause);
+    }
+
+    /** With another number of items, an item would get another's result.
+     * @param {number} count */
+    #countCheck(count) {
+        if (this.#calls.length !== count)
+            throw new Trouble(markFinal(new RangeError(`step ${this.#name} began with ${
+                count} items, and now has ${this.#calls.length}: get them from a step`)));
     }
 
     /** @param {any} err */
@@ -288,10 +294,8 @@ class Children {
 
     // Checks the arguments of all children before the first is queued.
     async #tasksMake() {
+        this.#countCheck(this.#count);
         try {
-            if (this.#calls.length !== this.#count)
-                throw new RangeError(`step ${this.#name} began with ${
-                    this.#count} items, and now has ${this.#calls.length}: get them from a step`);
             const made = await Promise.allSettled(this.#calls.map(this.#callee.task));
             return made.map((one, i) => {
                 if (one.status === 'fulfilled')

@@ -354,15 +354,18 @@ class Children:
             outcomes = [[one] for one in step["result"]]
         else:
             outcomes = [[step["result"]]]
-        if len(outcomes) != len(self._calls):
-            warn(self._run, "step %s was stored with %d items, and now has %d. "
-                 "It returns what is stored."
-                 % (self._name, len(outcomes), len(self._calls)))
-        stored = list(enumerate(outcomes))
-        if len(outcomes) == len(self._calls):
-            stored.sort(key=lambda one: self._places[one[0]])
+        self._check_count(len(outcomes))
+        stored = sorted(enumerate(outcomes),
+                        key=lambda one: self._places[one[0]])
         return returned(self._flow, self._name, self._callee, stored,
                         {**step, "map": self._is_map})
+
+    def _check_count(self, count: int) -> None:
+        """With another number of items, an item would get another's result."""
+        if len(self._calls) != count:
+            raise Trouble(ValueError(
+                "step %s began with %d items, and now has %d: get them from a "
+                "step" % (self._name, count, len(self._calls))))
 
     async def _give_up(self, why: Error) -> NoReturn:
         """A Redis that is away or full must not cost an attempt."""
@@ -453,10 +456,7 @@ class Children:
 
     @cached_property
     def _arguments(self) -> list[Arguments]:
-        if len(self._calls) != self._count:
-            raise Trouble(ValueError(
-                "step %s began with %d items, and now has %d: get them from a "
-                "step" % (self._name, self._count, len(self._calls))))
+        self._check_count(self._count)
         signature = self._callee.signature
         encoded: list[Arguments] = []
         try:
