@@ -401,6 +401,14 @@ test('startWorker says why it cannot start', (t) => Promise.all([
     assert.match(said.stdout, /^(start\nstop\n)?$/);
 })));
 
+test('a task that startWorker serves cannot be defined again', async (t) => {
+    const {exit, said} = application(t, {}, `
+        (await import('${new URL('../index.js', import.meta.url)}')).task('pid', () => 'another');
+        await worker.close();`);
+    assert.equal(await exit, 1);
+    assert.match(said.stderr, /task pid: there is one already/);
+});
+
 test('startWorker refuses two tasks with one name', () => {
     const {status, stderr} = spawnSync(process.execPath, ['--input-type=module', '-e', `
         import {startWorker, task} from '${new URL('../index.js', import.meta.url)}';

@@ -63,7 +63,7 @@ function register(definition) {
     const clash = old && clashOf(old, definition);
     // Outside a worker the last one counts: a bundler such as Next evaluates a
     // module several times.
-    if (clash && (process.env.STINT_CHILD_FD !== undefined || registry.served))
+    if (clash && (process.env.STINT_CHILD_FD !== undefined || registry.served || registry.nAnnounced > 0))
         throw new Error(clash);
     if (clash)
         registry.clashes.set(name, clash);
