@@ -36,6 +36,8 @@ test('many results', async (context) => {
     await assert.rejects(client.results([failed, 'nowhere', unserved]), /RangeError/);
     await assert.rejects(client.results([ids[1], 'nowhere', failed, unserved]), {code: 'NOTFOUND'});
     await assert.rejects(client.results([unserved, 'nowhere'], {timeout: 0}), {code: 'TIMEOUT'});
+    await assert.rejects(client.results([ids[1], failed, unserved], {timeout: 0}), /RangeError/);
+    await assert.rejects(client.results([ids[1], unserved, failed], {timeout: 0}), {code: 'TIMEOUT'});
 
     const statuses = await Promise.all(Array.from({length: 20000}, () => hasty.taskStatus(ids[1], {group: 'main'})));
     assert.ok(statuses.every(({status}) => status === 'COMPLETED'));

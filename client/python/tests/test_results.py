@@ -65,6 +65,8 @@ class Results(WithWorker):
         self.assertRaises(stint.TaskFailed, results, [stopped, "no", queued])
         self.assertRaises(stint.NotFound, results, ["no", stopped, queued])
         self.assertRaises(stint.WaitTimeout, results, [queued, "no"], 0)
+        self.assertRaises(stint.TaskFailed, results, [stopped, queued], 0)
+        self.assertRaises(stint.WaitTimeout, results, [queued, stopped], 0)
         self.work()
         self.assertRaises(stint.NotFound, results, [queued, "no", stopped])
 

@@ -129,8 +129,14 @@ class ChildFailed extends StepFailed {
     }
 }
 
-module.exports = {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
-                  TaskFailed};
+// The error of a wait that has timed out has the first id that has not ended under this key.
+const FIRST_OPEN = Symbol('first open');
+
+/** @param {string} id @param {string} text */
+const waitTimeout = (id, text) => Object.defineProperty(new StintError('TIMEOUT', text), FIRST_OPEN, {value: id});
+
+module.exports = {Cancelled, ChildFailed, FIRST_OPEN, NoRetry, Refused, Retry, StepFailed, StintError,
+                  TaskFailed, waitTimeout};
 
 // One copy of the package may run the tasks of another, whose `instanceof` must still hold. So all
 // copies use the classes of the first.

@@ -4,7 +4,7 @@
 const {randomBytes} = require('node:crypto');
 
 const {abortable} = require('../base/abort.js');
-const {StintError, TaskFailed} = require('../base/errors.js');
+const {FIRST_OPEN, StintError, TaskFailed, waitTimeout} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead, lostRead} = require('../base/json.js');
@@ -443,7 +443,11 @@ class Client {
         if (!Array.isArray(ids))
             throw new StintError('INVALID', 'ids: must be a list');
         const {timeout = Infinity, signal} = options, until = performance.now() + timeout * 1000;
-        const {where, lost} = await this.#wait(ids, options, true);
+        const {where, lost} = await this.#wait(ids, options, true).catch(async (err) => {
+            if (err?.[FIRST_OPEN] !== undefined) // A task before that one may have failed.
+                await this.#results(ids.slice(0, ids.indexOf(err[FIRST_OPEN])), {...options, timeout: 0});
+            throw err;
+        });
         await sealReady();
         const found = new Map(await Promise.all([...new Set(where.values())].map(async (name) => {
             const own = [...where.keys()].filter((id) => where.get(id) === name).map(bareId);
@@ -525,7 +529,7 @@ class Client {
             if (open.length === 0)
                 return {statuses: all.map((id) => ended.get(id)), where, lost};
             if (performance.now() >= until)
-                throw new StintError('TIMEOUT', `${open.length} of ${
+                throw waitTimeout(open[0], `${open.length} of ${
                     all.length} have not ended; see \`stint why ${open[0]}\``);
             signal?.throwIfAborted();
             const groups = new Map(open.map((id) => [bareId(id), where.get(id)]));

@@ -5,7 +5,7 @@
 const {AsyncLocalStorage, AsyncResource} = require('node:async_hooks');
 const {MessageChannel} = require('node:worker_threads');
 
-const {StintError} = require('../base/errors.js');
+const {StintError, waitTimeout} = require('../base/errors.js');
 const {jsonRead} = require('../base/json.js');
 const {namesCheck} = require('../base/option_names.js');
 const {timeRead} = require('../base/time.js');
@@ -271,7 +271,8 @@ class Worker {
         if (!goesOn())
             return;
         const {id, reason, status} = await client.taskStatus(left.at(-1), {group});
-        throw new StintError('TIMEOUT', `task ${id} has not ended on the test's clock, which is at ${
+        const first = left.find((one) => this.#call('OPEN', group ?? '', one));
+        throw waitTimeout(first, `task ${id} has not ended on the test's clock, which is at ${
             new Date(this.#call('CLOCK')).toISOString()} (testing({now}) sets its start. A wait ` +
             `without a timeout moves it at most ${JUMPS_MAX} times. Date.now() does not follow ` +
             `it, so let a loop count its rounds): ${reason || status}`);

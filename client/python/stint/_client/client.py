@@ -596,9 +596,14 @@ class Client:
         if isinstance(ids, str):
             raise TypeError("pass a list of ids")
         wanted, began = [_id(one) for one in ids], time.monotonic()
-        until, where, ended = self._find_all(wanted, timeout, group)
-        there = {id: where[id] for id in takewhile(where.__contains__, wanted)}
-        self._wait(Watch(self._link), [*there], where, ended, until)
+        try:
+            until, where, ended = self._find_all(wanted, timeout, group)
+            there = {id: where[id]
+                     for id in takewhile(where.__contains__, wanted)}
+            self._wait(Watch(self._link), [*there], where, ended, until)
+        except WaitTimeout as late:  # A task before those may have failed.
+            self.results(wanted[:wanted.index(late.left[0])], 0, group=group)
+            raise
         found = self._look(_by_group(there), "outcomes")
         results = []
         for id in wanted:
