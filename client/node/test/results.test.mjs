@@ -43,6 +43,24 @@ test('many results', async (context) => {
     assert.ok(statuses.every(({status}) => status === 'COMPLETED'));
 });
 
+test('the time for which the process is busy does not count against Redis', async (context) => {
+    const server = await new Server().start();
+    const client = new Client(server.url), hasty = new Client(server.url, {timeout: 1});
+    context.after(async () => {
+        await Promise.all([client.close(), hasty.close()]);
+        await server.stop();
+    });
+    const id = await client.queueTask('unserved'), look = () => hasty.taskStatus(id, {group: 'main'});
+    for (const nAwaits of [0, 200]) { // The calls have only begun, or their commands are sent.
+        await look();
+        const looks = Promise.all([look(), look(), look()]);
+        for (let i = 0; i < nAwaits; i++)
+            await null;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1030);
+        assert.deepEqual((await looks).map(({status}) => status), ['QUEUED', 'QUEUED', 'QUEUED']);
+    }
+});
+
 test('many ids are not looked for in every group', async (context) => {
     const server = await new Server().start();
     const client = new Client(server.url);

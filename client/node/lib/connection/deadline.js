@@ -4,6 +4,8 @@
 'use strict';
 const {setTimeout: sleep} = require('node:timers/promises');
 
+const {clockAfter, clockMs} = require('./clock.js');
+
 class Deadline {
     #timeoutMs;
     #until = null; // null: the time has not started
@@ -20,14 +22,14 @@ class Deadline {
     // Returns a copy whose time starts now.
     started() {
         const copy = new Deadline(this.#timeoutMs);
-        copy.#until = performance.now() + this.#timeoutMs;
+        copy.#until = clockAfter(this.#timeoutMs);
         return copy;
     }
 
     // Gives a call that makes progress its full time again.
     restart() {
         if (this.hasStarted)
-            this.#until = performance.now() + this.#timeoutMs;
+            this.#until = clockAfter(this.#timeoutMs);
     }
 
     get timeoutMs() {
@@ -35,7 +37,7 @@ class Deadline {
     }
 
     get leftMs() {
-        return this.hasStarted ? this.#until - performance.now() : this.#timeoutMs;
+        return this.hasStarted ? this.#until - clockMs() : this.#timeoutMs;
     }
 
     // Sleeps after so many tries. Returns false if the time is up.

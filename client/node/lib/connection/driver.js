@@ -6,6 +6,7 @@
 const net = require('node:net');
 
 const {StintError} = require('../base/errors.js');
+const {clockAfter} = require('./clock.js');
 const {isDriverFault, reasonOf} = require('./loss_reason.js');
 const {copyOf, end, nodesOf, open} = require('./open.js');
 const {ReplyOrder} = require('./reply_order.js');
@@ -245,7 +246,7 @@ class Connection {
         return `${this.shown} cannot be reached${why && `: ${why}`}`;
     }
 
-    // The number of the command that has got the latest reply, and when that came.
+    // The number of the command that has got the latest reply, and when that came by clock.js.
     get answered() {
         return this.#answered;
     }
@@ -278,7 +279,7 @@ class Connection {
             throw err;
         }
         this.#askedMs = Infinity;
-        this.#answered = {number, atMs: performance.now()};
+        this.#answered = {number, atMs: clockAfter(0)};
         if (order.isInDoubt)
             await this.#orderCheck(conn, key);
         if (!(this.#primary === undefined ? this.#isTimely(sent)

@@ -7,6 +7,7 @@
 const {StintError} = require('../base/errors.js');
 const {luaText} = require('../base/files.js');
 const {CALL_DEADLINE_MS, SCRIPT_LIBRARY} = require('../base/generated.js');
+const {clockAfter, clockMs} = require('./clock.js');
 const {Deadline} = require('./deadline.js');
 const {isReplyError, replyText} = require('./driver.js');
 const {Scripts} = require('./evalsha.js');
@@ -14,7 +15,6 @@ const {isDriverFault, reasonOf} = require('./loss_reason.js');
 const {memory} = require('./testing_switch.js');
 
 const PROTOCOL = '1';
-const STALL_MS = 100; // A timer that comes so late shows that the process was busy.
 const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
                         'READONLY'];
 const OWN_WORDS = ['INVALID', 'EXISTS', 'NOTFOUND', 'STATE', 'STALE', 'LEASE',
@@ -149,15 +149,13 @@ class Caller {
             const fail = (thrown) => isOver || end(reject, this.#failure(thrown));
             const number = connection.nSent + 1, isBehind = connection.answered.number < number - 1;
             const waitMs = Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs));
-            let hasQueued = false, dueMs = performance.now() + waitMs;
+            const dueMs = clockAfter(waitMs);
+            let hasQueued = false;
             const expire = () => {
-                // While this process was busy, Redis had no chance. That counts once.
-                const stallMs = performance.now() - dueMs;
-                const leftMs = Math.max(stallMs > STALL_MS ? Math.min(stallMs, waitMs) : 0,
-                                        isBehind ? this.#patienceMs(number) : 0);
-                dueMs = Infinity;
+                const ownMs = dueMs - clockMs();
+                const leftMs = Math.max(ownMs, isBehind ? this.#patienceMs(number) : 0);
                 if (leftMs > 0) {
-                    hasQueued = true;
+                    hasQueued ||= leftMs > ownMs;
                     timer = setTimeout(expire, leftMs);
                     return;
                 }
@@ -183,7 +181,7 @@ class Caller {
     #patienceMs(number) {
         const {answered} = this.#connection;
         return answered.number > number ? 0
-            : answered.atMs + Math.min(CALL_DEADLINE_MS, this.deadline.timeoutMs) - performance.now();
+            : answered.atMs + Math.min(CALL_DEADLINE_MS, this.deadline.timeoutMs) - clockMs();
     }
 
     #failure(thrown) {
