@@ -54,8 +54,8 @@ end
 -- Does the work on lines that has become due. It has a writer of its own, so the later phases find
 -- its results in Redis. Sets a.ready if lines may have tasks for the worker.
 function serve.prepare(a)
-    a.fence_value = line_fence.read(a.base)
-    if not a.fence_value and not old_lines.begin(a.w, a.now) then
+    a.fence_value = line_fence.read(a.base) or old_lines.begin(a.w, a.now)
+    if not a.fence_value then
         a.has_more = true
         return
     end

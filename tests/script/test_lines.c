@@ -636,6 +636,16 @@ TEST(test_old_tasks_with_a_priority_get_their_own_lines)
     assert_string_equal(rules_assign("w1", 2, 0, "f"), "t128 t129");
 }
 
+TEST(test_the_call_that_converts_shares_its_room_with_the_queue)
+{
+    limit("a", "1");
+    rules_queue("limited", "limit=a");
+    rules_queue("plain", "");
+    make_old();
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "limited");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "plain");
+}
+
 TEST(test_old_starts_count_in_the_rate)
 {
     EXPECT("OK", "set_limit", "api", "rate", "3", "per", "1000");

@@ -22,8 +22,8 @@ local TASKS_STEP = 40 -- how many tasks and lines a call looks at
 
 local old_lines = {}
 
--- Starts the two walks through all lines, and returns true. Returns false if the fence
--- (task/line_fence.lua) needs another call first.
+-- Starts the two walks through all lines, and returns the new value of the fence
+-- (task/line_fence.lua). Returns false if the fence needs another call first.
 function old_lines.begin(w, now)
     if not line_fence.put_up(w) then
         return false
@@ -31,7 +31,7 @@ function old_lines.begin(w, now)
         redis.call('ZADD', w.base .. keys.TIMERS, num(now), '*', num(now), '#')
     end
     line_fence.write(w.base, 'lines')
-    return true
+    return 'lines'
 end
 
 -- Converts one task of a line. Versions before 0.3 may have left it a slot while it keeps its
