@@ -118,6 +118,16 @@ class Alone(Case):
             echo.delay(1)
         self.assertEqual(self.queued(), [0, 1])
 
+    def test_tasks_with_their_own_ids_share_the_checked_options(self):
+        self.client.queue_task("f", [0], id="a", priority=3)
+        with mock.patch.object(record, "options_read", None):
+            self.client.queue_task("f", [1], id="b", priority=3)
+        self.assertRaises(stint.Refused, self.client.queue_task, "f",
+                          id="no id", priority=3)
+        self.assertEqual(
+            sorted((t["id"], t["args"], t["priority"])
+                   for t in self.client.list()), [("a", [0], 3), ("b", [1], 3)])
+
     def test_a_list_among_the_options_counts_as_it_is_at_each_delay(self):
         tags = ["a"]
         tagged = echo.options(tags=tags)
