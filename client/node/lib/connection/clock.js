@@ -2,11 +2,12 @@
 // The clock of the calls to Redis. It counts in ticks, so that a stalled event loop is no silence
 // of Redis: however long a turn of the loop takes, it counts for at most two ticks.
 'use strict';
-const {setTimeout} = require('node:timers'); // The global one may be fake, or that of jsdom.
+// A test runner may fake the globals of these names, and destroys them before the last tick.
+const {performance} = require('node:perf_hooks');
+const {setTimeout} = require('node:timers');
 
 const {CALL_DEADLINE_MS} = require('../base/generated.js');
 
-const {performance} = globalThis; // A test runner may remove it before the last tick.
 const TICK_MS = 50;
 
 /** @type {NodeJS.Timeout | undefined} It is set until the latest call is due. */
