@@ -208,6 +208,20 @@ TEST(results_of_several_groups)
     assert_string_equal(heard[2], "STOPPED -");
 }
 
+TEST(results_before_a_task_that_has_not_ended)
+{
+    const char *const ids[] = {"once", "a/twice", "b/twice"};
+    char heard[3][32] = {""};
+    struct stint_err err = {0};
+    assert_int_equal(stint_stop_task(s, NULL, "once", NULL), 0);
+    assert_int_equal(stint_stop_task(s, NULL, "b/twice", NULL), 0);
+    assert_int_equal(
+        stint_results(s, NULL, ids, 3, 0, hear_result, heard, &err), -1);
+    assert_int_equal(err.code, STINT_TIMEOUT);
+    assert_string_equal(heard[0], "STOPPED -");
+    assert_string_equal(heard[2], "");
+}
+
 TEST(results_before_a_missing_id)
 {
     const char *const ids[] = {"once", "nowhere", "a/twice", "b/twice"};

@@ -716,8 +716,9 @@ typedef void (*stint_result_fn)(size_t i, const char *status,
                                 void *arg);
 
 /* Waits as stint_wait does, and then calls `fn` once for each task, in any
- * order. It reads hundreds of results in one round trip. If an id is missing, it
- * does all that only for the tasks before it, and then fails with NOT_FOUND.
+ * order. It reads hundreds of results in one round trip. If a task is missing,
+ * or has not ended at the timeout, it calls `fn` only for the tasks before that
+ * one, and then fails with NOT_FOUND or TIMEOUT.
  *
  * Errors: those of stint_wait. AUTH (the key for a result is missing). STATE
  * (somebody has requeued a task meanwhile). */

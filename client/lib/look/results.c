@@ -79,16 +79,13 @@ int stint_results(stint *s, const char *group, const char *const *ids, size_t n,
     ERR_OWN(err);
     if (fn == NULL)
         return err_null(err, "fn");
-    struct reading g = {s, ids, n, calloc(n + 1, sizeof(group_name)), fn, arg};
+    struct reading g = {s, ids, 0, calloc(n + 1, sizeof(group_name)), fn, arg};
     if (g.parts == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
     struct stint_err why = {0};
     int has_failed = wait_placing(s, group, ids, n, timeout_s, g.parts, &why);
     int rc = 0;
-    /* The tasks before a missing id are passed on, because one may have failed. */
-    if (has_failed)
-        g.n = 0;
-    while (why.code == STINT_NOT_FOUND && *g.parts[g.n] != '\0')
+    while (*g.parts[g.n] != '\0')
         g.n++;
     for (size_t i = 0; i < g.n && rc == 0; i++)
         if (*g.parts[i] != '\0')

@@ -353,6 +353,9 @@ static int wait_all(stint *s, const char *group, const char *const *ids,
     client_limit(s, 0);
     if (rc == 0)
         rc = wait_loop(&w, until_ms, fn, err);
+    if (rc && parts != NULL && err->code != STINT_TIMEOUT &&
+        err->code != STINT_NOT_FOUND)
+        *parts[0] = '\0';
     if (rc)
         rc = wait_in_vain(&w, until_ms, err);
     if (n_not_completed != NULL)
