@@ -158,9 +158,10 @@ function steps.hear(r)
 end
 
 -- Returns the record of the task if a worker holds the task with this ticket, or else a false
--- value. A ticket is the text "FENCE TOKEN" that identifies a run.
-function steps.held_with(base, id, ticket)
-    local text = redis.call('HGET', base .. keys.STATE, id)
+-- value. A ticket is the text "FENCE TOKEN" that identifies a run. A caller that has read the record
+-- passes it as `text`.
+function steps.held_with(base, id, ticket, text)
+    text = text or redis.call('HGET', base .. keys.STATE, id)
     local r = text and records.decode(text)
     return r and (r.status == 'RUNNING' or r.status == 'ASSIGNED')
         and r.fence .. ' ' .. r.token == ticket and r

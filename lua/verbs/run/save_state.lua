@@ -44,7 +44,7 @@ return function(KEYS, ARGV)
         redis.call('HSET', base .. keys.STATE, id, saved)
         return {num(now_us), 'OK'}
     end
-    local r = steps.held_with(base, id, ticket)
+    local r = steps.held_with(base, id, ticket, text)
     if not r then
         return {num(now_us), 'STALE'}
     end
