@@ -4,7 +4,7 @@
 const {randomBytes} = require('node:crypto');
 
 const {abortable} = require('../base/abort.js');
-const {FIRST_OPEN, StintError, TaskFailed, waitTimeout} = require('../base/errors.js');
+const {FIRST_OPEN, StintError, TaskFailed} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead, lostRead} = require('../base/json.js');
@@ -29,10 +29,11 @@ const {regroup} = require('../control/regroup.js');
 const {schedulesRead} = require('../control/schedules.js');
 const {search} = require('../control/search.js');
 const {signalEncode} = require('../control/state_and_signals.js');
-const {completedRead, hasEnded, isThere, outcomeRead, partIds, partRun, releaseOf, stateRead,
+const {completedRead, isThere, outcomeRead, partIds, partRun, releaseOf, stateRead,
        statusFull, stepsRead} = require('../control/status.js');
 const {entriesRead} = require('../control/streams.js');
 const {Watches} = require('../control/wait.js');
+const {bareId, notFound, several, waitAll} = require('../control/wait_all.js');
 const {whyRead} = require('../control/why.js');
 const {cycleCheck} = require('../queueing/batch_join.js');
 const {durabilityCheck, durabilityMost, durabilityWait} = require('../queueing/durability.js');
@@ -55,21 +56,6 @@ const COUNTS = {
     queued: AT.QUEUED, unknown: AT.PARKED, disabled: AT.DISABLED, assigned: AT.ASSIGNED,
     running: AT.RUNNING, due: AT.DUE, completed: AT.COMPLETED, failed: AT.FAILED,
     timeout: AT.TIMEOUT, stopped: AT.STOPPED, expired: AT.EXPIRED, retained: AT.RETAINED};
-
-// Returns the ID of GROUP/ID.
-const bareId = (id) => String(id).replace(/^[^/]+\//, '');
-
-function notFound(id) {
-    return new StintError('NOTFOUND', `there is no task ${id}. An ended task is deleted ` +
-        'after its result_ttl, or when Redis is short of memory. To read it later, give it a ' +
-        'longer result_ttl');
-}
-
-// Ids are unique in a group only.
-function several(one, other, id) {
-    return new StintError('INVALID', `groups ${one} and ${other} have a task ${
-        id}: say which one is meant (group)`);
-}
 
 // Makes a worker's row of its record. end: of its lease.
 function workerRow(name, end, o, nowMs) {
@@ -489,59 +475,8 @@ class Client {
             throw new TaskFailed({...await this.taskStatus(id, {group, output: true}), status});
     }
 
-    // Returns the statuses, and the group of each id. With `stopsAtLost`, it returns the first
-    // missing id as `lost` instead of throwing, and waits only for the tasks before it.
-    async #wait(ids, options, stopsAtLost = false) {
-        const {timeout = Infinity, signal, group} = options;
-        if (Number.isNaN(Number(timeout)))
-            throw new StintError('INVALID', 'timeout: must be a number of seconds');
-        const all = typeof ids === 'string' ? [ids] : [...ids];
-        await memory.active?.wait(this, all, {group, timeout, signal});
-        const until = performance.now() + timeout * 1000;
-        const where = new Map(); // id -> group
-        const ended = new Map(); // id -> status
-        /** @param {string} id @param {string[]} row of Groups.look */
-        const endNote = (id, [record = '', text = ''] = []) => {
-            const {status} = stateRead(record);
-            if (hasEnded(status) || !isThere(text))
-                ended.set(id, hasEnded(status) ? status : 'GONE');
-        };
-        const groupNamed = (id) => /^[^/]+(?=\/)/.exec(id)?.[0] ?? group;
-        for (const named of new Set(all.map(groupNamed))) {
-            const own = [...new Set(all.filter((id) => groupNamed(id) === named))];
-            const found = await this.#groups.find(await this.#groups.wanted(named), own.map(bareId));
-            for (const [name, here] of found) {
-                for (const id of here.size > 0 ? own.filter((one) => here.has(bareId(one))) : []) {
-                    if (where.has(id))
-                        throw several(where.get(id), name, id);
-                    where.set(id, name);
-                    endNote(id, here.get(bareId(id)));
-                }
-            }
-        }
-        const lost = all.find((id) => !where.has(id));
-        if (lost !== undefined && !stopsAtLost)
-            throw notFound(lost);
-        if (lost !== undefined)
-            all.length = all.indexOf(lost);
-        for (let pauseMs = 0; ;) {
-            const open = all.filter((id) => !ended.has(id));
-            if (open.length === 0)
-                return {statuses: all.map((id) => ended.get(id)), where, lost};
-            if (performance.now() >= until)
-                throw waitTimeout(open[0], `${open.length} of ${
-                    all.length} have not ended; see \`stint why ${open[0]}\``);
-            signal?.throwIfAborted();
-            const groups = new Map(open.map((id) => [bareId(id), where.get(id)]));
-            pauseMs = await this.#watches.sleep(
-                [...groups.keys()], (id) => this.#groups.route(groups.get(id), id), until,
-                pauseMs, signal);
-            for (const name of new Set(open.map((id) => where.get(id)))) {
-                const some = open.filter((id) => where.get(id) === name);
-                const here = await this.#groups.look(name, some.map(bareId));
-                some.forEach((id) => endNote(id, here.get(bareId(id))));
-            }
-        }
+    #wait(ids, options, stopsAtLost = false) {
+        return waitAll({client: this, groups: this.#groups, watches: this.#watches}, ids, options, stopsAtLost);
     }
 
     /** Queues a task for which the caller will probably wait, and listens for so many ms.
