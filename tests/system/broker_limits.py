@@ -25,12 +25,12 @@ def rss_mib(pid):
         return int(f.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") >> 20
 
 
-def memory_check(what, pid, most_mib):
-    """The address sanitizer needs several times the broker's own memory, so
-    only a build without it tells how much that is."""
+def is_sanitized(pid):
     with open(f"/proc/{pid}/maps", encoding="utf-8") as f:
-        if "libasan" in f.read():
-            return
+        return "libasan" in f.read()
+
+
+def memory_check(what, pid, most_mib):
     check(what, rss_mib(pid) < most_mib, rss_mib(pid))
 
 
@@ -163,7 +163,8 @@ def waiting(url: str, pid: str) -> None:
             selector.register(link, selectors.EVENT_READ, link)
         first = selector.select(50)[0][0].data
     equal("one of 1,001 may not wait", 503, status_of(read_all(first)))
-    memory_check("those who wait take little", pid, 150)
+    if not is_sanitized(pid):
+        memory_check("those who wait take little", pid, 150)
     equal("others go on", 200,
           ask(url, "POST", "/api/v1/tasks/1/stop", JSON, b"").status)
     equal("all get the task's end", 1000,
@@ -347,12 +348,17 @@ def main():
     refused(url)
     bodies(url)
     usual(url)
-    waiting(url, pid)
+    # The address sanitizer keeps the memory of those who have waited, which
+    # would count in the later checks.
+    if not is_sanitized(pid):
+        waiting(url, pid)
     kept(url)
     gone(url)
     crowd(url, pid)
     heavy(url, pid)
     deaf(url, pid)
+    if is_sanitized(pid):
+        waiting(url, pid)
     for t in threads:
         t.join()
     for what, (seconds, status) in results.items():
