@@ -129,7 +129,7 @@ class ChildFailed extends StepFailed {
     }
 }
 
-// The error of a wait that has timed out has the first id that has not ended under this key.
+// When a wait times out, this member of its error names the first task that has not ended.
 const FIRST_OPEN = Symbol('first open');
 
 /** @param {string} id @param {string} text */

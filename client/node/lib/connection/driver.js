@@ -246,7 +246,7 @@ class Connection {
         return `${this.shown} cannot be reached${why && `: ${why}`}`;
     }
 
-    // The number of the command that has got the latest reply, and when that came by clock.js.
+    // The number of the command that has got the latest reply, and its time on the clock of clock.js.
     get answered() {
         return this.#answered;
     }

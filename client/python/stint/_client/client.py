@@ -601,7 +601,7 @@ class Client:
             there = {id: where[id]
                      for id in takewhile(where.__contains__, wanted)}
             self._wait(Watch(self._link), [*there], where, ended, until)
-        except WaitTimeout as late:  # A task before those may have failed.
+        except WaitTimeout as late:  # An earlier task may have failed.
             self.results(wanted[:wanted.index(late.left[0])], 0, group=group)
             raise
         found = self._look(_by_group(there), "outcomes")
