@@ -205,12 +205,11 @@ static int key_is_known(const char *key)
 
 /* The key :written lives for a second after somebody has waited for replicas.
  * The selection of an action that its client has given up lives for ten minutes
- * (lua/acting/selection.lua), and only the rounds have such actions. */
+ * (lua/acting/selection.lua). */
 static int key_is_leaving(struct node *node, const char *key)
 {
-    int is_selection =
-        fnmatch("{stint:" ROUNDS_GROUP "}:action:*", key, 0) == 0 ||
-        fnmatch("{stint:" ROUNDS_GROUP "}:todo:*", key, 0) == 0;
+    int is_selection = fnmatch("*}:action:*", key, 0) == 0 ||
+                       fnmatch("*}:todo:*", key, 0) == 0;
     if (!is_selection && fnmatch("*}:written", key, 0) != 0)
         return 0;
     struct redisReply *r = node_command(node, "PTTL %s", key);
