@@ -14,6 +14,7 @@ local broadcasts = require 'features.links.broadcasts'
 local damage = require 'features.ending.damage'
 local events = require 'features.observing.events'
 local functions = require 'features.fleet.functions'
+local leaked_slots = require 'features.limits.leaked_slots'
 local limits = require 'features.limits.limits'
 local namesakes = require 'features.fleet.namesakes'
 local obstacles = require 'features.limits.obstacles'
@@ -134,6 +135,9 @@ local function decide(a, due, i)
     local id, score, text, task = due.ids[i], due.scores[i], due.states[i], due.tasks[i]
     score = score or redis.call('ZSCORE', a.base .. keys.LINE_OF .. due.line.name, id)
     local r = text and records.decode(text) or records.fresh(score, task)
+    if due.line and not r.limits and text and task and r.status == 'QUEUED' then
+        leaked_slots.restore_limits(a.w, id, r, task, due.line)
+    end
     if r.limits then
         limits.charge(a.w, r.limits)
         r.score_in_line = due.line and score

@@ -266,29 +266,28 @@ function lone.queue(base, argv, now, now_us, waiter)
     if has_rules then
         tail = ' begin=' .. at .. (stop and ' expire=' or '') .. (stop or '') .. tail
     end
-    if waiter then
-        tail = tail .. ' watch=' .. waiter
-    elseif limited then
+    if limited then
         tail = tail .. limited.pairs
     elseif key then -- Of the ordinary rules, only on_duplicate stands after the key.
         local at_rule = parsed.on_duplicate and find(tail, ' dup=', 1, true) or #tail + 1
         tail = sub(tail, 1, at_rule - 1) .. ' unique=' .. key .. sub(tail, at_rule)
     end
+    local watched = waiter and ' watch=' .. waiter or '' -- This pair follows all others.
     local worker = is_next and start == '+0' and parsed.is_handed and not stop and not key
         and (not limited or lone_limited.may_start(limited, id, now))
-        and hand_over(base, k, id, fn, task, limited and tail .. ' slot=' .. at or tail, now, fence,
-                      at)
+        and hand_over(base, k, id, fn, task, (limited and tail .. ' slot=' .. at or tail) .. watched,
+                      now, fence, at)
     local is_stored, priority = worker, parsed.priority or '0'
     if worker and limited then
         lone_limited.start(limited, id, now, at)
     elseif limited then
         is_stored = not parsed.priority
-            and lone_limited.enqueue(limited, k, id, task, tail, now, at)
+            and lone_limited.enqueue(limited, k, id, task, tail, watched, now, at)
     elseif key then
-        is_stored = enqueue_unique(key, former, base, k, id, task, tail, priority, due, at, turn,
-                                   stop, now)
+        is_stored = enqueue_unique(key, former, base, k, id, task, tail .. watched, priority, due,
+                                   at, turn, stop, now)
     elseif not worker then
-        is_stored = enqueue(base, k, id, task, tail, priority, due, at, turn, stop, now)
+        is_stored = enqueue(base, k, id, task, tail .. watched, priority, due, at, turn, stop, now)
     end
     if not is_stored then
         return nil

@@ -88,8 +88,9 @@ local function find_place(w, id, at)
 end
 
 -- Puts a task without a priority into its line. `tail` has the pairs of its record if its turn is
--- 0. Returns false if the id is in use or a key has a wrong type.
-function lone_limited.enqueue(w, k, id, task, tail, now, at)
+-- 0, and `watched` is the pair that follows them, or empty. Returns false if the id is in use or a
+-- key has a wrong type.
+function lone_limited.enqueue(w, k, id, task, tail, watched, now, at)
     local sets, turn, next_step = find_place(w, id, at)
     local n_ready = next_step and redis.call('ZCARD', k.READY)
     if turn > 0 then
@@ -101,7 +102,7 @@ function lone_limited.enqueue(w, k, id, task, tail, now, at)
     end
     local score = turn > 0 and turns.score_of(now, turn) or at
     local is_queued = is_done(redis.pcall('HSET', k.STATE, id,
-                                          'QUEUED 0 - - ' .. at .. ' 0 0' .. tail))
+                                          'QUEUED 0 - - ' .. at .. ' 0 0' .. tail .. watched))
     for i = 1, #sets do
         is_queued = is_queued and is_done(redis.pcall('ZADD', sets[i], score, id))
     end

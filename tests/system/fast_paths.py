@@ -29,6 +29,11 @@ RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "limit=paced cost=paced:2", "unique=KEY former=ab dup=2 level=1"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
+ON_FUNCTION = ["retry=2 delay=5", "crashes=2 ttl=900000", "discard=1", "period=9",
+               "unique=", "limit=api", "limit=wide retry=1", "limit=one",
+               "limit=paced cost=paced:2", "limit=paced limit=wide/k", ""]
+# A task needs such a record only for its waiter or its turn.
+NO_RULES = r":state  \S+ QUEUED 0 - - \d+ 0 0"
 # Returns all keys under a base, with their contents, in a fixed order.
 DUMP = """
 local out = {}
@@ -79,6 +84,11 @@ def load(redis, library):
     end"""))
 
 
+def unwatched(value):
+    """Only the shortcut registers a waiter. The general path wakes it."""
+    return re.sub(r" (watch|woke)=11", "", str(value))
+
+
 class Trial:
     def __init__(self, redis, seed):
         self.redis, self.seed, self.dice = redis, seed, random.Random(seed)
@@ -105,15 +115,17 @@ class Trial:
                       for words in [line.split()] for task in words[4:])
 
     def data(self, base):
-        lines = self.redis.call("EVAL", DUMP, 0, base).split("\n")
-        return {*lines, repr(self.events(base))}
+        self.redis.call("DEL", base + ":inbox:11")
+        lines = unwatched(self.redis.call("EVAL", DUMP, 0, base)).split("\n")
+        return {*(line for line in lines if not re.fullmatch(NO_RULES, line)),
+                repr(self.events(base))}
 
     def call(self, verb, *words):
         replies = [self.redis.call("FCALL", f"{name}_{verb}", 1, base, 1,
                                    self.now, *words)
                    for name, base in BASES.items()]
         fast, slow = map(self.data, BASES.values())
-        if replies[0] != replies[1] or fast != slow:
+        if unwatched(replies[0]) != unwatched(replies[1]) or fast != slow:
             sys.exit(f"seed {self.seed}: {verb} {words}\nreplies: {replies}\n"
                      f"only fast: {sorted(fast - slow)}\n"
                      f"only slow: {sorted(slow - fast)}")
@@ -124,7 +136,11 @@ class Trial:
 
     def header(self, repeated, words):
         has_batch = any("batch=" in rules for rules in words[4::6])
-        return repeated + (" 1" + self.permits if has_batch else "")
+        return (repeated + "i" * (self.seed % 3 == 2)
+                + (" 1" + self.permits if has_batch else ""))
+
+    def declare(self):
+        self.call("declare_functions", "f", self.dice.choice(ON_FUNCTION))
 
     def queue(self):
         pick, words = self.dice.choice, []
@@ -147,6 +163,8 @@ class Trial:
             words += [self.often(new, *[new] * 5, earlier, "no id"), function,
                       self.often(start, "+0", "+7"), self.often(stop, "", "+6"),
                       own_rules, self.often(f"{function} {json}", json)]
+        if len(words) == 6 and not batch and self.dice.random() < .5:
+            words[4] = (words[4] + " watch=11").lstrip()
         self.last_call = words
         self.call("queue_task", self.header("0", words), *words)
 
@@ -258,9 +276,23 @@ class Trial:
         self.whole_lives(4, "discard=1", steps="ab")
         self.whole_lives(4, "retry=1", has_children=True, steps="ab")
 
+    def inherited_and_awaited(self):
+        """Tasks have each rule from their function, and a client may wait."""
+        for rules in ON_FUNCTION:
+            self.call("declare_functions", "f", rules)
+            for watch in "", "watch=11":
+                for _ in range(2):  # The second has a turn, because its id is lower.
+                    self.ids.append("i%04d" % (9999 - len(self.ids)))
+                    self.call("queue_task", "0i", self.ids[-1], "f", "+0", "",
+                              watch, "f {}")
+                for _ in range(2):
+                    self.now += 20
+                    self.assign()
+                    self.report()
+
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
-        steps += [self.step, self.save] * 2
+        steps += [self.step, self.save] * 2 + [self.declare]
         for _ in range(60):
             self.now += self.dice.choice([0, 0, 1, 5])
             self.dice.choice(steps)()
@@ -270,6 +302,8 @@ def main():
     redis = Connection(sys.argv[1])
     load(redis, pathlib.Path(sys.argv[2]).read_text())
     for seed in 0, 1:
+        Trial(redis, seed).inherited_and_awaited()
+        redis.call("DEL", "used", *redis.call("KEYS", "{*"))
         Trial(redis, seed).options_take_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
     for seed in range(int(sys.argv[3])):

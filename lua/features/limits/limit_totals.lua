@@ -251,7 +251,7 @@ end
 -- ---- For the reaper and for readers ------------------------------------------------
 
 -- Takes the next step of the stored count, or begins a new one. Returns true if more steps
--- are needed.
+-- are needed. Otherwise the second result is the count, unless the group has no limits.
 function limit_totals.advance(base, now)
     local key = base .. keys.TOTALS
     if not has_limits(base) then
@@ -265,13 +265,13 @@ function limit_totals.advance(base, now)
         if redis.call('EXISTS', key) == 1 then
             redis.call('UNLINK', key)
         end
-        return false
+        return false, c
     elseif c.cursor == FINISHED then
         redis.call('HDEL', key, 'going')
     end
     redis.call('HSET', key, c.cursor == FINISHED and 'done' or 'going', encode(c))
     redis.call('PEXPIRE', key, num(KEPT_MS))
-    return c.cursor ~= FINISHED
+    return c.cursor ~= FINISHED, c.cursor == FINISHED and c
 end
 
 -- Returns the best count that there is, without writing. The second result is false if that count

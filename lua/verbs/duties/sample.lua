@@ -6,7 +6,8 @@
 -- Each call also takes one step of counting the keys of limits (features/limits/limit_totals.lua),
 -- and one of indexing the schedules in data of 0.1.0 (features/schedules/old_schedules.lua). After
 -- that, it takes one of putting the stored tasks into the indexes for searches
--- (features/observing/indexes.lua).
+-- (features/observing/indexes.lua). At the end of a count, it frees the slots that 0.4.0 has leaked
+-- (features/limits/leaked_slots.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -24,7 +25,9 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
+local hooks = require 'features.hooks'
 local indexes = require 'features.observing.indexes'
+local leaked_slots = require 'features.limits.leaked_slots'
 local limit_totals = require 'features.limits.limit_totals'
 local old_schedules = require 'features.schedules.old_schedules'
 local samples = require 'features.observing.samples'
@@ -55,7 +58,12 @@ return function(KEYS, ARGV)
             end
         end
     end
-    local is_counting = limit_totals.advance(base, now)
+    local is_counting, count = limit_totals.advance(base, now)
+    local w = count and hooks.writer(base, 'sample')
+    if w and leaked_slots.free_some(w, count.oldest) then
+        writer.flush(w, now)
+        is_counting = true
+    end
     local is_indexing = old_schedules.index_some(base, {
         is_busy = sample or is_counting,
         was_cut_off = ARGV[4] == '1',
