@@ -275,8 +275,8 @@ function lone.queue(base, argv, now, now_us, waiter)
     local watched = waiter and ' watch=' .. waiter or '' -- This pair follows all others.
     local worker = is_next and start == '+0' and parsed.is_handed and not stop and not key
         and (not limited or lone_limited.may_start(limited, id, now))
-        and hand_over(base, k, id, fn, task, (limited and tail .. ' slot=' .. at or tail) .. watched,
-                      now, fence, at)
+        and hand_over(base, k, id, fn, task,
+                      limited and tail .. ' slot=' .. at .. watched or tail .. watched, now, fence, at)
     local is_stored, priority = worker, parsed.priority or '0'
     if worker and limited then
         lone_limited.start(limited, id, now, at)

@@ -29,9 +29,10 @@ RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "limit=paced cost=paced:2", "unique=KEY former=ab dup=2 level=1"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
-ON_FUNCTION = ["retry=2 delay=5", "crashes=2 ttl=900000", "discard=1", "period=9",
+ON_FUNCTION = ["retry=2 delay=5", "crashes=2 ttl=900000", "discard=1",
                "unique=", "limit=api", "limit=wide retry=1", "limit=one",
-               "limit=paced cost=paced:2", "limit=paced limit=wide/k", ""]
+               "limit=paced cost=paced:2", "limit=paced limit=wide/k", "",
+               "period=9"]
 # A task needs such a record only for its waiter or its turn.
 NO_RULES = r":state  \S+ QUEUED 0 - - \d+ 0 0"
 # Returns all keys under a base, with their contents, in a fixed order.
@@ -281,7 +282,7 @@ class Trial:
         for rules in ON_FUNCTION:
             self.call("declare_functions", "f", rules)
             for watch in "", "watch=11":
-                for _ in range(2):  # The second has a turn, because its id is lower.
+                for _ in range(2):  # The lower id gives the second a turn.
                     self.ids.append("i%04d" % (9999 - len(self.ids)))
                     self.call("queue_task", "0i", self.ids[-1], "f", "+0", "",
                               watch, "f {}")
