@@ -16,6 +16,7 @@ local hooks = require 'features.hooks'
 local limits = require 'features.limits.limits'
 local measures = require 'features.observing.measures'
 local namesakes = require 'features.fleet.namesakes'
+local slot_taking = require 'features.limits.slot_taking'
 
 local byte, find, list = string.byte, string.find, writer.list
 
@@ -248,7 +249,7 @@ function assignment.take_simple(a, due, from)
             expiry[#expiry + 1] = id
         end
         if line then
-            limits.count_start(w, id, due.line, costs, a.now, start)
+            slot_taking.count_start(w, id, due.line, costs, a.now, start)
         end
         if event then
             event[#event + 1] = id

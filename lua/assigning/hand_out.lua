@@ -15,9 +15,12 @@ local damage = require 'features.ending.damage'
 local events = require 'features.observing.events'
 local functions = require 'features.fleet.functions'
 local leaked_slots = require 'features.limits.leaked_slots'
-local limits = require 'features.limits.limits'
+local limit_order = require 'features.limits.limit_order'
+local limit_work = require 'features.limits.limit_work'
 local namesakes = require 'features.fleet.namesakes'
 local obstacles = require 'features.limits.obstacles'
+local slot_return = require 'features.limits.slot_return'
+local slot_taking = require 'features.limits.slot_taking'
 local assignment = require 'assigning.assignment'
 
 local FIRE_STEP = 5 -- how many due broadcasts a call starts
@@ -52,7 +55,7 @@ local function park(a, id, score, r, task)
         namesakes.park(a, r, task, module)
     end
     if r.limits then
-        limits.park(a.w, id, r, task, r.score_in_line, a.now)
+        slot_return.park(a.w, id, r, task, r.score_in_line, a.now)
     end
     if r.score_in_line and r.slot == a.now_text then -- It joins the end, in the order of the turns.
         turn = a.n_looks
@@ -64,7 +67,7 @@ end
 -- of that function because only other workers have it.
 local function function_of_others(a, r, task)
     local fn = r.score_in_line and payloads.asked_as(r, task)
-    return fn and not a.known[fn] and limits.seeker_of(a.w, r, task, a.now) and fn
+    return fn and not a.known[fn] and slot_return.seeker_of(a.w, r, task, a.now) and fn
 end
 
 -- Returns true if a parked task cannot go straight to the worker, and must be queued again first.
@@ -95,7 +98,7 @@ local function take_or_move(a, due, id, score, r, task)
         r.parked, r.sought_by = nil, r.limits and a.worker
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
     elseif r.suspect_losses and r.score_in_line then -- It takes its slots along to that queue.
-        limits.promise(a.w, id, r, score, a.now)
+        slot_taking.promise(a.w, id, r, score, a.now)
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
     else
         assignment.take(a, id, task, r, tally)
@@ -113,7 +116,7 @@ local function follow_function(a, id, score, r, task)
         return false
     end
     local fault = functions.fault_of(a.base, id, line)
-    local turn = r.slot and limits.turn_of_holder(a.w, id, r) or turns.turn_of(score)
+    local turn = r.slot and slot_taking.turn_of_holder(a.w, id, r) or turns.turn_of(score)
     if fault then
         r.inherited_limits = nil
         moves.leave(a.w, id, r, task)
@@ -121,7 +124,7 @@ local function follow_function(a, id, score, r, task)
         moves.finish(a.w, id, r, 'FAILED', a.now, '{"error":"' .. fault .. '"}')
         return true
     elseif r.limits then
-        limits.free_slots(a.w, id, r)
+        slot_return.free_slots(a.w, id, r)
     end
     functions.change_limits(a.w, r, payloads.function_of(task), line)
     r.parked = nil
@@ -139,12 +142,12 @@ local function decide(a, due, i)
         leaked_slots.restore_limits(a.w, id, r, task, due.line)
     end
     if r.limits then
-        limits.charge(a.w, r.limits)
+        limit_work.charge(a.w, r.limits)
         r.score_in_line = due.line and score
     end
     if not task or task == damage.LOST or r.status == 'BROKEN' then
         fail_damaged(a, id, r, task)
-    elseif r.status ~= 'QUEUED' or limits.line_of(r) ~= (due.line and due.line.name) then
+    elseif r.status ~= 'QUEUED' or limit_order.line_of(r) ~= (due.line and due.line.name) then
         -- The record says that the task does not belong in this queue. Do nothing here: the
         -- caller removes the id from the queue.
     elseif (records.deadline(r) or a.now) < a.now then
@@ -157,7 +160,7 @@ local function decide(a, due, i)
     elseif r.slot and obstacles.stop_holder(a.w, id, r, a.now)
         or r.limits and r.parked and not r.slot
             and obstacles.is_out_of_order(a.w, id, r, score) then
-        local turn = limits.step_back(a.w, id, r) or turns.turn_of(score)
+        local turn = slot_return.step_back(a.w, id, r) or turns.turn_of(score)
         r.parked = nil
         moves.requeue(a.w, id, r, r.next, task, turn)
         a.has_more = true
@@ -184,7 +187,7 @@ function hand_out.tasks(a, due)
 end
 
 -- Returns false if one of three budgets is used up: assignment.BYTES_MAX, ASIDE_MAX, or the work on
--- limits, for which features/limits/limits.lua sets w.is_spent.
+-- limits, for which features/limits/limit_work.lua sets w.is_spent.
 function hand_out.has_budget(a)
     return a.bytes <= assignment.BYTES_MAX and not a.w.is_spent and a.n_aside < ASIDE_MAX
 end

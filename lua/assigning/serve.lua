@@ -2,7 +2,7 @@
 --
 -- A *look* tests all limits of a line's first task. The task then takes all its slots and goes to
 -- assigning/hand_out.lua, or the line moves to the limit that stops it. Like all phases, this one
--- only notes its writes. So w.line_offsets says how many tasks the call has taken from each line.
+-- only notes its writes. So noted.line_offsets says how many tasks the call has taken from a line.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -16,6 +16,8 @@ local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
 local old_lines = require 'features.limits.old_lines'
 local rounds = require 'features.limits.rounds'
+local slot_return = require 'features.limits.slot_return'
+local slot_taking = require 'features.limits.slot_taking'
 local hand_out = require 'assigning.hand_out'
 
 local byte, ceil, floor, min = string.byte, math.ceil, math.floor, math.min
@@ -36,9 +38,9 @@ local function check_holders(w, ids, now)
     for _, id in ipairs(ids) do
         local r, task = reads.look_up(w.base, id)
         local is_holder = r and r.status == 'QUEUED' and r.parked and r.slot
-        local worker = is_holder and limits.worker_for(w, r, task, now)
+        local worker = is_holder and slot_return.worker_for(w, r, task, now)
         if worker then
-            limits.seek(w, id, r, worker, now)
+            slot_return.seek(w, id, r, worker, now)
         elseif is_holder then
             r.sought_by = nil
             moves.requeue(w, id, r, r.next, task)
@@ -74,7 +76,7 @@ end
 -- Reads the first tasks that the call has left in a line. Returns the ids of up to `most` + 1 that
 -- are due, their scores as far as they were read, and when the next one is due if that is later.
 local function read_line(a, line, most)
-    local key, offsets = a.base .. keys.LINE_OF .. line.name, a.w.line_offsets
+    local key, offsets = a.base .. keys.LINE_OF .. line.name, a.w.limits.line_offsets
     local offset, ids, scores = offsets and offsets[line.name] or 0, {}, {}
     if most > 1 and limits.of(a.w, line[1]).running ~= 1 then -- Redis is slow to print scores.
         ids = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. num(a.now + 1), 'LIMIT', num(offset),
@@ -97,9 +99,10 @@ local function hand_out_first(a, line, ids, scores, n)
     local w, due = a.w, {ids = {unpack(ids, 1, n)}, scores = scores, line = line}
     local n_gone = hand_out.page(a, due)
     if n_gone > 0 then
-        limits.leave_line(w, line, ids, n_gone)
-        w.line_offsets = w.line_offsets or {}
-        w.line_offsets[line.name] = (w.line_offsets[line.name] or 0) + n_gone
+        slot_taking.leave_line(w, line, ids, n_gone)
+        local noted = w.limits
+        noted.line_offsets = noted.line_offsets or {}
+        noted.line_offsets[line.name] = (noted.line_offsets[line.name] or 0) + n_gone
     end
     return n_gone, due.blocked_until, due.is_for_others
 end
@@ -193,7 +196,7 @@ local function take_turn(a, entry, score, room)
     else
         local name = string.sub(entry, 2)
         local fn = string.match(name, '^~(.+)$')
-        local is_skipped = fn and not a.known[fn] and limits.worker_with(w, fn, a.now)
+        local is_skipped = fn and not a.known[fn] and slot_return.worker_with(w, fn, a.now)
         local first = not is_skipped and rounds.first(lines.turns_at(w, name))
         if is_skipped then
             word, a.n_looks = 'skip', a.n_looks + SKIP_COST

@@ -142,7 +142,7 @@ function wakeups.pass_on(a)
     if has_rare_tasks then
         next_due = wake_for_duty(a, keys.BROADCAST, 0, next_due)
     end
-    if a.has_lines or a.w.has_moved_lines then
+    if a.has_lines or a.w.limits and a.w.limits.has_moved_lines then
         next_due = wake_for_lines(a, next_due)
     end
     -- The reply has one time, so it cannot carry an alarm while something is due.

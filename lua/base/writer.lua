@@ -6,6 +6,7 @@
 --
 -- A verb gets its writer from features/hooks.lua. This module calls the features only through
 -- w.hooks. The features add fields of their own to `w`, for their state during the call.
+-- schema/writer.toml declares all fields, with their owners.
 local keys = require 'base.keys'
 local markers = require 'base.markers'
 local num = require('base.numbers').num
@@ -27,20 +28,8 @@ writer.TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',
                    HSET = 'hash', HDEL = 'hash'}
 
 function writer.new(base, verb, hooks)
-    return {
-        base = base,
-        verb = verb,  -- the verb's name, as it appears in events
-        hooks = hooks,
-        order = {nil, nil, nil, nil}, -- the commands, in the order of their first use: see list()
-        by = {},      -- key -> its newest command; a command's same_key leads to the one before
-        heads = {},   -- {key, n}: remove the first n members of a sorted set
-        runs = {},    -- {key, text, n}: push the text to a list, and keep the newest n entries
-        counts = {},  -- end state -> how many tasks have reached it in this call
-        wakes = {},   -- the key of a marker -> when it should wake a worker: see wake()
-        demands = {}, -- key -> type; flush() also checks these keys, which the call writes directly
-        checked = {}, -- key -> true, if the call knows that the key has the right type
-        gone = {},    -- id -> true, for each task that has ended in this call
-    }
+    return {base = base, verb = verb, hooks = hooks, order = {nil, nil, nil, nil}, by = {},
+            heads = {}, runs = {}, counts = {}, wakes = {}, demands = {}, checked = {}, gone = {}}
 end
 
 -- Returns the list of the arguments of `cmd key`, to which the caller appends. If the caller

@@ -17,6 +17,7 @@ local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.limits.breaker'
 local dooms = require 'features.ending.dooms'
+local limit_order = require 'features.limits.limit_order'
 local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
@@ -75,7 +76,7 @@ local function waits_for_worker(t)
         return false
     end
     return not r or r.status == 'QUEUED'
-        and not (r.disabled or r.open_parents or limits.line_of(r))
+        and not (r.disabled or r.open_parents or limit_order.line_of(r))
 end
 
 -- Returns a table from the key of each queue that workers take tasks from to that queue's
@@ -139,7 +140,7 @@ end
 function facts.turn(t)
     local w, r, key = {base = t.base}, t.r or {}, t.base .. keys.READY
     local priority = tonumber(r.priority or '0')
-    local line = limits.line_of(r) and limits.parse_line(limits.line_of(r))
+    local line = limit_order.line_of(r) and limits.parse_line(limit_order.line_of(r))
     local band = line and line.band or rounds.band_for(priority)
     local at, rank, turn = nil, nil, {n_tasks = 0}
     if line then
@@ -180,7 +181,7 @@ local function doing(t, id)
     if r.next > t.now then
         return r.awaits and 'step' or 'retry'
     end
-    local line = limits.line_of(r) and limits.parse_line(limits.line_of(r))
+    local line = limit_order.line_of(r) and limits.parse_line(limit_order.line_of(r))
     local head = line and obstacles.head_of({base = t.base}, line)
     return head and not obstacles.find({base = t.base}, head, t.now) and 'ready' or 'limit'
 end
@@ -213,10 +214,10 @@ end
 --   doing    what that task is doing
 function facts.limit_wait(t)
     local r, w = t.r, {base = t.base}
-    if not r or not limits.line_of(r) or r.next > t.now then
+    if not r or not limit_order.line_of(r) or r.next > t.now then
         return nil
     end
-    local key, line = placement.set_of(t.base, r), limits.parse_line(limits.line_of(r))
+    local key, line = placement.set_of(t.base, r), limits.parse_line(limit_order.line_of(r))
     local at, rank = lines.place_of(w, line)
     local head = {line = line, id = t.id, costs = r.costs or false, at = at, rank = rank,
                   score = tonumber(redis.call('ZSCORE', key, t.id) or r.next)}

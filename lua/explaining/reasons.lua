@@ -12,7 +12,7 @@ local payloads = require 'base.payloads'
 local records = require 'base.records'
 local callers = require 'features.workflows.callers'
 local journal = require 'features.workflows.journal'
-local limits = require 'features.limits.limits'
+local limit_order = require 'features.limits.limit_order'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
 local facts = require 'explaining.facts'
@@ -233,7 +233,7 @@ local function explain_position(e, group)
         say(e, 'suspect_waits')
     end
     e.ended = group.ended > 0 and group.ended or nil
-    local turn, is_in_line = facts.turn(e.t), limits.line_of(e.r)
+    local turn, is_in_line = facts.turn(e.t), limit_order.line_of(e.r)
     if is_in_line then
         explain_turn(e, turn)
     elseif e.ahead == 0 then

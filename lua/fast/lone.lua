@@ -27,6 +27,7 @@ local events = require 'features.observing.events'
 local indexes = require 'features.observing.indexes'
 local FOLLOWS = require('features.fleet.functions').FOLLOWS
 local kept_ids = require 'features.retention.kept_ids'
+local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
 local measures = require 'features.observing.measures'
 local offers = require 'features.fleet.offers'
@@ -359,7 +360,7 @@ function lone.report(base, worker, argv, now, now_us)
         simple.ended(old, from, 'COMPLETED', now, now_text)
     local names = line and limits.names(line)
     if not text or unique_key or rules.batch or rules.has_children
-        or names and limits.are_awaited(base, names) then
+        or names and limit_work.are_awaited(base, names) then
         return nil
     end
     local outcome = rules.discard_results and '' or argv[7]

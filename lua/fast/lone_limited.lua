@@ -9,10 +9,13 @@ local line_fence = require 'task.line_fence'
 local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
 local customers = require 'features.parts.customers'
+local limit_order = require 'features.limits.limit_order'
+local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
 local rounds = require 'features.limits.rounds'
+local slot_taking = require 'features.limits.slot_taking'
 local admission = require 'queueing.admission'
 
 local lone_limited = {}
@@ -28,7 +31,7 @@ function lone_limited.read(base, rules)
     local parsed = named.line and named.costs ~= false and named.n_names <= limits.NAMES_MAX
         and parse_rules(named.rest)
     return parsed, parsed and {
-        base = base, costs = named.costs, rules = named.rest, names = named.line, limits = {},
+        base = base, costs = named.costs, rules = named.rest, names = named.line, limits = nil,
         pairs = limits.pairs_of(named.line, named.costs),
         line = limits.parse_line(parsed.priority and named.line .. '^' .. parsed.priority
                                  or named.line)}
@@ -56,14 +59,14 @@ end
 -- ready, so the task passes nobody whose turn it is.
 function lone_limited.may_start(w, id, now)
     local head = {line = w.line, id = id, score = now + 0.9999, costs = w.costs or false}
-    return not obstacles.find(w, head, now) and (not w.rates or line_fence.read(w.base))
+    return not obstacles.find(w, head, now) and (not w.limits.rates or line_fence.read(w.base))
 end
 
 -- Gives the slots to a task that may_start() has allowed. `at` is the time as text.
 function lone_limited.start(w, id, now, at)
-    if w.rates then
-        limits.count_start(w, id, w.line, w.costs, now, at)
-        limits.save(w, now)
+    if w.limits.rates then
+        slot_taking.count_start(w, id, w.line, w.costs, now, at)
+        limit_work.save(w, now)
         return
     end
     for i = 1, #w.line do -- A key of a wrong type holds no slots.
@@ -83,7 +86,7 @@ local function find_place(w, id, at)
         sets[i + 1] = base .. keys.NAMING_OF .. line[i]
     end
     w.checked = {}
-    local row = limits.next_turn(w, id, line.name, at)
+    local row = limit_order.next_turn(w, id, line.name, at)
     return sets, row.turn, not row.is_behind and 'enter' or nil
 end
 

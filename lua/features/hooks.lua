@@ -24,12 +24,14 @@ local events = require 'features.observing.events'
 local indexes = require 'features.observing.indexes'
 local kept_ids = require 'features.retention.kept_ids'
 local journal = require 'features.workflows.journal'
-local limits = require 'features.limits.limits'
+local limit_work = require 'features.limits.limit_work'
 local lines = require 'features.limits.lines'
 local measures = require 'features.observing.measures'
 local owners = require 'features.schedules.owners'
 local parents = require 'features.links.parents'
 local schedules = require 'features.schedules.schedules'
+local slot_return = require 'features.limits.slot_return'
+local slot_taking = require 'features.limits.slot_taking'
 local steps = require 'features.workflows.steps'
 local stopping = require 'features.ending.stopping'
 local streams = require 'features.observing.streams'
@@ -41,9 +43,7 @@ local hooks = {}
 -- Returns the writer for a call. The events that the call records carry the name `verb`.
 function hooks.writer(base, verb)
     local w = writer.new(base, verb or 'change', hooks)
-    w.ended = {} -- the tasks with children that have ended in this call
-    -- Id of a broadcast -> the counts of its copies that have ended in this call.
-    w.ended_copies = {}
+    w.ended, w.ended_copies = {}, {}
     return w
 end
 
@@ -80,7 +80,7 @@ local function follow_declaration(w, id, r, due)
             due = tonumber(r.moved_due)
             steps.put_off(r)
             if r.limits then
-                limits.free_slots(w, id, r)
+                slot_return.free_slots(w, id, r)
             end
         end
         r.moved_due = nil
@@ -123,14 +123,14 @@ function hooks.on_requeue(w, id, r, due, task, turn)
         r.restart_at = nil
         steps.restart(w, id, r)
         if r.slot then
-            limits.free_slots(w, id, r)
+            slot_return.free_slots(w, id, r)
         end
     end
     if r.emitted then
         streams.on_requeue(w, id, r)
     end
     if r.limits then
-        turn = limits.line_up(w, id, r, due, turn)
+        turn = slot_return.line_up(w, id, r, due, turn)
     end
     return due, turn
 end
@@ -147,12 +147,12 @@ function hooks.on_assign(w, id, r, now)
         r.retry_at, r.must_replay = nil, nil
     end
     if r.sought_by then
-        limits.end_seeking(w, id, r)
+        slot_return.end_seeking(w, id, r)
     end
     if r.limits and r.status == 'RUNNING' then
-        limits.note_start(w, id, r, now)
+        slot_taking.note_start(w, id, r, now)
     elseif r.limits and not r.slot then
-        limits.promise(w, id, r, r.score_in_line, now)
+        slot_taking.promise(w, id, r, r.score_in_line, now)
     end
     if r.watch then
         watch.note(w, id, r)
@@ -188,7 +188,7 @@ function hooks.before_end(w, id, r, status)
         r.doomed_until = nil
     end
     if r.limits then
-        limits.free_slots(w, id, r)
+        slot_return.free_slots(w, id, r)
     end
     if r.batch then
         batches.end_member(w, r, status)
@@ -282,8 +282,9 @@ local SETTLE_WRITES = {keys.MESSAGES, keys.ENDINGS, keys.WAITING, keys.QUEUED, k
                        keys.CASTING, keys.EXPIRY, keys.FAILED}
 
 function hooks.check_types(w)
-    if w.touched or w.rates then
-        limits.check_types(w)
+    local noted = w.limits
+    if noted and (noted.touched or noted.rates) then
+        limit_work.check_types(w)
     end
     if not w.must_settle then
         return
@@ -302,8 +303,9 @@ function hooks.before_write(w, now)
     if w.cut_runs then
         outcomes.write(w)
     end
-    if w.freed or w.taken or w.rates then
-        limits.save(w, now)
+    local noted = w.limits
+    if noted and (noted.freed or noted.taken or noted.rates) then
+        limit_work.save(w, now)
     end
 end
 
@@ -335,10 +337,11 @@ function hooks.after_write(w, now)
     if w.batches then
         batch_mail.deliver(w, now)
     end
-    if w.freed then
-        limits.save(w, now)
+    local noted = w.limits
+    if noted and noted.freed then
+        limit_work.save(w, now)
     end
-    if w.opened or w.touched or w.rounds or w.timers then
+    if noted and (noted.opened or noted.touched or noted.rounds or noted.timers) then
         lines.follow(w, now)
     end
 end

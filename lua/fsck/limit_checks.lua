@@ -6,6 +6,8 @@ local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local line_fence = require 'task.line_fence'
 local costs = require 'features.limits.costs'
+local limit_order = require 'features.limits.limit_order'
+local limit_state = require 'features.limits.limit_state'
 local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
@@ -36,7 +38,7 @@ local function belongs_in(r, name)
             return r.slot or r.keeps_place
         elseif one == limit then
             return r.status ~= 'RUNNING' and not r.disabled and not r.open_parents
-                and (r.slot or r.parked or limits.line_of(r) ~= limit)
+                and (r.slot or r.parked or limit_order.line_of(r) ~= limit)
         end
     end
 end
@@ -51,7 +53,7 @@ function limit_checks.check_member(f, id, name, r)
     if f.w then
         put(f.w, 'ZREM', f.base .. name, id)
         local limit = limit_checks.set_of(name)
-        limits.touch(f.w, '+' .. limit)
+        limit_state.touch(f.w, '+' .. limit)
     end
 end
 
@@ -106,7 +108,7 @@ end
 local function report_and_touch(f, text, entry)
     faults.report(f, text)
     if f.w then
-        limits.touch(f.w, entry)
+        limit_state.touch(f.w, entry)
     end
 end
 

@@ -7,6 +7,7 @@ local texts = require 'base.texts'
 local request = require 'task.request'
 local batches = require 'features.links.batches'
 local costs = require 'features.limits.costs'
+local limit_order = require 'features.limits.limit_order'
 local limit_totals = require 'features.limits.limit_totals'
 local limits = require 'features.limits.limits'
 local obstacles = require 'features.limits.obstacles'
@@ -115,7 +116,7 @@ end
 -- Returns how many tasks count against the limit's value `waiting`, and for how many new tasks it
 -- has room. A task does not count if `running` or a rate has room for it now, or it has its slot.
 function admission.count_backlog(w, name, now)
-    local limit, n = limits.of(w, name), limits.count_waiting(w.base, name)
+    local limit, n = limits.of(w, name), limit_order.count_waiting(w.base, name)
     if not limit.running and not limit.rate then
         return n, 0
     end
@@ -160,11 +161,11 @@ function admission.check_limits(w, q)
     if q.receipts or not next(q.lines) then
         return
     end
-    local all, counts = limits.survey(w, q.lines), {}
+    local all, counts = limit_order.survey(w, q.lines), {}
     for i = 1, math.min(#all, limits.SINGLE_READS + 1) do
         limits.of(w, all[i]) -- With enough of them, this reads all settings at once.
     end
-    if not limits.may_bound_waiting(w) then
+    if not limit_order.may_bound_waiting(w) then
         return
     end
     for i = 1, q.n do

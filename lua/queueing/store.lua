@@ -23,11 +23,13 @@ local placement = require 'task.placement'
 local request = require 'task.request'
 local simple = require 'task.simple'
 local callers = require 'features.workflows.callers'
+local limit_order = require 'features.limits.limit_order'
 local old_schedules = require 'features.schedules.old_schedules'
 local events = require 'features.observing.events'
 local FOLLOWS = require('features.fleet.functions').FOLLOWS
 local hooks = require 'features.hooks'
 local limits = require 'features.limits.limits'
+local slot_return = require 'features.limits.slot_return'
 local unique = require 'features.limits.unique'
 local admission = require 'queueing.admission'
 local alike = require 'fast.alike'
@@ -124,9 +126,9 @@ end
 -- Returns the row of a new task in its line, or nil if it enters no line yet.
 local function join_line(w, id, r, due)
     r.line_priority = r.priority
-    local line = limits.line_of(r)
-    local row = line and limits.next_turn(w, id, line, due)
-    -- A new task cannot have held up other tasks at its limits. With is_new, limits.line_up skips
+    local line = limit_order.line_of(r)
+    local row = line and limit_order.next_turn(w, id, line, due)
+    -- A new task cannot have held up other tasks at its limits. With is_new, slot_return.line_up skips
     -- the work of checking for such tasks.
     r.is_new = row and row.is_behind and 'behind' or true
     if row then -- Further tasks of this row stand behind this one.
@@ -138,7 +140,7 @@ end
 -- Like store_plain, for a task with limits that is otherwise plain.
 local function store_limited(w, q, out, i, start, due, tail)
     local line = q.lines[i]
-    local row = limits.next_turn(w, q.ids[i], line, due)
+    local row = limit_order.next_turn(w, q.ids[i], line, due)
     if row.turn > 0 then
         tail = simple.first_pairs(q.rules[i], due, num(q.now), num(row.turn))
     end
@@ -146,7 +148,7 @@ local function store_limited(w, q, out, i, start, due, tail)
     row.score = row.turn > 0 and turns.score_of(due, row.turn) or due
     if not row.is_behind or limits.names(line)[2] then
         local r = {limits = line, is_new = row.is_behind and 'behind' or true}
-        limits.line_up(w, q.ids[i], r, due, row.turn)
+        slot_return.line_up(w, q.ids[i], r, due, row.turn)
     end
     row.is_behind = true -- Further tasks of this row stand behind this one.
     row.list = row.list or writer.list(w, 'ZADD', row.key or q.base .. keys.LINE_OF .. line)

@@ -12,6 +12,7 @@ name: habits of the sources that keep data as they are. Run: rules.py SOURCE.
   line feed would end it.
 - lua/base requires only itself, and lua/task only these two: no feature.
 - Only base/keys.lua spells the names of keys.
+- schema/writer.toml declares each field of the writer, and only its owner sets it.
 - Nothing walks through a whole key that may be large.
 - C gives Redis commands as arguments with lengths, never as a format.
 
@@ -113,6 +114,30 @@ def layer_faults(folder, text):
             yield f'{folder}/ may not require {other}/: use features/hooks.lua'
 
 
+def writer_faults(declared, modules):
+    """`declared` is schema/writer.toml. `modules` maps a module to its text."""
+    owners = {(table, field): (module, about.endswith('Shared'))
+              for table, by_module in declared.items()
+              for module, fields in by_module.items() for field, about in fields.items()}
+    unused = set(owners)
+    for module, text in modules.items():
+        code = re.sub(r'\bw\.limits\.', 'w.limits noted.', lua_bare(text))
+        # What follows an assigned field is the rest of a list of names, and "=".
+        for m in re.finditer(r'\b(w|noted)\.(\w+)(?=((?:, [\w.]+(?:\[[^\]]*\])?)* = )?)', code):
+            owner, is_shared = owners.get((m[1], m[2]), (None, False))
+            in_constructor = code.count('{', 0, m.start()) > code.count('}', 0, m.start())
+            if not owner:
+                yield f'{module}: declare {m[0]} in schema/writer.toml'
+            elif owner == module:
+                unused.discard((m[1], m[2]))
+            elif m[3] and not is_shared and not in_constructor:
+                yield f'{module}: only {owner} may set {m[0]}: see schema/writer.toml'
+    for table, field in sorted(unused):
+        owner = owners[table, field][0]
+        if not re.search(rf'[{{,] {field} = ', lua_bare(modules.get(owner, '')).replace('{', '{ ')):
+            yield f'schema/writer.toml: {owner} does not use {table}.{field}'
+
+
 def c_faults(name, text):
     text = re.sub(r'/\*.*?\*/', '', text, flags=re.S)
     for m in re.finditer(r'\bredis\w*(?:Command|AppendCommand)\s*\(\s*[^,]+,'
@@ -169,6 +194,10 @@ def check_itself():
         assert list(lua_faults('verb.lua', bad)), f'not seen: {new}'
     assert list(layer_faults('task', "local a = require 'features.hooks'"))
     assert list(layer_faults('base', "local a = require('task.moves').save"))
+    declared = {'w': {'a': {'own': 'a count'}}}
+    assert not list(writer_faults(declared, {'a': 'w.own = 1', 'b': 'x = w.own'}))
+    for a, b in ('', ''), ('w.own = 1', 'w.own, x = 1'), ('w.own = 1', 'x = c.w.other'):
+        assert list(writer_faults(declared, {'a': a, 'b': b})), f'not seen: {a} {b}'
     for bad in BAD_C:
         assert list(c_faults('x.c', bad)), f'not seen: {bad}'
     assert not list(c_faults('embedded.c', 'r = redisCommand(c, command);'))
@@ -191,6 +220,11 @@ def main():
         for fault in layer_faults(path.parent.name, path.read_text()):
             print(f'{path.relative_to(root)}: {fault}')
             bad += 1
+    for fault in writer_faults(
+            tomllib.loads((root / 'schema/writer.toml').read_text()),
+            {str(f.relative_to(root / 'lua'))[:-4]: f.read_text() for f in files}):
+        print(fault)
+        bad += 1
     n_clocks = sum(f.read_text().count("'TIME'") for f in files)
     if n_clocks != 1:
         print(f'TIME is read at {n_clocks} places')

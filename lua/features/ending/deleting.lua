@@ -16,7 +16,7 @@ local callers = require 'features.workflows.callers'
 local dependencies = require 'features.links.dependencies'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits.limits'
+local slot_return = require 'features.limits.slot_return'
 local stopping = require 'features.ending.stopping'
 
 local format, match = string.format, string.match
@@ -31,7 +31,7 @@ function deleting.delete(w, id, r, task, now, now_us)
     local base = w.base
     moves.leave(w, id, r, task)
     if r.limits and not ENDED[r.status] then
-        limits.free_slots(w, id, r)
+        slot_return.free_slots(w, id, r)
     end
     if r.batch and not ENDED[r.status] then
         batches.end_member(w, r, 'DELETED')

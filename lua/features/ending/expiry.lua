@@ -8,7 +8,7 @@ local records = require 'base.records'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local events = require 'features.observing.events'
-local limits = require 'features.limits.limits'
+local limit_work = require 'features.limits.limit_work'
 
 local expiry = {}
 
@@ -31,7 +31,7 @@ function expiry.expire_due(w, now, limit)
             n = i - 1
             break
         elseif r and r.limits then
-            limits.charge(w, r.limits)
+            limit_work.charge(w, r.limits)
         end
         if r and r.parked and tasks[i] == reads.HEAD then
             -- The task is parked, so its queue is named after its function. Read the large

@@ -12,8 +12,8 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local series = require 'task.series'
 local events = require 'features.observing.events'
-local limits = require 'features.limits.limits'
 local signals = require 'features.workflows.signals'
+local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
 
 local stopping = {}
@@ -65,7 +65,7 @@ function stopping.leave_run(w, id, r, now, due)
     steps.restart(w, id, r)
     signals.drop_unread(w, id, r)
     if r.limits then
-        limits.free_slots(w, id, r)
+        slot_return.free_slots(w, id, r)
     end
     r.stop = now
     moves.requeue(w, id, r, due)

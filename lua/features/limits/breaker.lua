@@ -33,8 +33,9 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local events = require 'features.observing.events'
-local limits = require 'features.limits.limits'
+local limit_order = require 'features.limits.limit_order'
 local measures = require 'features.observing.measures'
+local slot_return = require 'features.limits.slot_return'
 
 local find, match, sub = string.find, string.match, string.sub
 
@@ -250,7 +251,7 @@ end
 local function is_spared(w, r, now)
     local n = tonumber(r.free_failures or 0)
     return n < (r.times_failed ~= r.earlier_failures and SPARED_FAILING or SPARED_AHEAD)
-        or n < SPARED_MAX and not limits.holds_up(w, r, now)
+        or n < SPARED_MAX and not limit_order.holds_up(w, r, now)
 end
 
 -- Returns true if a failure of the RUNNING task would cost no attempt now.
@@ -461,7 +462,7 @@ function breaker.admit(w, b, id, r, task, turn)
         return true
     end
     r.parked, r.trial = breaker.HELD, nil
-    limits.end_seeking(w, id, r)
+    slot_return.end_seeking(w, id, r)
     moves.requeue(w, id, r, r.next, task, turn)
     return false
 end

@@ -7,7 +7,7 @@ local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local placement = require 'task.placement'
 local functions = require 'features.fleet.functions'
-local limits = require 'features.limits.limits'
+local slot_return = require 'features.limits.slot_return'
 
 local find = string.find
 
@@ -43,7 +43,7 @@ function leaked_slots.free_some(w, oldest)
             for i, id in ipairs(ids) do
                 local text = texts[i] or ''
                 if not find(text, ' limits=', 1, true) and not find(text, '^RUNNING ') then
-                    limits.give_back(w, id, name)
+                    slot_return.give_back(w, id, name)
                     has_freed = true
                 end
             end

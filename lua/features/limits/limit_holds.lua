@@ -7,6 +7,7 @@ local num = require('base.numbers').num
 local put = require('base.writer').put
 local placement = require 'task.placement'
 local costs = require 'features.limits.costs'
+local limit_state = require 'features.limits.limit_state'
 local limits = require 'features.limits.limits'
 local rates = require 'features.limits.rates'
 
@@ -19,20 +20,23 @@ limit_holds.FREE_MAX = 100 -- how many runs in a row may hold a limit without co
 
 -- Lets the hold of a limit end at `ends`. With a time that has passed, it ends now.
 function limit_holds.set(w, name, ends)
+    local noted = w.limits or limit_state.new(w)
     local base = w.base
-    w.holds = w.holds or {}
-    w.holds[name] = ends
+    noted.holds = noted.holds or {}
+    noted.holds[name] = ends
     put(w, 'ZADD', base .. keys.HOLDS, num(ends), name)
-    limits.touch(w, '+' .. name)
+    limit_state.touch(w, '+' .. name)
     -- A line that waits for a hold must keep no room of its other limits free.
     for _, line in ipairs(redis.call('ZRANGE', base .. keys.CLAIMS_OF .. name, '0',
                                      num(CLAIMS_READ - 1))) do
-        limits.touch(w, '=' .. line)
+        limit_state.touch(w, '=' .. line)
     end
 end
 
 local function extend(w, name, ends)
-    local was = w.holds and w.holds[name] or redis.call('ZSCORE', w.base .. keys.HOLDS, name) or 0
+    local noted = w.limits or limit_state.new(w)
+    local was = noted.holds and noted.holds[name]
+        or redis.call('ZSCORE', w.base .. keys.HOLDS, name) or 0
     if ends > was + 0 then
         limit_holds.set(w, name, ends)
     end
@@ -57,6 +61,7 @@ end
 -- Corrects what the start of the RUNNING task has booked. `spent` maps a NAME or NAME/KEY to what
 -- the run has cost in all. An extra cost is booked now, and a refund changes the start's slice.
 function limit_holds.correct_costs(w, r, spent, now)
+    local noted = w.limits or limit_state.new(w)
     for i, name in ipairs(limits.names(r.limits)) do
         local limit, cost = limits.of(w, name), spent[name] or spent[limits.plain_name(name)]
         local booked = r.is_unbooked and 0 or costs.of(r.costs, i)
@@ -68,9 +73,9 @@ function limit_holds.correct_costs(w, r, spent, now)
                 rates.refund(rate, booked - cost, r.start, now)
             end
             local line = placement.line_name({limits = r.limits, line_priority = r.priority})
-            w.corrections = w.corrections or {}
-            w.corrections[#w.corrections + 1] = {limits.parse_line(line), name, booked, cost}
-            limits.touch(w, '+' .. name)
+            noted.corrections = noted.corrections or {}
+            table.insert(noted.corrections, {limits.parse_line(line), name, booked, cost})
+            limit_state.touch(w, '+' .. name)
         end
     end
 end

@@ -5,6 +5,7 @@ local num = require('base.numbers').num
 local put = require('base.writer').put
 local costs = require 'features.limits.costs'
 local limit_holds = require 'features.limits.limit_holds'
+local limit_state = require 'features.limits.limit_state'
 local limits = require 'features.limits.limits'
 
 local find = string.find
@@ -48,7 +49,7 @@ local function touch_lines_of(w, name)
     for _, set in ipairs({keys.TURNS_OF, keys.CLAIMS_OF}) do
         local found = redis.call('ZRANGE', w.base .. set .. name, '0', num(LINES_TOUCHED))
         for _, line in ipairs(found) do
-            limits.touch(w, found[LINES_TOUCHED + 1] and '*' or '=' .. line)
+            limit_state.touch(w, found[LINES_TOUCHED + 1] and '*' or '=' .. line)
         end
     end
 end
@@ -63,9 +64,9 @@ function limit_settings.store(w, name, values)
         put(w, 'HSET', key, name, text)
     end
     limits.make_known(w, plain_name)
-    limits.touch(w, '+' .. name)
+    limit_state.touch(w, '+' .. name)
     if name == plain_name then -- It may concern any line.
-        limits.touch(w, '*')
+        limit_state.touch(w, '*')
     else
         touch_lines_of(w, name)
     end

@@ -31,6 +31,9 @@ local ranges = require 'base.ranges'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
+local limit_order = require 'features.limits.limit_order'
+local limit_state = require 'features.limits.limit_state'
+local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
 local obstacles = require 'features.limits.obstacles'
 local old_lines = require 'features.limits.old_lines'
@@ -60,8 +63,9 @@ end
 
 -- Notes an entry of :timers for the time `at`, unless it gets an earlier one.
 function lines.set_timer(w, entry, at)
-    w.timers = w.timers or {}
-    w.timers[#w.timers + 1], w.timers[#w.timers + 2] = num(at), entry
+    local noted = w.limits or limit_state.new(w)
+    noted.timers = noted.timers or {}
+    noted.timers[#noted.timers + 1], noted.timers[#noted.timers + 2] = num(at), entry
 end
 
 -- ---- Weights and strides ----------------------------------------------------------
@@ -99,6 +103,7 @@ end
 -- Opens a limit, if lines wait there. Its entry has the best priority among them, and a turn for
 -- each of them.
 function lines.open(w, name, now)
+    local noted = w.limits or limit_state.new(w)
     local waiting = lines.turns_at(w, name)
     local first = rounds.first(waiting)
     if first then
@@ -108,17 +113,18 @@ function lines.open(w, name, now)
             rounds.join(ready, entry, line.band,
                         STRIDE / lines.weight_of(w, line) / rounds.count(waiting), now)
         end
-        w.has_ready = true
+        noted.has_ready = true
     end
 end
 
 function lines.make_ready(w, line, now)
+    local noted = w.limits or limit_state.new(w)
     rounds.join(line.pool and lines.turns_at(w, line.pool) or lines.ready(w), line.name, line.band,
                 STRIDE / lines.weight_of(w, line), now)
     if line.pool then
         lines.open(w, line.pool, now)
     end
-    w.has_ready = true
+    noted.has_ready = true
 end
 
 -- Gives a line claims with that rank on all its limits. With false, it takes them away, and opens
@@ -139,6 +145,7 @@ end
 -- Puts away a line that has left :ready and :turns, because no task of it can start before `due`.
 -- Without `due`, the line is empty.
 function lines.put_away(w, line, due)
+    local noted = w.limits or limit_state.new(w)
     for _, name in ipairs(line.has_keys and line or {}) do
         writer.put(w, 'SREM', w.base .. keys.PEERS_OF .. name, line.name)
     end
@@ -148,8 +155,8 @@ function lines.put_away(w, line, due)
     if due then
         lines.set_timer(w, '=' .. line.name, due)
     else
-        w.empty_lines = w.empty_lines or {}
-        w.empty_lines[#w.empty_lines + 1] = line.name
+        noted.empty_lines = noted.empty_lines or {}
+        noted.empty_lines[#noted.empty_lines + 1] = line.name
     end
 end
 
@@ -224,7 +231,7 @@ function lines.next_at(w, name)
         and rounds.count(waiting) > 1 then
         local id = obstacles.first_in_order(w, name)
         local text = id and redis.call('HGET', w.base .. keys.STATE, id)
-        local line = text and limits.line_of(records.decode(text))
+        local line = text and limit_order.line_of(records.decode(text))
         local its_rank = line and rounds.score_of(waiting, line)
         if its_rank then
             return limits.parse_line(line), its_rank
@@ -250,8 +257,9 @@ end
 -- much longer that other lines might pass it a thousand times. A costly start also leaves a line
 -- behind, so at a rate this counts only after a change of the settings.
 local function is_left_behind(w, head, at, rank)
+    local noted = w.limits or limit_state.new(w)
     local line = head.line
-    if limits.of(w, at).rate and not w.has_new_settings then
+    if limits.of(w, at).rate and not noted.has_new_settings then
         return false
     end
     local _, first = rounds.first(lines.turns_at(w, at))
@@ -317,22 +325,23 @@ end
 
 -- Reconsiders the next lines whose names come after `after`, and leaves an entry for the rest.
 local function reconsider_all(w, after, now)
+    local noted = w.limits or limit_state.new(w)
     local key, cost = w.base .. keys.LINES, 1
     local rank, is_there = ranges.rank_of(key, '0', after)
     rank = rank + (is_there and 1 or 0)
     local names = redis.call('ZRANGE', key, num(rank), num(rank + LINES_STEP - 1))
-    w.has_new_settings = true
+    noted.has_new_settings = true
     for _, name in ipairs(names) do
         cost = cost + reconsider(w, name, now)
     end
-    w.has_new_settings = nil
+    noted.has_new_settings = nil
     if #names == LINES_STEP then
         lines.set_timer(w, '*' .. names[#names], now)
     end
     return cost
 end
 
--- Handles one entry, as limits.touch() lists them. Returns what that has cost.
+-- Handles one entry, as limit_state.touch() lists them. Returns what that has cost.
 local function handle(w, entry, now)
     local kind, rest = byte(entry), sub(entry, 2)
     if kind == LINE then
@@ -363,11 +372,12 @@ end
 
 -- Writes where the lines stand now, and wakes a worker for the first thing to do.
 function lines.write(w, now)
-    local base, timers = w.base, w.timers or {}
+    local noted = w.limits or limit_state.new(w)
+    local base, timers = w.base, noted.timers or {}
     rounds.write(w, now)
     obstacles.forget(w)
-    if w.empty_lines then
-        redis.call('ZREM', base .. keys.LINES, unpack(w.empty_lines))
+    if noted.empty_lines then
+        redis.call('ZREM', base .. keys.LINES, unpack(noted.empty_lines))
     end
     if timers[1] then -- assign looks at timers only where the fence stands.
         line_fence.put_up(w)
@@ -379,11 +389,11 @@ function lines.write(w, now)
         for i = 1, #timers, 2 do
             writer.wake(w, timers[i] + 0)
         end
-        if w.has_ready then
+        if noted.has_ready then
             writer.wake(w, now)
         end
     end
-    w.timers, w.empty_lines, w.has_ready, w.has_moved_lines = nil, nil, nil, true
+    noted.timers, noted.empty_lines, noted.has_ready, noted.has_moved_lines = nil, nil, nil, true
 end
 
 -- Handles entries as far as the budget goes, and leaves the others to :timers.
@@ -405,7 +415,7 @@ end
 
 -- Opens the limits in the list `names`, whose slots the call has given back.
 local function open_freed(w, names, now)
-    for _, name in ipairs(limits.are_awaited(w.base, names) and names or {}) do
+    for _, name in ipairs(limit_work.are_awaited(w.base, names) and names or {}) do
         if limits.of(w, name).running then
             lines.open(w, name, now)
         end
@@ -414,11 +424,12 @@ end
 
 -- Follows the changes of a call, which are in Redis by now.
 function lines.follow(w, now)
-    if w.rounds or w.timers or w.empty_lines then
+    local noted = w.limits or limit_state.new(w)
+    if noted.rounds or noted.timers or noted.empty_lines then
         lines.write(w, now)
     end
-    local touched, opened, corrections = w.touched, w.opened, w.corrections
-    w.touched, w.opened, w.corrections = nil, nil, nil
+    local touched, opened, corrections = noted.touched, noted.opened, noted.corrections
+    noted.touched, noted.opened, noted.corrections = nil, nil, nil
     for _, correction in ipairs(corrections or {}) do
         correct_tag(w, unpack(correction))
     end
@@ -428,7 +439,7 @@ function lines.follow(w, now)
     if touched then
         handle_all(w, touched, TOUCHES_STEP, now)
     end
-    if w.rounds or w.timers or w.empty_lines then
+    if noted.rounds or noted.timers or noted.empty_lines then
         lines.write(w, now)
     end
     if w.order[1] then

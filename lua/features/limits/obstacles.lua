@@ -14,9 +14,12 @@ local num = require('base.numbers').num
 local is_before = require('base.ranges').is_before
 local turns = require 'base.turns'
 local costs = require 'features.limits.costs'
+local limit_state = require 'features.limits.limit_state'
+local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
 local rates = require 'features.limits.rates'
 local rounds = require 'features.limits.rounds'
+local slot_taking = require 'features.limits.slot_taking'
 
 local huge, match, min = math.huge, string.match, math.min
 
@@ -26,18 +29,20 @@ local obstacles = {}
 
 -- Returns what the call has read about a limit.
 local function state_of(w, name)
-    local states = w.limit_states or {}
+    local noted = w.limits or limit_state.new(w)
+    local states = noted.states or {}
     local state = states[name]
     if not state then
         state = {name = name, limit = limits.of(w, name), n_slots = false, is_contested = nil}
-        w.limit_states, states[name] = states, state
+        noted.states, states[name] = states, state
     end
     return state
 end
 
 -- Forgets all that the call has read, because it has written since.
 function obstacles.forget(w)
-    w.limit_states, w.line_offsets = nil, nil
+    local noted = w.limits or limit_state.new(w)
+    noted.states, noted.line_offsets = nil, nil
 end
 
 -- Returns false if no line waits at the limit or has a claim on it, and no limit is held. That is
@@ -61,7 +66,7 @@ local function count_free(w, state)
         return huge
     end
     state.n_slots = state.n_slots or redis.call('ZCARD', w.base .. keys.SLOTS_OF .. state.name)
-    return state.limit.running - state.n_slots - limits.count_new_slots(w, state.name)
+    return state.limit.running - state.n_slots - limit_work.count_new_slots(w, state.name)
 end
 
 function obstacles.count_holders(w, name)
@@ -70,6 +75,7 @@ end
 
 -- Returns the sum of the costs of the tasks that have a slot and have not started.
 local function count_promised(w, state)
+    local noted = w.limits or limit_state.new(w)
     if not state.promised then
         local key, sum = w.base .. keys.SLOTS_OF .. state.name, 0
         local found = redis.call('ZRANGEBYSCORE', key, '-inf', '0', 'WITHSCORES',
@@ -80,20 +86,21 @@ local function count_promised(w, state)
         state.promised = #found < 2 * PROMISES_READ and sum
             or sum * obstacles.count_holders(w, state.name) / PROMISES_READ
     end
-    return state.promised + (w.promised and w.promised[state.name] or 0)
+    return state.promised + (noted.promised and noted.promised[state.name] or 0)
 end
 
 -- Returns when the hold of the limit ends, or nil if it is not held.
 function obstacles.held_until(w, name, now)
+    local noted = w.limits or limit_state.new(w)
     local key, state = w.base .. keys.HOLDS, state_of(w, name)
-    if w.has_holds == nil then
-        w.has_holds = redis.call('ZCARD', key) > 0
+    if noted.has_holds == nil then
+        noted.has_holds = redis.call('ZCARD', key) > 0
     end
-    if w.has_holds and not state.held_until then
+    if noted.has_holds and not state.held_until then
         state.held_until = math.max(redis.call('ZSCORE', key, name) or 0,
                                     redis.call('ZSCORE', key, limits.plain_name(name)) or 0)
     end
-    return w.has_holds and state.held_until > now and state.held_until or nil
+    return noted.has_holds and state.held_until > now and state.held_until or nil
 end
 
 -- Returns how many more tasks the limit's `running` allows, and how much is left of its rate.
@@ -109,7 +116,8 @@ end
 
 -- Returns a head for the first task that the call has left in a line, or nil if there is none.
 function obstacles.head_of(w, line, at, rank)
-    local offset = num(w.line_offsets and w.line_offsets[line.name] or 0)
+    local noted = w.limits or limit_state.new(w)
+    local offset = num(noted.line_offsets and noted.line_offsets[line.name] or 0)
     local first = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line.name, offset, offset,
                              'WITHSCORES')
     return first[1] and {line = line, id = first[1], score = first[2] + 0, at = at, rank = rank}
@@ -262,7 +270,7 @@ local function stops_holder(w, name, cost, now)
     local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
     return limit.closed_by or obstacles.held_until(w, name, now)
         or limit.running and limit.running
-            <= redis.call('ZCOUNT', slots, '(0', '+inf') + limits.count_new_starts(w, name)
+            <= redis.call('ZCOUNT', slots, '(0', '+inf') + limit_work.count_new_starts(w, name)
         or limit.rate and cost > 0 and rates.lacks(rates.of(w, name, limit, now), cost, 0)
 end
 
@@ -274,7 +282,7 @@ function obstacles.stop_holder(w, id, r, now)
             return true
         end
     end
-    local score = turns.score_of(r.next, limits.turn_of_holder(w, id, r))
+    local score = turns.score_of(r.next, slot_taking.turn_of_holder(w, id, r))
     return obstacles.is_out_of_order(w, id, r, score)
 end
 

@@ -14,7 +14,10 @@ local turns = require 'base.turns'
 local put = require('base.writer').put
 local line_fence = require 'task.line_fence'
 local placement = require 'task.placement'
+local limit_order = require 'features.limits.limit_order'
+local limit_state = require 'features.limits.limit_state'
 local limits = require 'features.limits.limits'
+local slot_return = require 'features.limits.slot_return'
 
 local find, format = string.find, string.format
 
@@ -38,10 +41,10 @@ end
 -- place, or a score without its turn in :naming.
 local function convert_task(w, line, id, score, text)
     local r = (line.name ~= line[1] or find(text, ' level=', 1, true)) and records.decode(text)
-    if not r or limits.line_of(r) ~= line.name then
+    if not r or limit_order.line_of(r) ~= line.name then
         return
     elseif r.priority ~= r.line_priority then
-        limits.line_up(w, id, r, r.next, turns.turn_of(score))
+        slot_return.line_up(w, id, r, r.next, turns.turn_of(score))
         redis.call('ZADD', placement.queued_set(w.base, r), score, id)
         redis.call('HSET', w.base .. keys.STATE, id, records.encode(r))
     end
@@ -50,7 +53,7 @@ local function convert_task(w, line, id, score, text)
             put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
         end
         put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, r.keeps_place and '0' or score, id)
-        limits.touch(w, '+' .. name)
+        limit_state.touch(w, '+' .. name)
     end
 end
 

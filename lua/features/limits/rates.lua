@@ -14,6 +14,7 @@ local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
+local limit_state = require 'features.limits.limit_state'
 
 local ceil, floor, max, min = math.ceil, math.floor, math.max, math.min
 local format, gsub, match = string.format, string.gsub, string.match
@@ -90,7 +91,8 @@ end
 -- Returns the windows of the limit `name` as a list, and caches it for the call. `limit` has its
 -- values (features/limits/limits.lua), with a rate above 0.
 function rates.of(w, name, limit, now)
-    local all = w.rates or {}
+    local noted = w.limits or limit_state.new(w)
+    local all = noted.rates or {}
     if all[name] then
         return all[name]
     end
@@ -116,7 +118,7 @@ function rates.of(w, name, limit, now)
         drop_old_slices(window, now)
         rate.is_changed = window.time > now and shorten_debt(window, now) or rate.is_changed
     end
-    w.rates, all[name], all[#all + 1] = all, rate, rate
+    noted.rates, all[name], all[#all + 1] = all, rate, rate
     return rate
 end
 
@@ -191,7 +193,8 @@ end
 
 -- Fails if a key that save() will write has a wrong type.
 function rates.check_types(w)
-    for _, rate in ipairs(w.rates) do
+    local noted = w.limits or limit_state.new(w)
+    for _, rate in ipairs(noted.rates) do
         if rate.is_changed and rate.is_new then
             writer.check_type(rate.key, 'string')
         end
@@ -204,7 +207,8 @@ end
 
 -- Writes the rates that the call has changed.
 function rates.save(w, now)
-    for _, rate in ipairs(w.rates) do
+    local noted = w.limits or limit_state.new(w)
+    for _, rate in ipairs(noted.rates) do
         if rate.is_changed then
             local text = format('%d;%s;%s', now, encode(rate[1]), rate[2] and encode(rate[2]) or '')
             local last = max(rate[1].time, rate[2] and rate[2].time or 0, now)

@@ -15,6 +15,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local is_before = require('base.ranges').is_before
+local limit_state = require 'features.limits.limit_state'
 
 local format, min = string.format, math.min
 
@@ -47,12 +48,13 @@ end
 
 -- Returns the call's view of the set `key`. `page` is how many members its first read fetches.
 function rounds.of(w, key, page)
-    local all = w.rounds or {}
+    local noted = w.limits or limit_state.new(w)
+    local all = noted.rounds or {}
     local round = all[key]
     if not round then
         round = {key = key, order = {}, scores = {}, changed = {}, n_read = 0, n_added = 0,
                  page = page or 2, edge = -math.huge}
-        w.rounds, all[key], all[#all + 1] = all, round, round
+        noted.rounds, all[key], all[#all + 1] = all, round, round
     end
     return round
 end
@@ -216,12 +218,13 @@ end
 
 -- Writes the changes of all sets, and forgets the views.
 function rounds.write(w, now)
-    for _, round in ipairs(w.rounds or {}) do
+    local noted = w.limits or limit_state.new(w)
+    for _, round in ipairs(noted.rounds or {}) do
         if round.changed[1] then
             write(w.base, round, now)
         end
     end
-    w.rounds = nil
+    noted.rounds = nil
 end
 
 return rounds

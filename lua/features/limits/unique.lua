@@ -31,8 +31,9 @@ local placement = require 'task.placement'
 local request = require 'task.request'
 local batches = require 'features.links.batches'
 local events = require 'features.observing.events'
-local limits = require 'features.limits.limits'
 local partition = require 'features.parts.partition'
+local slot_return = require 'features.limits.slot_return'
+local slot_taking = require 'features.limits.slot_taking'
 local steps = require 'features.workflows.steps'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
@@ -356,7 +357,7 @@ local function keep_place(w, q, i, r, was, set)
     end
     local stays = keeps and was.limits and was.limits == r.limits and not was.is_waking
     if stays and was.slot and was.status == 'QUEUED' then
-        limits.end_seeking(w, id, was)
+        slot_return.end_seeking(w, id, was)
         r.slot, r.keeps_place = was.slot, was.keeps_place
     elseif was.limits then
         r.keeps_place = stays and was.keeps_place or nil
@@ -365,9 +366,9 @@ local function keep_place(w, q, i, r, was, set)
             r.left_for, r.sought_by = was.line_function, was.sought_by
         end
         if keeps and was.slot then
-            q.places[i].turn = limits.turn_of_holder(w, id, was)
+            q.places[i].turn = slot_taking.turn_of_holder(w, id, was)
         end
-        limits.free_slots(w, id, was)
+        slot_return.free_slots(w, id, was)
     end
 end
 

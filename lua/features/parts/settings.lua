@@ -123,7 +123,7 @@ function settings.take_settings(base, now, text)
     if (new.events or '0') == '0' then
         put(w, 'UNLINK', base .. keys.EVENTS)
     end
-    local has_changed_limits = w.touched -- The flush forgets them.
+    local has_changed_limits = w.limits and w.limits.touched -- The flush forgets them.
     writer.flush(w, now)
     if has_changed_limits then
         line_fence.put_up(w)

@@ -44,9 +44,9 @@ local dependencies = require 'features.links.dependencies'
 local events = require 'features.observing.events'
 local functions = require 'features.fleet.functions'
 local journal = require 'features.workflows.journal'
-local limits = require 'features.limits.limits'
 local schedules = require 'features.schedules.schedules'
 local signals = require 'features.workflows.signals'
+local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
@@ -210,7 +210,7 @@ function declared.change_waiting(w, id, r, task, new, now)
     end
     local due = declared.next_due(r, task, new, now) or old_due
     if r.limits and (r.limits ~= new.limits or (r.slot or r.keeps_place) and due ~= r.next) then
-        limits.free_slots(w, id, r)
+        slot_return.free_slots(w, id, r)
     end
     declared.take_over(w, id, r, new)
     if new.is_restarted and tonumber(r.start_time) > now then

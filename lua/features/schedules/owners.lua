@@ -29,9 +29,9 @@ local series = require 'task.series'
 local declared = require 'features.schedules.declared'
 local dependencies = require 'features.links.dependencies'
 local events = require 'features.observing.events'
-local limits = require 'features.limits.limits'
 local moved_errors = require 'features.schedules.moved_errors'
 local schedules = require 'features.schedules.schedules'
+local slot_return = require 'features.limits.slot_return'
 
 local find, match, sub = string.find, string.match, string.sub
 
@@ -200,7 +200,7 @@ function owners.leave(w, id, r, task, now)
     end
     moves.leave(w, id, r, task)
     if r.limits and not ENDED[r.status] then
-        limits.free_slots(w, id, r)
+        slot_return.free_slots(w, id, r)
     end
     events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, match(task, '^%S*'))
     moves.erase(w, id, r)

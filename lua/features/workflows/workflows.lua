@@ -43,8 +43,8 @@ local callers = require 'features.workflows.callers'
 local declared = require 'features.schedules.declared'
 local dependencies = require 'features.links.dependencies'
 local journal = require 'features.workflows.journal'
-local limits = require 'features.limits.limits'
 local signals = require 'features.workflows.signals'
+local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
 
 local workflows = {}
@@ -80,7 +80,7 @@ local function listen(w, id, r, due)
     journal.unjoin(w, id, r)
     r.listens, r.wait_until = '1', num(due)
     if r.limits then -- The called tasks may need them.
-        limits.free_slots(w, id, r)
+        slot_return.free_slots(w, id, r)
     end
 end
 

@@ -19,7 +19,7 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits.limits'
+local slot_return = require 'features.limits.slot_return'
 
 -- Disables a QUEUED or ASSIGNED task, and moves it to the set of disabled tasks.
 local function disable_waiting(w, id, r, task, now)
@@ -30,7 +30,7 @@ local function disable_waiting(w, id, r, task, now)
     end
     r.disabled = '1'
     put(w, kind .. 'REM', old_set, id)
-    local turn = r.slot and limits.step_back(w, id, r)
+    local turn = r.slot and slot_return.step_back(w, id, r)
         or kind == 'Z' and turns.turn_in(old_set, id)
     moves.requeue(w, id, r, r.next, task, turn)
 end

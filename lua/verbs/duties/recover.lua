@@ -39,7 +39,7 @@ local absences = require 'features.links.absences'
 local cut_off = require 'features.ending.cut_off'
 local damage = require 'features.ending.damage'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits.limits'
+local limit_work = require 'features.limits.limit_work'
 local measures = require 'features.observing.measures'
 local namesakes = require 'features.fleet.namesakes'
 local offers = require 'features.fleet.offers'
@@ -146,7 +146,7 @@ local function recover_set(w, key, kind, lost, room, now, now_us)
         end
         local r = states[i] and records.decode(states[i])
         if r and r.limits then
-            limits.charge(w, r.limits)
+            limit_work.charge(w, r.limits)
         end
         if r and tasks[i] and placement.set_of(base, r, tasks[i]) == key then
             recover_task(w, id, r, tasks[i], lost, now)

@@ -30,7 +30,8 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits.limits'
+local limit_state = require 'features.limits.limit_state'
+local slot_return = require 'features.limits.slot_return'
 local workflows = require 'features.workflows.workflows'
 
 local find, format, match, max = string.find, string.format, string.match, math.max
@@ -127,7 +128,7 @@ local function correct_task(w, call, id, r, task)
         -- The task has its slots, but has to wait for its date again. Meanwhile its slots
         -- would hold back tasks that are due, so it goes back to its line.
         moves.leave(w, id, r, task)
-        moves.requeue(w, id, r, r.next, task, limits.step_back(w, id, r))
+        moves.requeue(w, id, r, r.next, task, slot_return.step_back(w, id, r))
         return true
     end
     return false
@@ -155,7 +156,8 @@ end
 -- for limits. The first call for a group does this. Returns true if there may be more leases.
 local function begin_group(w, call)
     if redis.call('EXISTS', w.base .. keys.LINES) == 1 then
-        limits.touch(w, '*') -- The times at which the limits have room again follow the old clock.
+        -- The times at which the limits have room again follow the old clock.
+        limit_state.touch(w, '*')
     end
     local has_more = correct_leases(w, call, w.base .. keys.WORKERS, 1000)
     has_more = correct_leases(w, call, w.base .. keys.HOLDS, 1000) or has_more

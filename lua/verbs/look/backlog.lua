@@ -28,6 +28,7 @@ local priorities = require 'task.priorities'
 local breaker = require 'features.limits.breaker'
 local demand = require 'features.limits.demand'
 local limit_totals = require 'features.limits.limit_totals'
+local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
 local obstacles = require 'features.limits.obstacles'
 
@@ -195,7 +196,7 @@ local function find_bystanders(base, now, chosen)
         for _, limit in ipairs((stopper or not line[2]) and line or {}) do
             local name = limits.plain_name(limit)
             is_bystander[name] = is_bystander[name] ~= false and stopper and limit ~= stopper
-                and not (limits.of(w, limit).closed_by or limits.are_awaited(base, {limit}))
+                and not (limits.of(w, limit).closed_by or limit_work.are_awaited(base, {limit}))
                 or false
         end
     end

@@ -24,6 +24,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local hooks = require 'features.hooks'
+local limit_order = require 'features.limits.limit_order'
 local limit_totals = require 'features.limits.limit_totals'
 local limits = require 'features.limits.limits'
 local obstacles = require 'features.limits.obstacles'
@@ -36,8 +37,8 @@ local function totals_of_keys(w, name, now)
     if string.find(name, '/', 1, true) then
         return NO_KEYS
     end
-    w.count = w.count or limit_totals.read(w.base, now)
-    return w.count.totals[name] or NO_KEYS
+    w.key_totals = w.key_totals or limit_totals.read(w.base, now)
+    return w.key_totals.totals[name] or NO_KEYS
 end
 
 local function add_limit(reply, w, name, settings, now)
@@ -51,7 +52,7 @@ local function add_limit(reply, w, name, settings, now)
     reply[n + 2] = settings -- such as "running=5 rate=100 per=60000", or ''
     reply[n + 3] = num(redis.call('ZCARD', slots) + keyed.running) -- the tasks that have a slot
     reply[n + 4] = num(redis.call('ZCOUNT', slots, '1', '+inf') + keyed.running) -- and have started
-    reply[n + 5] = num(limits.count_waiting(base, name) + keyed.waiting)
+    reply[n + 5] = num(limit_order.count_waiting(base, name) + keyed.waiting)
     reply[n + 6] = num(limit.rate and rates.spent(rates.of(w, name, limit, now)) or 0)
 end
 

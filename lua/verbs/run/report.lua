@@ -69,6 +69,7 @@ local limits = require 'features.limits.limits'
 local measures = require 'features.observing.measures'
 local offers = require 'features.fleet.offers'
 local signals = require 'features.workflows.signals'
+local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
 local unique = require 'features.limits.unique'
 local workflows = require 'features.workflows.workflows'
@@ -184,7 +185,7 @@ local function run_again(c, id, r, result, outcome, due)
     if r.limits and (not r.times_failed or r.earlier_failures == r.times_failed) then
         -- The next run is not a retry but a new run of the series. So the task loses its place at
         -- its limits, and waits like a new task.
-        limits.free_slots(w, id, r)
+        slot_return.free_slots(w, id, r)
     end
     moves.requeue(w, id, r, due, nil, c.turn)
     c.turn = math.min(c.turn + 1, 999)
@@ -354,7 +355,7 @@ local function end_simple(c, from)
             writer.put(w, 'UNLINK', steps.key(w.base, id))
         end
         if line then
-            limits.give_back(w, id, line)
+            slot_return.give_back(w, id, line)
         end
         if has_children then -- The flush tells them.
             w.ended[#w.ended + 1], w.must_settle = {id, status}, true

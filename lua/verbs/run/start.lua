@@ -22,9 +22,9 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
-local limits = require 'features.limits.limits'
 local measures = require 'features.observing.measures'
 local obstacles = require 'features.limits.obstacles'
+local slot_taking = require 'features.limits.slot_taking'
 
 local match, sub = string.match, string.sub
 
@@ -72,7 +72,7 @@ local function start(w, id, r, tally, now, paused_turn)
     measures.tally(tally, r.next, now)
     r.status, r.start, r.stop = 'RUNNING', now, 0
     if r.limits then
-        limits.note_start(w, id, r, now)
+        slot_taking.note_start(w, id, r, now)
     end
     moves.save(w, id, r)
     events.tell(w, id, r)
