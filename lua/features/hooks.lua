@@ -232,11 +232,10 @@ function hooks.after_end(w, id, r)
     end
 end
 
--- Called when a task is deleted.
+-- Called when a task is deleted. The caller deletes the keys that the task owns.
 function hooks.on_erase(w, id, r)
-    steps.drop(w, id, r)
-    if r.emitted then
-        streams.drop(w, id)
+    if r.life then
+        callers.abandon(w, id, r)
     end
     if recent.is_schedule(r) then
         schedules.drop(w, id)

@@ -84,11 +84,11 @@ function faults.orphan(f, key, text)
     end
 end
 
--- Returns true if the key has the wanted type or does not exist. Otherwise this reports the
--- key once, and a repair moves it to the quarantine.
+-- Returns true if the key has the wanted type, if there is one, or does not exist. Otherwise this
+-- reports the key once, and a repair moves it to the quarantine.
 function faults.check_type(f, key, wanted)
     local is = faults.type_of(f, key)
-    if is == 'none' or is == wanted then
+    if is == 'none' or is == wanted or not wanted then
         return true
     end
     if not f.is_misfit[key] then

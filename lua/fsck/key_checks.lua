@@ -10,7 +10,6 @@ local moves = require 'task.moves'
 local breaker = require 'features.limits.breaker'
 local damage = require 'features.ending.damage'
 local limit_totals = require 'features.limits.limit_totals'
-local steps = require 'features.workflows.steps'
 local batch_checks = require 'fsck.batch_checks'
 local dependency_checks = require 'fsck.dependency_checks'
 local faults = require 'fsck.faults'
@@ -22,19 +21,23 @@ local find, match, sub = string.find, string.match, string.sub
 
 local key_checks = {}
 
+-- Checks that the worker that owns `key` is in the set `workers`.
+local function check_worker(f, key, workers, worker)
+    if not faults.score_in(f, f.base .. workers, worker) then
+        faults.orphan(f, key, 'belongs to a worker that no longer exists')
+    end
+end
+
 -- Checks one key of the fleet.
 local function check_fleet_key(f, name, key)
-    if known_keys.has(known_keys.FLEET, name) then
-        return
-    end
-    local kind, worker = string.match(name, '^:(%l+):(.+)$')
-    if kind == 'quarantine' or kind == 'declares' or kind == 'declarers' then
-        return
-    elseif kind ~= 'commands' and kind ~= 'signal' then
-        faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')
-    elseif faults.check_type(f, key, 'zset')
-        and not faults.score_in(f, f.base .. keys.LEASES, worker) then
-        faults.orphan(f, key, 'belongs to a worker that no longer exists')
+    local kind, rest = match(name, '^:(%l+):(.+)$')
+    local row = kind and known_keys.FLEET_KINDS[kind]
+    if not row then
+        if not known_keys.has(known_keys.FLEET, name) then
+            faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')
+        end
+    elseif faults.check_type(f, key, row.type) and row.owner == 'worker' then
+        check_worker(f, key, keys.LEASES, rest)
     end
 end
 
@@ -92,15 +95,45 @@ local function check_totals(f, key)
     end
 end
 
+local function is_marked(r, marks)
+    for _, mark in ipairs(marks or {}) do
+        if r[mark] then
+            return true
+        end
+    end
+    return not marks
+end
+
+-- Checks that the task `id` exists, and that its record knows of `key`. `row` is from known_keys.
+local function check_owner(f, key, id, row)
+    local r = record_of(f, id)
+    if r and is_marked(r, row.marks) then
+        return
+    elseif r and row == known_keys.KINDS.children then -- The children still wait for the task.
+        faults.report(f, id .. ': other tasks depend on it, but its record does not say so')
+        if f.w then
+            r.has_children = '1'
+            moves.save(f.w, id, r)
+            if ENDED[r.status] then
+                put(f.w, 'ZADD', f.base .. keys.ENDINGS, num(f.now), id)
+            end
+        end
+        return
+    end
+    local fault = r and "is missing from its task's record" or 'belongs to a task that does not exist'
+    if row.is_precious then
+        f.to_set_aside[#f.to_set_aside + 1] = {key, string.format('%s: %s', key, fault)}
+    else
+        faults.orphan(f, key, fault)
+    end
+end
+
 -- Checks one key of a group. Returns true if the key holds ids of tasks and the walk of
 -- fsck/scan.lua does not reach it. The client then has to ask for a walk of this key.
 local function check_group_key(f, name, key)
-    local base = f.base
     local kind, rest = string.match(name, '^:(%l+):(.+)$')
     local row = kind and known_keys.KINDS[kind]
-    if kind == 'quarantine' or name == keys.GATES then -- :gates changes its type with an upgrade.
-        return
-    elseif name == keys.BREAKERS and faults.type_of(f, key) == 'hash' then
+    if name == keys.BREAKERS and faults.type_of(f, key) == 'hash' then
         check_breakers(f, key)
     elseif name == keys.TOTALS and faults.type_of(f, key) == 'hash' then
         check_totals(f, key)
@@ -115,46 +148,16 @@ local function check_group_key(f, name, key)
         return not is_walked(f, kind, rest)
     elseif kind == 'turns' or kind == 'claims' or kind == 'peers' then
         limit_checks.check_key(f, kind, key, rest)
-    elseif kind == 'signal' then
-        if not faults.score_in(f, base .. keys.WORKERS, rest) then
-            faults.orphan(f, key, 'belongs to a worker that no longer exists')
-        end
-    elseif kind == 'wake' or kind == 'history' or kind == 'kept'
-        or kind == 'absorbed' or kind == 'inbox' or kind == 'watchers' or kind == 'spent' or kind == 'starts' then
-        return -- These hold only hints or samples, or expire by themselves.
+    elseif row.owner == 'worker' then
+        check_worker(f, key, keys.WORKERS, rest)
     elseif kind == 'batch' or kind == 'after' or kind == 'children' and find(rest, '^@') then
         batch_checks.check_batch_key(f, key, match(rest, '^@?(.*)'))
     elseif kind == 'ending' then
         dependency_checks.check_ending(f, key, rest)
     elseif kind == 'called' then
         workflow_checks.check_called(f, key, rest)
-    else
-        local r = record_of(f, rest)
-        if kind == 'run' and not r then
-            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds runs, but there is '
-                .. 'no such task'}
-        elseif kind == 'step' and not (r and steps.has_hash(r)) then
-            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds a state or signals that '
-                .. 'belong to no task'}
-        elseif kind == 'journal' and not (r and r.step_count) then
-            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds steps that belong to no '
-                .. 'task'}
-        elseif kind == 'stream' and not (r and r.emitted) then
-            faults.orphan(f, key, 'holds values that belong to no task')
-        elseif kind == 'parents' and not (r and r.open_parents) then
-            faults.orphan(f, key, 'belongs to a task that waits for no parents')
-        elseif kind == 'children' and not r then
-            faults.orphan(f, key, 'belongs to a task that does not exist')
-        elseif kind == 'children' and not r.has_children then
-            faults.report(f, rest .. ': other tasks depend on it, but its record does not say so')
-            if f.w then
-                r.has_children = '1'
-                moves.save(f.w, rest, r)
-                if ENDED[r.status] then
-                    put(f.w, 'ZADD', base .. keys.ENDINGS, num(f.now), rest)
-                end
-            end
-        end
+    elseif row.owner == 'task' then
+        check_owner(f, key, rest, row)
     end
 end
 

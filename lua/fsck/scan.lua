@@ -23,11 +23,11 @@ local FEW, MANY = 10, 100
 local scan = {}
 
 -- Returns the places of a group, as a plan for task/walk.lua. The first places are the keys in
--- known_keys.GROUP, and a place's number is its index in that list.
+-- known_keys.WALKED, and a place's number is its index in that list.
 local function places_of(f)
     local places = {base = f.base, n = 0}
-    for i = 1, known_keys.N_WALKED do
-        walk.add_places(places, known_keys.GROUP[i][1])
+    for _, name in ipairs(known_keys.WALKED) do
+        walk.add_places(places, name)
     end
     if faults.type_of(f, f.base .. keys.WORKERS) == 'zset' then
         for _, name in ipairs({keys.ASSIGNED_OF, keys.CAST_OF, keys.RUNNING_OF,

@@ -54,13 +54,32 @@ function moves.wake_for(w, r, task)
                 or r.suspect_losses and not r.broadcast and placement.SUSPECTS)
 end
 
--- Deletes a task that has left its set. `r` is a false value if the task has no record.
-function moves.erase(w, id, r)
-    local base = w.base
+-- Deletes a task that has left its set, with all that it owns (schema/keys.toml). `record` is a
+-- false value if the task has none.
+function moves.erase(w, id, record)
+    local base, r = w.base, record or {}
+    -- begin generated: deletion
     put(w, 'HDEL', base .. keys.TASK, id)
     put(w, 'HDEL', base .. keys.STATE, id)
     put(w, 'HDEL', base .. keys.RUN, id)
-    if r then
+    put(w, 'UNLINK', base .. keys.RUN_OF .. id)
+    if r.has_state or r.signals_sent or r.named_sent then
+        put(w, 'UNLINK', base .. keys.STEP_OF .. id)
+    end
+    if r.step_count then
+        put(w, 'UNLINK', base .. keys.JOURNAL_OF .. id)
+    end
+    if r.emitted then
+        put(w, 'UNLINK', base .. keys.STREAM_OF .. id)
+    end
+    if r.open_parents then
+        put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
+    end
+    if r.has_children then
+        put(w, 'UNLINK', base .. keys.CHILDREN_OF .. id)
+    end
+    -- end generated: deletion
+    if record then
         failures.unindex(w, id, r)
         w.hooks.on_erase(w, id, r)
     end

@@ -20,6 +20,7 @@ import docs_verbs
 import filters
 import go_package
 import http_actions
+import keys
 import lua_actions
 import lua_fields
 import lua_options
@@ -69,6 +70,14 @@ OUTPUTS: list[Output] = [
     Output('docs/reference/status.md', docs_options.status_page),
     Output('docs/keys.md', docs_options.record_tables, 'record'),
     Output('core/text/word_distance.c', synonyms.for_c, 'synonyms'),
+
+    # From keys.toml:
+    Output('lua/base/keys.lua', keys.names, 'names'),
+    Output('lua/task/moves.lua', keys.deletion, 'deletion'),
+    Output('lua/features/retention/sizes.lua', keys.size, 'size'),
+    Output('lua/fsck/known_keys.lua', keys.for_fsck, 'keys'),
+    Output('docs/keys.md', keys.group_tables, 'group-keys'),
+    Output('docs/keys.md', keys.fleet_table, 'fleet-keys'),
 
     # From conflicts.toml:
     Output('core/task/task_fields.c', conflicts.for_c, 'conflicts'),

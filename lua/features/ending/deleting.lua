@@ -43,14 +43,14 @@ function deleting.delete(w, id, r, task, now, now_us)
         put(w, 'ZADD', base .. keys.ENDINGS, num(now), callers.deletion_entry(id, r.life))
         w.deletes_called = true
     end
+    -- flush() needs the set of children to tell them of the end, so erase() must not know of it.
+    local has_children = r.has_children
+    r.has_children = nil
     moves.erase(w, id, r)
-    put(w, 'UNLINK', base .. keys.RUN_OF .. id)
-    put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
-    if r.has_children then
+    if has_children then
         dependencies.end_life(w, id, ENDED[r.status] and r.status or 'DELETED', now, now_us, true)
     end
     writer.flush(w, now)
-    -- flush() needs the set of children to tell them of the end, so delete that set last.
     redis.call('UNLINK', base .. keys.CHILDREN_OF .. id)
 end
 

@@ -191,6 +191,13 @@ function streams.drop(w, id)
     put(w, 'UNLINK', streams.key(w.base, id))
 end
 
+-- Returns how many entries the task's stream has, and their bytes.
+function streams.content(base, id, r)
+    local s = streams.open(base, id, r)
+    local n = s and s.last - s.first + 1 or 0
+    return n, n > 0 and math.max(s.bytes - n * ENTRY_BYTES, 0) or 0
+end
+
 -- ---- Reading ----------------------------------------------------------------------
 
 local function missed(id, n)

@@ -296,10 +296,6 @@ function kept_ids.prune_ids(w, ids, now, n_ids, reason)
         end
         if not stays and has_ended then
             moves.erase(w, id, r)
-            put(w, 'UNLINK', base .. keys.RUN_OF .. id)
-            if r and r.has_children then
-                put(w, 'UNLINK', base .. keys.CHILDREN_OF .. id)
-            end
             if event and i <= n_tasks then
                 event[#event + 1] = id
             end

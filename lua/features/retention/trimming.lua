@@ -27,24 +27,16 @@ local callers = require 'features.workflows.callers'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.retention.kept_ids'
 local needs = require 'features.retention.needs'
+local sizes = require 'features.retention.sizes'
 
 local trimming = {}
 
 local DELETED_MAX = 80     -- how many tasks a step deletes; kept_ids keeps the ids of up to 100
 local READERS_MAX = 100    -- a step ends when it has checked so many readers of results
 local YOUNG_MS = 1000      -- a client that has just been woken has this long to read the result
-local INDEX_BYTES = 300    -- what Redis needs for the entries of a task, beside their contents
 local RUNS_MAX = 20        -- how many earlier runs a task keeps
 local RETRIES_RANK = 1e9
 local SWEEPS = 10          -- how many sweeps a group gets within its retention
-
--- Estimates how much memory a task takes. Also returns the size of its payload.
-local function size_of(base, id, text, r)
-    local payload = redis.call('HSTRLEN', base .. keys.TASK, id)
-    local runs = math.min(math.max((r.times_run or 0) + (r.times_failed or 0), 1), RUNS_MAX)
-    return INDEX_BYTES + 4 * #id + #text + payload + (r.journal_bytes or 0)
-        + runs * redis.call('HSTRLEN', base .. keys.RUN, id), payload
-end
 
 local function measure(kind, r, size)
     kind.bytes, kind.oldest = kind.bytes + size, math.min(kind.oldest or r.stop, r.stop)
@@ -52,17 +44,18 @@ end
 
 -- Deletes an ended task, counts it or passes it over. Returns false if the step has to end before
 -- it.
-local function meet_ended(w, s, id, text, r, now)
+local function meet_ended(w, s, id, r, now)
     local kind = s.ended
     local is_old = r.stop <= kind.ended_by
     local need = is_old and needs.of(w, id, r, now)
     if need then
         return need ~= 'MORE'
     end
-    local size, payload = size_of(w.base, id, text, r)
+    local size = s.failed and sizes.of_task(w, id, r) or 0 -- Only a shortage needs sizes.
     if is_old and kind.gives_way then
         s.ids[#s.ids + 1], s.newest = id, math.max(s.newest, r.stop)
-        s.freed, s.payloads = s.freed + size, s.payloads + payload
+        s.freed = s.freed + size
+        s.payloads = s.payloads + redis.call('HSTRLEN', w.base .. keys.TASK, id)
     else
         measure(kind, r, size)
     end
@@ -70,10 +63,10 @@ local function meet_ended(w, s, id, text, r, now)
 end
 
 -- Does the same for the outcomes of a task that has failed, or that waits for a retry.
-local function meet_failure(w, s, id, text, r)
+local function meet_failure(w, s, id, r)
     local kind, has_ended = s.failed, ENDED[r.status]
     if has_ended then
-        s.owed = s.owed + size_of(w.base, id, text, r)
+        s.owed = s.owed + sizes.of_task(w, id, r)
     end
     if r.is_cut or r.discard_results or r.broadcast then
         return true
@@ -95,10 +88,10 @@ end
 local function meet(w, s, id, text, now)
     local r = records.decode(text or '')
     if s.failed and (failures.counts(r) or r.status == 'QUEUED' and r.times_failed) then
-        return meet_failure(w, s, id, text, r)
+        return meet_failure(w, s, id, r)
     end
     return not ENDED[r.status] or r.stop > now - YOUNG_MS or retention.is_for_good(r)
-        or meet_ended(w, s, id, text, r, now)
+        or meet_ended(w, s, id, r, now)
 end
 
 -- Returns what step() takes for one kind of tasks. If the kind `gives_way`, the step deletes or cuts
@@ -115,7 +108,7 @@ end
 
 -- Takes a step of a sweep from the rank `from` on, and stops when it has freed `wanted` bytes.
 -- `ended` and `failed` come from kind(). With `failed`, the step deletes no failed task, and cuts
--- outcomes instead. Returns a table with these fields:
+-- outcomes instead. Without it, the step measures nothing. Returns a table with these fields:
 --   next    the rank at which the sweep goes on, or nil at its end
 --   ids     the deleted tasks
 --   freed   about how many bytes the step has freed

@@ -204,8 +204,6 @@ function owners.leave(w, id, r, task, now)
     end
     events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, match(task, '^%S*'))
     moves.erase(w, id, r)
-    put(w, 'UNLINK', w.base .. keys.RUN_OF .. id)
-    put(w, 'UNLINK', w.base .. keys.CHILDREN_OF .. id)
 end
 
 -- Notes a schedule for leave_after_runs() if it has waited for the end of its run to leave.

@@ -326,8 +326,7 @@ function journal.clear(w, id, r)
     r.has_branches, r.listens, r.is_waking, r.hurried = nil, nil, nil, nil
 end
 
--- Deletes all steps, because the workflow starts over or is deleted. This stops the tasks that it
--- has called.
+-- Deletes all steps, because the workflow starts over. This stops the tasks that it has called.
 function journal.drop(w, id, r)
     journal.forget_wait(w, id, r)
     journal.clear(w, id, r)

@@ -65,7 +65,7 @@ function steps.drop_hash(w, id, r)
     end
 end
 
--- Deletes the state, the signals and the journal, because the task is deleted or starts over.
+-- Deletes the state, the signals and the journal, because the task starts over.
 function steps.drop(w, id, r)
     r.continued_since = nil
     if r.step_count or r.life then
