@@ -21,9 +21,9 @@ local find, match, sub = string.find, string.match, string.sub
 
 local key_checks = {}
 
--- Checks that the worker that owns `key` is in the set `workers`.
-local function check_worker(f, key, workers, worker)
-    if not faults.score_in(f, f.base .. workers, worker) then
+-- Checks that the worker that owns `key` is in the set `workers_key`.
+local function check_worker(f, key, workers_key, worker)
+    if not faults.score_in(f, workers_key, worker) then
         faults.orphan(f, key, 'belongs to a worker that no longer exists')
     end
 end
@@ -37,7 +37,7 @@ local function check_fleet_key(f, name, key)
             faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')
         end
     elseif faults.check_type(f, key, row.type) and row.owner == 'worker' then
-        check_worker(f, key, keys.LEASES, rest)
+        check_worker(f, key, f.base .. keys.LEASES, rest)
     end
 end
 
@@ -149,7 +149,7 @@ local function check_group_key(f, name, key)
     elseif kind == 'turns' or kind == 'claims' or kind == 'peers' then
         limit_checks.check_key(f, kind, key, rest)
     elseif row.owner == 'worker' then
-        check_worker(f, key, keys.WORKERS, rest)
+        check_worker(f, key, f.base .. keys.WORKERS, rest)
     elseif kind == 'batch' or kind == 'after' or kind == 'children' and find(rest, '^@') then
         batch_checks.check_batch_key(f, key, match(rest, '^@?(.*)'))
     elseif kind == 'ending' then

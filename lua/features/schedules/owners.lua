@@ -23,7 +23,6 @@ local num = require('base.numbers').num
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
-local put = require('base.writer').put
 local moves = require 'task.moves'
 local series = require 'task.series'
 local declared = require 'features.schedules.declared'
