@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # What makes an error in our code harder to use, and a build the same wherever
 # it is made. Added to a target's interface; what a compiler does not know is
-# left out. tests/system/test_hardening.sh looks at the results.
+# left out. tests/system/packaging/test_hardening.sh looks at the results.
 include(CheckCCompilerFlag)
 include(CheckPIESupported)
 check_pie_supported(LANGUAGES C)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# The tests. Those of unit/, script/, system/ and the two packages are found by the
+# The tests. Those of unit/, script/, library/, system/ and the two packages are found by the
 # names of their files. sizes.cmake says which of them each form of tests/run runs.
 
 pkg_check_modules(cmocka REQUIRED IMPORTED_TARGET cmocka)
@@ -22,6 +22,7 @@ include(register.cmake)
 
 include(unit/tests.cmake)
 include(script/tests.cmake)
+include(library/tests.cmake)
 include(system/tests.cmake)
 include(clients.cmake)
 include(install/tests.cmake)

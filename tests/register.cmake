@@ -86,7 +86,7 @@ endfunction()
 function(stint_c_test folder target)
   add_executable(${target} ${ARGN})
   target_include_directories(${target} PRIVATE
-    ${folder} ${PROJECT_SOURCE_DIR}/client/lib)
+    ${folder} script ${PROJECT_SOURCE_DIR}/client/lib)
   target_link_libraries(${target} PRIVATE
     stintcore stintworker stintreaper stint_build PkgConfig::cmocka)
   target_compile_options(${target} PRIVATE -Og -g1) # to optimize takes longer than to run

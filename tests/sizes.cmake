@@ -22,12 +22,13 @@ list(TRANSFORM quick_system PREPEND system/test_)
 list(TRANSFORM quick_python PREPEND python/test_)
 list(TRANSFORM quick_node PREPEND node/)
 set(quick_tests ${quick_system} ${quick_python} ${quick_node}
-  "unit/.*" "script/.*" "sim/(fleet|busy|workflows|anew|cycle|rollback|late)"
+  "unit/.*" "script/.*" "library/.*"
+  "sim/(fleet|busy|workflows|anew|cycle|rollback|late)"
   "torture/(short_campaign|test_check|test_pieces)")
 
 # "all" is for tests/run --all. It is the size of every test that no list names, and
 # of this exception to the list above.
-set(all_tests script/test_storm)
+set(all_tests library/test_storm)
 
 # "long" is for tests/run --long. These repeat other tests at a larger size, in more
 # combinations or with more versions.
@@ -35,9 +36,10 @@ set(long_tests
   "script/.*_both" # tests/run --all runs them with sanitizers
   # These are too slow to be quick, and tests/run --all runs them with sanitizers.
   "unit/test_(cron_oracle|testing)"
-  "script/test_(awaited|depends|dependents|find|fleet_list|gates|kept_ids|moves|nomem)"
+  "script/test_(awaited|depends|fleet_list|kept_ids|moves)"
+  "library/test_(dependents|find|nomem)"
   "script/test_(random|refused|repair|search|set_breaker|set_limit|wake)"
-  script/test_calls
+  library/test_calls
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
   "node/.*_runtimes-.*"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
@@ -45,13 +47,13 @@ set(long_tests
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
   fuzzing
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
-  "[^/]+-[^/]+/script/test_(recover|refused|report|settings|stop_task)")
+  "[^/]+-[^/]+/script/test_(recover|refused|report|stop_task)" "[^/]+-[^/]+/library/test_settings")
 
 # ---- Further labels ----------------------------------------------------------------
 
 # tests/run --all runs these again with the sanitizers for addresses and undefined
 # behaviour. They do their work in one process, which a sanitizer can watch.
-set(sanitized_tests "(unit|script|fuzz)/.*")
+set(sanitized_tests "(unit|script|library|fuzz)/.*")
 # tests/run --long does the same with these, which start the program.
 set(sanitized_long_tests "(system|sim|torture)/.*")
 
@@ -59,7 +61,7 @@ set(sanitized_long_tests "(system|sim|torture)/.*")
 # others show a sanitizer nothing new.
 include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
-list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
+list(APPEND unsanitized_tests "library/test_(calls|storm)" ".*_(long|many)"
   "sim/.*_more" "torture/(busy_day|outbox|short_campaign|workflows)"
   "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|go|golden.*|guard|init)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
@@ -68,7 +70,7 @@ list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
   "system/test_(sentinel|subproject|symbols|tutorial_.*|upgrade.*|versions)")
 
 # tests/run --long runs these again with the sanitizer for threads.
-set(threads_tests "unit/test_(confine|thread)" "script/test_(async|async_threads|embed)")
+set(threads_tests "unit/test_(confine|thread)" "library/test_(async|async_threads|embed)")
 
 # tests/run --long runs these again with the newest versions of what they download.
 set(newest_tests ".*-new(/.*)?" "hosted/.*" "install/(build|test_pip|test_npm|test_tools)"
@@ -80,9 +82,9 @@ set(newest_tests ".*-new(/.*)?" "hosted/.*" "install/(build|test_pip|test_npm|te
 # The system's Redis is the oldest with functions; hosted/redis_6 tries Redis 6.2.
 set(other_servers redis-new valkey-8.1 valkey-new)
 set(server_tests
-  "script/test_(cluster|fsck|heartbeat|offer|queue_task|watch)"
+  "library/test_(cluster|settings)" "script/test_(fsck|heartbeat|offer|queue_task|watch)"
   "script/test_(assign|broadcast|delete_task|depends|expire)"
-  "script/test_(recover|refused|report|settings|stop_task)"
+  "script/test_(recover|refused|report|stop_task)"
   "system/test_(control_acl|evalsha|sentinel|tls)")
 
 # ---- How ctest runs them: NAME_tests get NAME_properties -----------------------------
@@ -90,14 +92,15 @@ set(server_tests
 set(test_properties alone first browser network packaged slow)
 
 # These need a quiet machine.
-set(alone_tests script/test_store "system/test_(clock|idle_calls|together)" fuzzing)
+set(alone_tests library/test_store "system/test_(clock|idle_calls|together)" fuzzing)
 set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
 set(first_tests "torture/busy_day.*" install/build "lint/(python|shell|tidy)" model/spin
   hosted/urls "torture/.*campaign"
   "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
-  "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
+  "library/test_(calls|nomem|spool|wire)" script/test_random_both
+  unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|doctor|drain|evalsha|golden|guides)"
   system/test_packages system/test_go
   "node/(application|child|overlap|workflow_worker)")

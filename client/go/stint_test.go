@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 
 // These tests need the program stint on $PATH, and a Redis in $STINT_URL that has its functions.
-// tests/system/test_go.sh runs them on a single Redis, and with encryption on a cluster.
+// tests/system/clients/test_go.sh runs them on a single Redis, and with encryption on a cluster.
 package stint
 
 import (

@@ -7,7 +7,7 @@
 -- general path continues after that task.
 --
 -- These functions must leave exactly the data that the general path would leave, which
--- tests/system/test_fast_paths.sh checks. For tasks with retries they save over half of
+-- tests/system/source/test_fast_paths.sh checks. For tasks with retries they save over half of
 -- Redis's work.
 local LARGE = require('base.bounds').LARGE
 local batch_of = require('base.payloads').batch_of

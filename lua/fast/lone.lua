@@ -4,7 +4,7 @@
 -- Each exported function either does the whole call, or returns a false value and has changed
 -- nothing. The verb then runs its ordinary code, the general path, which also produces all
 -- error messages. Only the shortcut can start a new task on a worker at once. Apart from that,
--- both paths leave the same data: see tests/system/test_fast_paths.sh.
+-- both paths leave the same data: see tests/system/source/test_fast_paths.sh.
 --
 -- These functions do not use base/writer.lua, because its checks of key types would double the
 -- number of commands. Instead, if a write fails, the function undoes its earlier writes.

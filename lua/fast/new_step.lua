@@ -2,7 +2,7 @@
 -- each of its steps, so this edits the text of the record, and does without base/writer.lua.
 --
 -- new_step.complete either does the whole call, or returns nil and has changed nothing. It leaves
--- the same data as the general path: see tests/system/test_fast_paths.sh.
+-- the same data as the general path: see tests/system/source/test_fast_paths.sh.
 local bounds = require 'base.bounds'
 local fields = require 'base.fields'
 local keys = require 'base.keys'

@@ -4,7 +4,7 @@
 -- one count. So assign, save_state and report edit the text of the record, which costs a fifth of
 -- decoding and encoding it. Any other run goes through task/moves.lua and the hooks.
 --
--- The rule that must not break: both ways leave the same data. tests/system/test_fast_paths.sh
+-- The rule that must not break: both ways leave the same data. tests/system/source/test_fast_paths.sh
 -- checks that.
 local fields = require 'base.fields'
 local memo = require 'base.memo'

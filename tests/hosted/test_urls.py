@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """What the parameters of a URL let in and keep out, in each client library.
-tests/system/test_tls.sh does the same for C."""
+tests/system/security/test_tls.sh does the same for C."""
 import glob
 import hashlib
 import os

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-# Each script test_*.sh is a test of the built program, with real processes.
+# Each script TOPIC/test_NAME.sh is the test system/test_NAME of the built program, with
+# real processes.
 
 # A module with C functions for the workers under test.
 add_library(noop MODULE system/noop.c)
@@ -39,13 +40,14 @@ add_dependencies(sanitized-tests child_helper noop)
 # system_test(NAME SCRIPT [WITH sets] [NEEDS targets] [ENV settings] [ARGS words])
 function(system_test name script)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "WITH;NEEDS;ENV;ARGS")
+  file(GLOB path system/*/${script}.sh)
   stint_add_test(${name} WITH ${arg_WITH} NEEDS ${arg_NEEDS}
     ENV NOOP_MODULE=$<TARGET_FILE:noop> CHILD_HELPER=$<TARGET_FILE:child_helper>
         SANDBOX=$<TARGET_FILE:sandbox> CLOCK_SHIM=$<TARGET_FILE:clock_shim> ${arg_ENV}
-    COMMAND bash ${tests_dir}/system/${script}.sh ${arg_ARGS})
+    COMMAND bash ${path} ${arg_ARGS})
 endfunction()
 
-stint_find_tests(names system/test_*.sh test_embedded test_golden_celery test_init
+stint_find_tests(names system/*/test_*.sh test_embedded test_golden_celery test_init
   test_tutorial)
 foreach(name IN LISTS names)
   system_test(system/${name} ${name})

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The application of system/test_upgrade.sh, as in app.py. Each run notes its id and its
+// The application of system/upgrade/test_upgrade.sh, as in app.py. Each run notes its id and its
 // release. With ROUNDS in the environment, it queues rounds of tasks and waits for them.
 import assert from 'node:assert/strict';
 import {appendFileSync, existsSync} from 'node:fs';

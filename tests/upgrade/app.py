@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The application of system/test_upgrade.sh, as in app.mjs. Each run notes
+"""The application of system/upgrade/test_upgrade.sh, as in app.mjs. Each run notes
 its id and its release. As a program, it queues rounds of tasks and waits."""
 import itertools
 import os

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Outside deploy/init, the files work as they are, for a worker.json in a checkout.
  * Three steps fit a file to an application: its lines are chosen, `edits` replaces
- * some of its words, and variables get their values. tests/system/test_init.sh
+ * some of its words, and variables get their values. tests/system/packaging/test_init.sh
  * fails if a file no longer has the words of an edit. */
 #include "templates.h"
 

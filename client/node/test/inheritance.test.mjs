@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What is written on a function holds in testing(), however its task is queued.
-// tests/system/test_inheritance.sh has real workers.
+// tests/system/clients/test_inheritance.sh has real workers.
 import assert from 'node:assert/strict';
 
 import {defaultClient, Retry, task} from '../index.js';

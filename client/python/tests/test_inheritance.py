@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """What is written on a function holds in testing(), however its task is
-queued. tests/system/test_inheritance.sh has real workers."""
+queued. tests/system/clients/test_inheritance.sh has real workers."""
 import unittest
 
 import stint

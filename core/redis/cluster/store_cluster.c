@@ -13,7 +13,7 @@
  * treat a task that is still on its way as missing. The one key that a script
  * names never exists, so the old node answers ASK to every script during the
  * move. The group therefore stands still, and stays consistent.
- * (tests/system/test_reshard.sh shows what becomes of a group otherwise.) */
+ * (tests/system/cluster/test_reshard.sh shows what becomes of a group otherwise.) */
 #include "store_cluster.h"
 
 #include <hiredis/hiredis.h>
