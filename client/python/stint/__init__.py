@@ -23,7 +23,7 @@ from ._runs.run import Again, Cancelled, NoRetry, Retry, Run, current_run
 from ._testing.testing import Testing, testing
 from ._worker.in_application import Worker
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "NotFound", "Options", "Refused", "Retry", "Run", "StateError",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",

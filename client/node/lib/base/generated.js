@@ -40,7 +40,7 @@ const STEP_CHILDREN_MAX = 250;
 const JOURNAL_BYTES_MAX = 16777216;
 const MAP_CHILDREN_MAX = 50000;
 const ASKED_RETRIES_MAX = 20;
-const SCRIPT_LIBRARY = 6;
+const SCRIPT_LIBRARY = 7;
 
 /** An option of a task.
  * @typedef {object} Field
