@@ -14,6 +14,94 @@ TEST(test_an_operator_s_settings_last_until_the_declaration_changes)
     STORED("rate=200 per=60000 paused=1");
 }
 
+/* The worker `name` has a lease, and its edition has the same name. */
+static void declare(const char *name, const char *settings, const char *rules)
+{
+    char declarer[16];
+    snprintf(declarer, sizeof(declarer), "%s %s", name, name);
+    ASK("heartbeat", name, "30000", "0");
+    ASK("declare_limits", declarer, "llm", settings);
+    ASK("declare_functions", declarer, "f", rules);
+}
+
+static void declare_old(void)
+{
+    declare("a", "running 9", "retry=9");
+}
+
+static void declare_new(void)
+{
+    declare("b", "running 2", "retry=2 names=x");
+}
+
+static int must_declare(const char *name)
+{
+    return strstr(ASK("heartbeat", name, "30000", "0", "waits"), "declare") !=
+           NULL;
+}
+
+#define OPTIONS(text) REDIS(text, "HGET {stint:main}:functions f")
+
+TEST(test_the_newest_of_the_live_declarations_is_in_force)
+{
+    declare_old();
+    declare_new();
+    declare_old();
+    STORED("running=2");
+    OPTIONS("retry=2");
+    ASK("heartbeat", "a", "0", "0");
+    declare_old(); /* A restart makes nothing newer. */
+    ASK("declare_limits", "llm", "running 7"); /* a worker of 0.4.0 */
+    ASK("declare_functions", "f", "retry=7");
+    STORED("running=2");
+    OPTIONS("retry=2");
+    assert_false(must_declare("a"));
+}
+
+TEST(test_a_rollback_counts_when_the_last_newer_worker_has_gone)
+{
+    declare_old();
+    declare_new();
+    ASK("heartbeat", "c", "30000", "0");
+    ASK("declare_limits", "c b", "llm", "running 2");
+    ASK("heartbeat", "b", "0", "0");
+    assert_false(must_declare("a"));
+    ASK("recover", "100", "0", "c", "");
+    STORED("running=2");
+    assert_true(must_declare("a"));
+    assert_false(must_declare("a"));
+    declare_old();
+    STORED("running=9");
+    OPTIONS("retry=9");
+    REDIS("0", "EXISTS {stint:main}:parameters");
+    declare_new();
+    STORED("running=2");
+    ASK("heartbeat", "a", "0", "0");
+    ASK("heartbeat", "b", "0", "0");
+    STORED("running=2");
+    REDIS("0", "EXISTS {stint:main}:declarers {stint:main}:editions "
+               "{stint:main}:edition:a {stint:main}:edition:b");
+}
+
+TEST(test_an_operator_s_setting_outlasts_known_declarations)
+{
+    declare("a", "running 9 rate 5 per 1000", "");
+    declare("b", "running 2 rate 6 per 1000", "");
+    ASK("set_limit", "llm", "running", "9");
+    for (int i = 0; i < 2; i++) {
+        ASK("heartbeat", "b", "0", "0");
+        declare("a", "running 9 rate 5 per 1000", "");
+        STORED("running=9 rate=5 per=1000");
+        declare("b", "running 2 rate 6 per 1000", "");
+        STORED("running=9 rate=6 per=1000");
+    }
+    declare("c", "running 3", "");
+    STORED("running=3");
+    ASK("heartbeat", "c", "0", "0");
+    declare("b", "running 2 rate 6 per 1000", "");
+    STORED("running=2 rate=6 per=1000");
+}
+
 TEST(test_a_new_declaration_lets_waiting_tasks_start)
 {
     ASK("declare_limits", "llm", "running zero");

@@ -4,12 +4,14 @@
  * earlier gets its limits and retries only when a worker takes it. */
 #include "calls/calls.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdlib.h>
 
 #include "err.h"
 #include "task/function_options.h"
 #include "text/buf.h"
+#include "text/name_map.h"
 
 #define CALL_MAX 256 /* functions in one call */
 
@@ -25,12 +27,13 @@ static void on_declared(const struct redisReply *reply,
     worker_wake(g->worker);
 }
 
-static void functions_send(struct worker_group *g,
+static void functions_send(struct worker_group *g, const char *declarer,
                            const struct task_type *types, int n)
 {
     struct buf rules[CALL_MAX];
     struct args a;
     args_init(&a);
+    args_add_str(&a, declarer);
     for (int i = 0; i < n; i++) {
         const char *names = types[i].parameters;
         char *options = function_options_rules(types[i].options);
@@ -51,13 +54,15 @@ static void functions_send(struct worker_group *g,
 }
 
 /* Each limit has its own call, because a change may move many lines. */
-static void limits_send(struct worker_group *g, json_t *limits)
+static void limits_send(struct worker_group *g, const char *declarer,
+                        json_t *limits)
 {
     const char *limit;
     json_t *settings;
     json_object_foreach (limits, limit, settings) {
         struct args a;
         args_init(&a);
+        args_add_str(&a, declarer);
         args_add_str(&a, limit);
         args_add_str(&a, json_string_value(settings));
         g->functions.n_calls++;
@@ -67,12 +72,40 @@ static void limits_send(struct worker_group *g, json_t *limits)
     }
 }
 
+static uint64_t digest_add(uint64_t digest, const char *text)
+{
+    return (digest ^ (digest >> 29) ^ name_hash(text)) * 0x100000001b3u;
+}
+
+/* Returns a digest of all that we declare: lua/features/fleet/editions.lua. */
+static uint64_t edition_of(const struct config *c)
+{
+    uint64_t digest = 0;
+    const char *limit;
+    json_t *settings;
+    json_object_foreach (c->limits, limit, settings)
+        digest =
+            digest_add(digest_add(digest, limit), json_string_value(settings));
+    for (int i = 0; i < c->n_types; i++) {
+        char *options = function_options_rules(c->types[i].options);
+        check(options != NULL);
+        digest = digest_add(digest_add(digest, c->types[i].name), options);
+        digest = digest_add(digest, c->types[i].parameters);
+        free(options);
+    }
+    return digest;
+}
+
 void call_declare_functions(struct worker *w, struct worker_group *g)
 {
     const struct config *c = w->config;
+    struct buf declarer;
+    buf_init(&declarer, SIZE_MAX / 2);
+    check(buf_printf(&declarer, "%s %016" PRIx64, w->name, edition_of(c)) == 0);
     g->functions.are_sent = 1;
-    limits_send(g, c->limits);
+    limits_send(g, declarer.data, c->limits);
     for (int i = 0; i < c->n_types; i += CALL_MAX)
-        functions_send(g, c->types + i,
+        functions_send(g, declarer.data, c->types + i,
                        c->n_types - i < CALL_MAX ? c->n_types - i : CALL_MAX);
+    buf_close(&declarer);
 }

@@ -166,6 +166,7 @@ static void on_heartbeat(const struct redisReply *reply,
     unwoken_hear(g, words);
     due_hear(g, words);
     unset_hear(g, words);
+    g->functions.are_sent &= strstr(words, "declare") == NULL;
     g->has_others = strstr(words, "others") != NULL;
     g->has_idle = strstr(words, "idle") != NULL;
     if (reply_i64(reply, 3) == 1 && !worker_rests(w))

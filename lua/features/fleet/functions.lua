@@ -2,7 +2,8 @@
 -- uniqueness. The timeout is not among them, because the worker applies that itself.
 --
 -- Workers declare their functions in the hash :functions of each part that they serve: function ->
--- its options, as rules. The last declaration holds. A task gets the options in one of two ways:
+-- its options, as rules. features/fleet/editions.lua decides whose declaration is in force. A task gets
+-- the options in one of two ways:
 --
 -- - queue_task adds them to the task's rules. The task then looks as if it had named them.
 -- - A task that repeats or is declared, or whose function nobody has declared yet, gets the field

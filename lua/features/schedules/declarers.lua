@@ -8,10 +8,10 @@
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
+local seen = require 'base.seen'
 
-local find, match = string.find, string.match
+local match = string.match
 
-local SEEN_DIGITS = 12
 local OWNERS_MAX = 100    -- of one worker
 local STARTING_MS = 60000 -- for which a worker counts as alive before its first heartbeat
 
@@ -19,13 +19,12 @@ local declarers = {}
 
 -- Returns " SEEN" for a set of schedules and a release.
 function declarers.identity_of(digest, release)
-    return ' ' .. string.sub(redis.sha1hex(digest .. ' ' .. release), 1, SEEN_DIGITS)
+    return seen.identity_of(digest .. ' ' .. release)
 end
 
--- Returns true if the list `seen` has `identity` in front of the set `digest`.
-function declarers.is_newer(identity, digest, seen)
-    return (find(seen, identity, 1, true) or #seen)
-        < (find(seen, declarers.identity_of(digest, ''), 1, true) or 0)
+-- Returns true if the list has `identity` in front of the set `digest`.
+function declarers.is_newer(identity, digest, list)
+    return seen.is_newer(identity, declarers.identity_of(digest, ''), list)
 end
 
 -- Returns true if a live worker declares the set in force, false if all such workers are gone, and
@@ -65,10 +64,10 @@ function declarers.renew(base, worker, lease_end, now)
     local sets, must_declare = redis.call('HGETALL', own), false
     for i = 1, #sets, 2 do
         local owner, digest, identity = sets[i], match(sets[i + 1], '^(%x+)(.*)$')
-        local in_force, seen = match(redis.call('HGET', base .. keys.OWNERS, owner) or '', '%.(%x+)(.*)$')
+        local in_force, list = match(redis.call('HGET', base .. keys.OWNERS, owner) or '', '%.(%x+)(.*)$')
         if in_force == digest then
             redis.call('ZADD', base .. keys.DECLARERS_OF .. owner, '0', '', num(lease_end), worker)
-        elseif in_force and (declarers.is_newer(identity, in_force, seen)
+        elseif in_force and (declarers.is_newer(identity, in_force, list)
                              or not declarers.are_alive(base, owner, now)) then
             redis.call('HDEL', own, owner)
             must_declare = true

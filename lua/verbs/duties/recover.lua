@@ -38,6 +38,7 @@ local series = require 'task.series'
 local absences = require 'features.links.absences'
 local cut_off = require 'features.ending.cut_off'
 local damage = require 'features.ending.damage'
+local editions = require 'features.fleet.editions'
 local hooks = require 'features.hooks'
 local limit_work = require 'features.limits.limit_work'
 local measures = require 'features.observing.measures'
@@ -205,6 +206,7 @@ return function(KEYS, ARGV)
     for k = 1, #leases, 2 do
         offers.forget(base, leases[k])
         namesakes.forget(base, leases[k], now)
+        editions.forget(base, leases[k])
     end
     return {num(now_us), num(handled), has_more and '1' or '0'}
 end

@@ -59,6 +59,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local put_first = require('base.seen').with_first
 local declarers = require 'features.schedules.declarers'
 local owners = require 'features.schedules.owners'
 local sources = require 'features.schedules.sources'
@@ -119,9 +120,8 @@ local function has_move(wanted, others)
     return false
 end
 
--- Returns the list `seen` with `identity` at its front, and nowhere else.
-local function with_first(identity, seen)
-    return string.sub(identity .. string.gsub(seen, identity, ''), 1, SEEN_MAX * #identity)
+local function with_first(identity, list)
+    return put_first(identity, list, SEEN_MAX)
 end
 
 local function write_owner(owner, token, seen, places)

@@ -1,14 +1,20 @@
 -- declare_functions: stores the options that are written on a worker's functions, which their tasks
 -- inherit (features/fleet/functions.lua). A worker calls it before it takes tasks of a part.
+-- features/fleet/editions.lua decides whose options are in force.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
 -- Arguments: [<function> <rules>]...
---   ARGV[3] function  The name of a task's function.
---   ARGV[4] rules     The function's retries, retention, limits and uniqueness, as the rules of
+--        or: <declarer> [<function> <rules>]...
+--   ARGV[4] function  The name of a task's function.
+--   ARGV[5] rules     The function's retries, retention, limits and uniqueness, as the rules of
 --                     `queue_task`. An empty `unique=` stands for the key that is made of a
 --                     task's arguments. A last rule `names=A,B` names the function's positional
 --                     parameters. A call has up to 256 functions.
+--   ARGV[3] declarer  `WORKER EDITION`. EDITION has up to 40 hexadecimal digits, which are equal
+--                     for workers that declare the same. Of what live workers declare, the newest
+--                     is in force. Without this argument, the call changes only what no live
+--                     worker declares.
 -- Reply: <now_us>
 -- Refuses: INVALID
 -- end generated: call
@@ -18,6 +24,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local writer = require 'base.writer'
 local request = require 'task.request'
+local editions = require 'features.fleet.editions'
 local functions = require 'features.fleet.functions'
 local hooks = require 'features.hooks'
 
@@ -26,11 +33,17 @@ local CALL_MAX = 256 -- functions in one call
 -- function only cost a little more.
 local NOTED_MAX = 10000
 
+-- Returns the options and the names of the parameters as one text, as a worker sends them.
+local function text_of(rules, parameters)
+    return rules and parameters and string.format('%s names=%s', rules, parameters) or rules
+end
+
 return function(KEYS, ARGV)
-    local now, now_us = protocol.enter(ARGV, KEYS[1])
-    local key, names_key = KEYS[1] .. keys.FUNCTIONS, KEYS[1] .. keys.PARAMETERS
-    local names, all_rules, parameters = {}, {}, {}
-    if #ARGV % 2 ~= 0 or #ARGV > 2 + 2 * CALL_MAX then
+    local base = KEYS[1]
+    local now, now_us = protocol.enter(ARGV, base)
+    local key, names_key = base .. keys.FUNCTIONS, base .. keys.PARAMETERS
+    local caller, names, all_rules, parameters = editions.take_caller(ARGV), {}, {}, {}
+    if not caller or #ARGV > 2 + 2 * CALL_MAX then
         return redis.error_reply('INVALID pass up to ' .. num(CALL_MAX) .. ' functions and rules')
     end
     for i = 3, #ARGV, 2 do
@@ -42,18 +55,25 @@ return function(KEYS, ARGV)
         local n = #names + 1
         names[n], all_rules[n], parameters[n] = ARGV[i], rules, own
     end
-    local w, stored = hooks.writer(KEYS[1], 'declare_functions'), reads.fetch(key, names)
+    local w, stored = hooks.writer(base, 'declare_functions'), reads.fetch(key, names)
     local has_room = redis.call('HLEN', key) < NOTED_MAX
-    local named = reads.fetch(names_key, names)
+    local named, declarations = reads.fetch(names_key, names), {}
     for i, name in ipairs(names) do
-        local rules, own = all_rules[i], parameters[i]
-        if rules ~= stored[i] and (has_room or stored[i] or rules ~= '') then
-            writer.put(w, 'HSET', key, name, rules)
+        if has_room or stored[i] or all_rules[i] ~= '' then
+            declarations[#declarations + 1] = {
+                at = i, item = 'function ' .. name, text = text_of(all_rules[i], parameters[i]),
+                in_force = text_of(stored[i], named[i])}
         end
-        if own and own ~= named[i] and (has_room or stored[i]) then
-            writer.put(w, 'HSET', names_key, name, own)
-        elseif named[i] and not own then
-            writer.put(w, 'HDEL', names_key, name)
+    end
+    editions.join(base, caller)
+    editions.judge(w, caller, declarations)
+    for _, one in ipairs(declarations) do
+        local i = one.at
+        if one.wins then
+            writer.put(w, 'HSET', key, names[i], all_rules[i])
+            if parameters[i] or named[i] then
+                writer.put(w, parameters[i] and 'HSET' or 'HDEL', names_key, names[i], parameters[i])
+            end
         end
     end
     writer.flush(w, now)

@@ -1,15 +1,18 @@
--- declare_limits: sets the limits that stand in a worker's code or configuration. The hash
--- :declared_limits has the last declaration of each. The same declaration changes nothing, so what
--- an operator has set outlasts a restart. Another one replaces all settings but the pause.
+-- declare_limits: sets the limits that stand in a worker's code or configuration.
+-- features/fleet/editions.lua decides whose declaration is in force, and :declared_limits has it.
+-- A declaration that Redis has not seen before replaces all settings but the pause. A known one keeps
+-- what an operator has set. The field "operator LIMIT" of :seen names those settings.
 -- In a group with parts, the reaper copies a changed NAME from part 0 to the others.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
 -- Arguments: [<limit> <settings>]...
---   ARGV[3] limit     `NAME` or `NAME/KEY`. A call has up to 20. After `*`, limits without
+--        or: <declarer> [<limit> <settings>]...
+--   ARGV[4] limit     `NAME` or `NAME/KEY`. A call has up to 20. After `*`, limits without
 --                     settings restrict nothing, as in the testing mode.
---   ARGV[4] settings  Settings and their values as `set_limit` takes them, with blanks between
+--   ARGV[5] settings  Settings and their values as `set_limit` takes them, with blanks between
 --                     them.
+--   ARGV[3] declarer  As for `declare_functions`.
 -- Reply: <now_us>
 -- Refuses: INVALID
 -- end generated: call
@@ -20,6 +23,7 @@ local texts = require 'base.texts'
 local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
 local customers = require 'features.parts.customers'
+local editions = require 'features.fleet.editions'
 local hooks = require 'features.hooks'
 local limit_copies = require 'features.parts.limit_copies'
 local limit_settings = require 'features.limits.limit_settings'
@@ -27,9 +31,30 @@ local limits = require 'features.limits.limits'
 local settings = require 'features.parts.settings'
 
 local CALL_MAX = 20 -- limits in one call
+local DECLARABLE = {'running', 'rate', 'per', 'burst', 'waiting', 'weight'}
+
+-- Puts an operator's settings from `stored` into `values`: those that differ from the declaration in
+-- force, and those that did so at an earlier change. `per` goes with its rate.
+local function keep_operator_s(w, name, values, stored, in_force)
+    local key, field = w.base .. keys.SEEN, 'operator ' .. name
+    local declared, is_own = limits.read_values(in_force), {}
+    for setting in string.gmatch(redis.call('HGET', key, field) or '', '%l+') do
+        is_own[setting] = true
+    end
+    local own = {}
+    for _, setting in ipairs(DECLARABLE) do
+        if is_own[setting] or stored[setting] ~= declared[setting]
+            or setting == 'rate' and stored.per ~= declared.per or setting == 'per' and own[#own] == 'rate' then
+            own[#own + 1], values[setting] = setting, stored[setting]
+        end
+    end
+    if own[1] then
+        writer.put(w, 'HSET', key, field, table.concat(own, ' '))
+    end
+end
 
 -- Returns true if it has changed something.
-local function declare(w, name, values)
+local function declare(w, caller, name, values)
     local base, text, plain_name = w.base, limits.write_values(values), limits.plain_name(name)
     local has_original = customers.has_original(base, name)
     local is_new = has_original ~= nil and not limit_copies.is_known(base, plain_name)
@@ -42,10 +67,20 @@ local function declare(w, name, values)
             limits.make_known(w, plain_name)
         end
         return is_new
-    elseif text == redis.call('HGET', base .. keys.DECLARED_LIMITS, name) and not is_new then
+    end
+    local one = {item = 'limit ' .. name, text = text,
+                 in_force = redis.call('HGET', base .. keys.DECLARED_LIMITS, name)}
+    editions.judge(w, caller, {one})
+    if not one.wins and not (is_new and text == one.in_force) then
         return false
     end
-    values.paused = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name)).paused
+    local stored = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name))
+    values.paused = stored.paused
+    if one.is_new or is_new or not one.in_force then
+        writer.put(w, 'HDEL', base .. keys.SEEN, 'operator ' .. name)
+    else
+        keep_operator_s(w, name, values, stored, one.in_force)
+    end
     writer.put(w, 'HSET', base .. keys.DECLARED_LIMITS, name, text)
     limit_settings.store(w, name, values)
     return true
@@ -54,10 +89,10 @@ end
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    if #ARGV % 2 ~= 0 or #ARGV > 2 + 2 * CALL_MAX then
+    local caller, names, all_values = editions.take_caller(ARGV), {}, {}
+    if not caller or #ARGV > 2 + 2 * CALL_MAX then
         return redis.error_reply('INVALID pass up to ' .. num(CALL_MAX) .. ' limits and settings')
     end
-    local w, has_changed = hooks.writer(base, 'declare_limits'), false
     for i = 3, #ARGV, 2 do
         local name, words = texts.limit_stored(ARGV[i]), {}
         for word in string.gmatch(ARGV[i + 1], '%S+') do
@@ -67,10 +102,15 @@ return function(KEYS, ARGV)
         if not (name or ARGV[i] == '*') or not values then
             return refusal or redis.error_reply('INVALID a limit is NAME or NAME/KEY')
         end
-        if not name then
+        names[#names + 1], all_values[#names + 1] = name or '*', values
+    end
+    editions.join(base, caller)
+    local w, has_changed = hooks.writer(base, 'declare_limits'), false
+    for i, name in ipairs(names) do
+        if name == '*' then
             limits.make_known(w, '*')
         else
-            has_changed = declare(w, name, values) or has_changed
+            has_changed = declare(w, caller, name, all_values[i]) or has_changed
         end
     end
     writer.flush(w, now)

@@ -26,8 +26,9 @@
 --               calls have missed a wake-up. Then the word `marker` follows if a wake-up for any
 --               idle worker is waiting, and `signal` if one for this worker is. The word `due`
 --               follows if the group may have due tasks. The word `unset` follows if a task has
---               named a limit without settings within a minute. The word `others` follows if the
---               worker has ASSIGNED tasks and the group has other workers. The word `idle`
+--               named a limit without settings within a minute. The word `declare` follows if the
+--               worker has to declare its limits and functions again. The word `others` follows
+--               if the worker has ASSIGNED tasks and the group has other workers. The word `idle`
 --               follows it if one of these takes tasks, and runs none of this group. With NEW or
 --               a list, the last word may be `fired=TIME:ID`: the last broadcast before the
 --               worker's present lease, which it may have missed.
@@ -51,6 +52,7 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local absences = require 'features.links.absences'
 local damage = require 'features.ending.damage'
+local editions = require 'features.fleet.editions'
 local hooks = require 'features.hooks'
 local namesakes = require 'features.fleet.namesakes'
 local offers = require 'features.fleet.offers'
@@ -229,7 +231,8 @@ return function(KEYS, ARGV)
         n_held = n_held - take_back_unlisted(w, assigned, worker, held, heard_us, now, now_us)
     elseif listed == '0' and ARGV[6] == 'waits' then
         local marker, signal = waiting_wake_ups(base, worker)
-        reply[3] = format('%s%s%s%s', reply[3], marker, signal, due_tasks(base, now))
+        reply[3] = format('%s%s%s%s%s', reply[3], marker, signal, due_tasks(base, now),
+                          editions.must_declare(base, worker) and ' declare' or '')
         if redis.call('EXISTS', assigned) == 1
             and redis.call('ZCARD', base .. keys.WORKERS) > 1 then
             reply[3] = format('%s others%s', reply[3], idle_worker(base, worker, now))
@@ -267,6 +270,7 @@ return function(KEYS, ARGV)
     end
     if leaves then
         namesakes.forget(base, worker, now)
+        editions.forget(base, worker)
     end
     return reply
 end
