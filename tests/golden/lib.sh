@@ -45,6 +45,15 @@ serve_workflows() { # [SUFFIX]: also the groups whose names end in it
     STINT_KEY_FILE=$tmp/keys serve js-sealed --node ./flows.mjs --processes 1 --group js-sealed
 }
 
+serve_go() {
+    cp -r "$packages/go" stint-go
+    cp -r flows-go stint-go
+    go -C stint-go build -o "$tmp/go-worker" ./flows-go || fail "building the worker in Go"
+    PATH=${STINT%/*}:$PATH ./go-worker >>"$tmp/go.log" 2>&1 </dev/null &
+    pids+=("$!")
+    workers+=("$!")
+}
+
 workers_stop() {
     local pid
     kill "${workers[@]}"

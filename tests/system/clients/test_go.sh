@@ -31,6 +31,7 @@ in_package "go vet" go vet .
 in_package "staticcheck" staticcheck .
 in_package "its tests are built" go test -c -o "$tmp/go.test"
 
+bash "$here/upgrade/golden_go.sh" || fail "the golden workflows"
 exits "the library is loaded" 0 "$STINT" stats
 in_package "its tests pass" "$tmp/go.test" -test.timeout 5m
 # shellcheck disable=SC2119 # It needs no options.
