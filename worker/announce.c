@@ -41,6 +41,14 @@ void announce_ready(stint_worker *sw)
     announce(sw, "READY=1");
 }
 
+void announce_fault(stint_worker *sw, const struct stint_err *err)
+{
+    char text[sizeof("STATUS=") + sizeof(err->text)];
+    snprintf(text, sizeof(text), "STATUS=%s", err->text);
+    if (sw->announces && !sw->is_ready)
+        announce(sw, text);
+}
+
 void announce_reload(stint_worker *sw, int is_over)
 {
     char text[80];

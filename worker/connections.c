@@ -265,7 +265,10 @@ static void load_later(stint_worker *sw, const struct stint_err *err)
 {
     const struct timeval tv = {LOAD_AGAIN_S, 0};
     if (err->code != sw->told)
-        log_warn(&sw->log, log_event("library"), log_text("error", err->text));
+        log_warn(&sw->log, log_event("library"), log_text("error", err->text),
+                 log_text("text", "the worker takes no tasks, and "
+                                  "keeps trying"));
+    announce_fault(sw, err);
     sw->told = err->code;
     evtimer_add(sw->again, &tv);
 }
@@ -297,6 +300,11 @@ static void on_load(const struct redisReply *reply, const struct stint_err *err,
     }
     sw->told = STINT_OK;
     log_info(&sw->log, log_event("connect"), log_text("redis", sw->conf.shown));
+    if (!sw->has_library)
+        log_info(&sw->log, log_event("worker"),
+                 log_text("status", worker_status(&sw->w)),
+                 log_text("worker", sw->w.name));
+    sw->has_library = 1;
     for (int i = 0; sw->w.redis.is_cluster && i < sw->w.groups.n; i++)
         script_load(&sw->caller, sw->w.groups.at[i].name, on_load_ignored,
                     NULL);

@@ -285,7 +285,7 @@ static int loop_set_up(stint_worker *sw, struct stint_err *err)
     int n_processes = 0;
     for (int i = 0; i < sw->config->n_pools; i++)
         n_processes += sw->config->pools[i]->n_kept;
-    log_info(&sw->log, log_event("worker"), log_text("status", "ACTIVE"),
+    log_info(&sw->log, log_event("worker"), log_text("status", "STARTING"),
              log_text("worker", sw->w.name),
              log_n("concurrency", sw->config->concurrency),
              log_n_if(n_processes > 0, "processes", n_processes),

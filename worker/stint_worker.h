@@ -117,6 +117,7 @@ struct stint_worker {
     /* This timer loads the Lua library again after a failure. */
     struct event *again;
     enum stint_code told; /* The last such failure that the log has shown. */
+    int has_library;      /* Redis has had the library since the start. */
     int was_refused;      /* At the start, Redis could not be used yet. */
     int has_warned;       /* The log has warned of Redis's settings. */
 
@@ -205,6 +206,8 @@ void reload_free(stint_worker *sw);
 /* announce.c. The tick returns the next deadline. */
 void announce_begin(stint_worker *sw);
 void announce_ready(stint_worker *sw);
+/* Says why the worker is not ready. */
+void announce_fault(stint_worker *sw, const struct stint_err *err);
 void announce_reload(stint_worker *sw, int is_over);
 int64_t announce_tick(stint_worker *sw, int64_t now_ms);
 

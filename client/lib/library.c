@@ -42,6 +42,8 @@ static int reply_end(struct redisReply *r, const char *doing,
         rc = err_from_reply(err, r->str, r->len);
         if (err->code == STINT_AUTH)
             err_wrap(err, "%s needs a user who may (stint-deploy)", doing);
+        else if (err->code == STINT_OOM)
+            script_err_full(err);
         else
             err_wrap(err, "%s", doing);
     }

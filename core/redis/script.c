@@ -288,6 +288,17 @@ static void script_denied(const struct script_wait *w, struct stint_err *err)
             has, SCRIPT_LIBRARY);
 }
 
+/* doctor needs the library too, so this must say all. */
+int script_err_full(struct stint_err *err)
+{
+    err->code = STINT_OK; /* Else the error of the reply would stay. */
+    return err_set(err, STINT_OOM,
+                   "Redis is full, so it cannot load this release's functions, "
+                   "which all its workers and commands need: raise maxmemory "
+                   "above the used_memory of INFO, with CONFIG SET or at your "
+                   "provider");
+}
+
 /* Takes the reply to the load, and passes the outcome to the caller. A user who
  * may not load can go on with another build of our version. */
 static void script_on_loaded(const struct redisReply *reply,
@@ -300,7 +311,10 @@ static void script_on_loaded(const struct redisReply *reply,
     if (reply != NULL && reply->type == REDIS_REPLY_ERROR) {
         if (!reply_is_denied(reply)) {
             err_from_reply(&err, reply->str, reply->len);
-            err_wrap(&err, "cannot load Stint's functions into Redis");
+            if (err.code == STINT_OOM)
+                script_err_full(&err);
+            else
+                err_wrap(&err, "cannot load Stint's functions into Redis");
             why = &err;
         } else if (w.found != SCRIPT_LIBRARY) {
             script_denied(&w, &err);

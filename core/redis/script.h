@@ -246,6 +246,10 @@ void script_caller_init(struct script_caller *c, struct store *store,
 void script_load(struct script_caller *c, const char *group, script_done_fn fn,
                  void *arg);
 
+/* Sets the error for a Redis that is too full to load the library. Returns -1.
+ */
+int script_err_full(struct stint_err *err);
+
 /* Returns the text of a script for SCRIPT LOAD, which the caller frees. Returns
  * NULL without memory. */
 char *script_text(enum script_id id);

@@ -196,6 +196,26 @@ test_redis CONFIG SET maxmemory 20mb >/dev/null
 until_true 20 "also beside kept ids" is_below $((16 * mib)) test_redis
 kill_hard "$reaper_pid"
 
+# ---- A full Redis without this release's functions
+if [[ $(test_redis FUNCTION LIST 2>&1) != *ERR* ]]; then
+    test_redis FUNCTION FLUSH >/dev/null
+    test_redis CONFIG SET maxmemory 500kb >/dev/null
+    remedy="Redis is full, so it cannot load.*raise maxmemory"
+    for command in doctor "library load"; do
+        # shellcheck disable=SC2086
+        "$STINT" $command >said 2>&1 && fail "$command succeeds"
+        grep -q "$remedy" said || fail "$command says: $(<said)"
+    done
+    "$STINT" worker --config worker.json --group late 2>late.log </dev/null &
+    late=$!
+    pids+=("$late")
+    until_true 20 "a new worker names the cause and the remedy" grep -q "$remedy" late.log
+    equal "and does not call itself active" 0 "$(grep -c ACTIVE late.log)"
+    test_redis CONFIG SET maxmemory 0 >/dev/null
+    until_true 30 "with more memory it begins" grep -q status=ACTIVE late.log
+    kill_hard "$late"
+fi
+
 # ---- A cluster, in which one shard is full
 cluster_start --appendonly
 export STINT_URL
