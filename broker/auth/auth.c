@@ -19,9 +19,12 @@
 
 /* ---- A line -------------------------------------------------------------- */
 
+#define ROLE_FORM "the role must be metrics, read, queue or admin"
+
 enum role role_find(const char *word)
 {
-    return strcmp(word, "read") == 0    ? ROLE_READ
+    return strcmp(word, "metrics") == 0 ? ROLE_METRICS
+           : strcmp(word, "read") == 0  ? ROLE_READ
            : strcmp(word, "queue") == 0 ? ROLE_QUEUE
            : strcmp(word, "admin") == 0 ? ROLE_ADMIN
                                         : ROLE_NONE;
@@ -61,8 +64,7 @@ static const char *user_parse(char *line, struct auth_row *row)
     row->role = role_find(role);
     snprintf(row->name, sizeof(row->name), "%s", line);
     snprintf(row->secret, sizeof(row->secret), "%s", hash);
-    return row->role == ROLE_NONE ? "the role must be read, queue or admin"
-                                  : NULL;
+    return row->role == ROLE_NONE ? ROLE_FORM : NULL;
 }
 
 /* The next word, ended; NULL: no more. */
@@ -97,8 +99,7 @@ static const char *token_parse(char *line, struct auth_row *row)
     row->role = role_find(role);
     snprintf(row->name, sizeof(row->name), "%s", name != NULL ? name : "token");
     snprintf(row->secret, sizeof(row->secret), "%s", token);
-    return row->role == ROLE_NONE ? "the role must be read, queue or admin"
-                                  : NULL;
+    return row->role == ROLE_NONE ? ROLE_FORM : NULL;
 }
 
 /* ---- A file -------------------------------------------------------------- */
@@ -226,6 +227,19 @@ int auth_own(struct auth *a, const char *name, const char *token,
     *own.tokens = *own.users;
     auth_close(a);
     *a = own;
+    return 0;
+}
+
+int auth_own_metrics(struct auth *a, const char *token, struct stint_err *err)
+{
+    if (!token_is_valid(token))
+        return err_set(err, STINT_INVALID, TOKEN_FORM);
+    if (auth_token(a, token) != NULL)
+        return err_set(err, STINT_INVALID,
+                       "the token must differ from the admin's");
+    struct auth_row *row = &a->tokens[a->n_tokens++];
+    *row = (struct auth_row){.role = ROLE_METRICS, .name = "metrics"};
+    snprintf(row->secret, sizeof(row->secret), "%s", token);
     return 0;
 }
 

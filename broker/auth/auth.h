@@ -6,7 +6,8 @@
  *                           SHA-512, SHA-256, scrypt
  *     TOKEN ROLE [NAME]     TOKEN of 20 to 200 letters, digits and - . _ ~ + /
  *
- * ROLE is read, queue or admin; lines may be empty or begin with "#". */
+ * ROLE is metrics, read, queue or admin. Lines may be empty or begin with "#".
+ */
 #ifndef STINT_BROKER_AUTH_H
 #define STINT_BROKER_AUTH_H
 
@@ -39,6 +40,8 @@ int auth_load(struct auth *a, const char *users_path, const char *tokens_path,
  * whose secret is the token. */
 int auth_own(struct auth *a, const char *name, const char *token,
              struct stint_err *err);
+/* Adds a token of the role metrics to what auth_own has made. */
+int auth_own_metrics(struct auth *a, const char *token, struct stint_err *err);
 void auth_close(struct auth *a);
 /* ROLE_NONE: the word is no role. */
 enum role role_find(const char *word);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The token that a broker makes for itself if it has no users. It stays in a
- * file, so all brokers of one account share it, also after a restart. */
+/* The tokens that a broker makes for itself if it has no users: an admin's, and
+ * one for the metrics. They stay in files, so all brokers of one account share
+ * them, also after a restart. */
 #ifndef STINT_BROKER_OWN_TOKEN_H
 #define STINT_BROKER_OWN_TOKEN_H
 
@@ -9,9 +10,9 @@
 
 #define OWN_TOKEN_USER "owner"
 
-/* Reads the token's file, whose path it writes, and makes it if it is missing.
- * *a gets the token, and a user whose sessions that token signs. On an error,
- * *a stays as it was. Errors: INVALID, NOMEM, SYSTEM. */
+/* Reads the files, and makes those that are missing. `path` gets that of the
+ * admin's token. *a gets the tokens, and a user whose sessions the admin's token
+ * signs. On an error, *a stays as it was. Errors: INVALID, NOMEM, SYSTEM. */
 int own_token_load(struct auth *a, char path[static HOME_PATH_CAP],
                    struct stint_err *err);
 

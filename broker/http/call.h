@@ -17,7 +17,7 @@
 #include <stint/stint.h>
 
 /* What a user may do. Each role includes those before it. */
-enum role { ROLE_NONE, ROLE_READ, ROLE_QUEUE, ROLE_ADMIN };
+enum role { ROLE_NONE, ROLE_METRICS, ROLE_READ, ROLE_QUEUE, ROLE_ADMIN };
 
 struct http_call;
 typedef int (*handler_fn)(stint *s, struct http_call *c, struct stint_err *err);

@@ -227,7 +227,8 @@ void call_wait(struct http_call *c)
 
 const char *role_name(enum role role)
 {
-    static const char *const names[] = {"", "read", "queue", "admin"};
+    static const char *const names[] = {"", "metrics", "read", "queue",
+                                        "admin"};
     return names[role];
 }
 

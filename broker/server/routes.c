@@ -13,7 +13,7 @@
 static const struct route routes[] = {
     {"GET", "/healthz", ROLE_NONE, ROUTE_OPEN | ROUTE_INLINE, handle_healthz},
     {"GET", "/readyz", ROLE_NONE, ROUTE_OPEN | ROUTE_SHARED, health_ready},
-    {"GET", "/metrics", ROLE_READ, ROUTE_SHARED, metrics_get},
+    {"GET", "/metrics", ROLE_METRICS, ROUTE_SHARED, metrics_get},
     {"POST", "/login", ROLE_NONE, ROUTE_OPEN | ROUTE_BODY | ROUTE_INLINE,
      handle_login},
     {"POST", "/logout", ROLE_READ, ROUTE_BODY, handle_logout},

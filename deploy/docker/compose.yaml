@@ -5,7 +5,7 @@
 #   deploy/docker/secrets-for-compose
 #   docker compose -f deploy/docker/compose.yaml up --build
 # The dashboard is at http://127.0.0.1:7420/: user admin, the password is in
-# deploy/docker/secrets/dashboard. For /metrics there is secrets/token.
+# deploy/docker/secrets/dashboard. For /metrics there is secrets/metrics-token.
 name: stint
 
 x-stint: &stint

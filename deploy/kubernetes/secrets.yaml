@@ -9,7 +9,7 @@
 #       --from-file=worker=D/worker
 #   kubectl -n stint create secret generic stint-broker \
 #       --from-file=users=D/users --from-file=tokens=D/tokens \
-#       --from-file=token=D/token
+#       --from-file=token=D/token --from-file=metrics-token=D/metrics-token
 apiVersion: v1
 kind: Secret
 metadata:
@@ -37,5 +37,6 @@ metadata:
   namespace: stint
 stringData:
   users: "admin:$6$…:admin" # NAME:HASH:ROLE a line, for people
-  tokens: "… read metrics"  # TOKEN ROLE NAME a line, for programs
-  token: "…"                # the one that Prometheus and KEDA show
+  tokens: "… read reader"   # TOKEN ROLE NAME a line, for programs
+  token: "…"                # the one that KEDA shows
+  metrics-token: "…"        # the one that Prometheus shows

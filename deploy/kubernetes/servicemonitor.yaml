@@ -12,6 +12,6 @@ spec:
       path: /metrics
       interval: 15s
       authorization:
-        credentials: {name: stint-broker, key: token}
+        credentials: {name: stint-broker, key: metrics-token}
       relabelings:
         - {action: replace, targetLabel: job, replacement: stint}

@@ -14,8 +14,8 @@ scrape_configs:
     metrics_path: /metrics
     static_configs:
       - targets: ["127.0.0.1:7420"]
-    # One of the broker's --token-file, with the role `read`. Without that
-    # option, a copy of the file in which the broker keeps its own token.
+    # One of the broker's --token-file, with the role `metrics`. Without that
+    # option, a copy of the file metrics-token that the broker has made.
     authorization:
       credentials_file: /etc/prometheus/stint-token
     # With a certificate:

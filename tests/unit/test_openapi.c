@@ -34,7 +34,8 @@ static const json_t *operation_of(const json_t *doc, const struct route *r)
 
 static const char *role_word(const struct route *r)
 {
-    static const char *const words[] = {"none", "read", "queue", "admin"};
+    static const char *const words[] = {"none", "metrics", "read", "queue",
+                                        "admin"};
     return words[r->role];
 }
 

@@ -96,7 +96,15 @@ def own_token(url: str, pid: str, path: str) -> None:
         equal(f"{route} is open", 200, ask(url, "GET", route).status)
     equal("the token is an admin's", "admin",
           ask(url, "GET", "/api/v1", bearer).json()["role"])
-    for wrong in ({}, {"token": ""}, {"token": token[:-1]},
+    scraper = Path(path).with_name("metrics-token").read_text()
+    scraping = {"Authorization": f"Bearer {scraper}", **JSON}
+    equal("the other token gets the metrics", 200,
+          ask(url, "GET", "/metrics", scraping).status)
+    for method, route, _ in ROUTES:
+        if route != "/metrics":
+            equal(f"but not {method} {route}", 403,
+                  ask(url, method, route, scraping).status)
+    for wrong in ({}, {"token": ""}, {"token": token[:-1]}, {"token": scraper},
                   {"user": "owner", "password": ""}):
         equal(f"no login with {list(wrong)}", 401,
               ask(url, "POST", "/login", JSON,

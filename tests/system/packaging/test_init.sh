@@ -74,7 +74,7 @@ containers_check() {
     container_start "$1" broker
     until_true 30 "$what: the broker listens" test -s "$tmp/broker.out"
     until_true 30 "$what: the token reads the metrics" curl -sf -o /dev/null --noproxy '*' \
-        -H "Authorization: Bearer $(tr '\n' % <deploy-stint/secrets/token)" \
+        -H "Authorization: Bearer $(tr '\n' % <deploy-stint/secrets/metrics-token)" \
         "$(sed 's|/$||' "$tmp/broker.out")/metrics"
     kill_hard "$pid"
 }
@@ -137,6 +137,8 @@ token_check() {
     mkdir "$sys/etc/prometheus"
     system_steps '/^install/p' monitoring
     equal "the step for Prometheus' token" 0 $?
+    equal "that token cannot read tasks" 403 "$(curl -s -o /dev/null -w '%{http_code}' \
+        -H "Authorization: Bearer $(<"$sys/etc/prometheus/stint-token")" "${url%/}/api/v1/tasks")"
     file=${url#http://}
     in_sys <deploy-stint/monitoring/prometheus.yml |
         sed "s/127.0.0.1:7420/${file%/}/; s/15s/1s/" >"$tmp/prometheus.yml"

@@ -55,7 +55,7 @@ const char cmd_broker_usage[] =
     "To give an option several values, repeat it or use commas. Without\n"
     "users and tokens, the broker makes a token, and keeps it in the file\n"
     "~/.local/state/stint/broker-token. At a terminal, the address that it\n"
-    "prints logs you in.\n"
+    "prints logs you in. Give Prometheus the file metrics-token beside it.\n"
     "\n"
     "At SIGHUP, it reads the users and tokens again. At SIGTERM or SIGINT,\n"
     "it finishes its answers for up to 5 s, and ends.\n";
