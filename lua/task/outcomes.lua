@@ -27,6 +27,11 @@ local NO_ROOM = 'Redis was short of memory, so the error and output of this run 
 
 local outcomes = {}
 
+-- Counts work of the call, in bytes that it has read or could have read instead.
+function outcomes.spend(w, bytes)
+    w.outcomes_read = (w.outcomes_read or 0) + bytes
+end
+
 -- Returns the members of the outcome from its error on (worker/held/outcome.c has their order).
 local function members_from_error(outcome)
     local at, last = find(outcome, '"error":"', math.max(#outcome - TAIL_MAX, 1), true), nil
@@ -65,7 +70,7 @@ local function cut_entry(w, id, i, stand_in)
     if type(entry) ~= 'string' then
         return nil
     end
-    w.outcomes_read = (w.outcomes_read or 0) + math.max(#entry, READ_COST)
+    outcomes.spend(w, math.max(#entry, READ_COST))
     local head, status = match(entry, '^((%u+) %d+ %S+ %d+ %d+ )')
     local message = FAILED[status or ''] and message_of(sub(entry, #head + 1), stand_in)
     if not message then
@@ -119,7 +124,7 @@ end
 function outcomes.size(w, id, n)
     local entry = n > 0 and redis.pcall('LINDEX', w.base .. keys.RUN_OF .. id, '0')
     local size = type(entry) == 'string' and #entry or 0
-    w.outcomes_read = (w.outcomes_read or 0) + math.max(size, READ_COST)
+    outcomes.spend(w, math.max(size, READ_COST))
     return n * size + redis.call('HSTRLEN', w.base .. keys.RUN, id)
 end
 
@@ -137,7 +142,7 @@ function outcomes.cut_all(w, id, has_ended)
     until not bytes
     local outcome = has_ended and redis.call('HGET', w.base .. keys.RUN, id) or ''
     local message = message_of(outcome, NO_ROOM)
-    w.outcomes_read = (w.outcomes_read or 0) + math.max(#outcome, READ_COST)
+    outcomes.spend(w, math.max(#outcome, READ_COST))
     if message then
         put(w, 'HSET', w.base .. keys.RUN, id, message)
     end

@@ -118,6 +118,16 @@ static void small_values(void)
     stream_fill("20");
 }
 
+static void failed_stream(void)
+{
+    small_values();
+    eval("redis.call('HSET', '" G ":state', 'r1', "
+         "'FAILED 1 - w1 1 1 2 emitted=80000') "
+         "redis.call('DEL', '" G ":running:w1') "
+         "redis.call('ZADD', '" G ":finished', 1e13, 'r1')",
+         NULL, NULL);
+}
+
 static void large_values(void)
 {
     stream_fill("65536");
@@ -913,6 +923,8 @@ static const struct one ones[] = {
      .args = {"completed", "0", "99999999", "99999999999999", "0"}},
     {"trim", "measuring 250", .prepare = ended_lately,
      .args = {"none", "0", "1", "0", "0"}},
+    {"trim", "cutting a full stream", .prepare = failed_stream,
+     .args = {"failed", "0", "99999999", "0", "99999999999999"}},
     {"fleet_audit", "none", .args = {"0"}},
     {"fleet_add_audit", "one", .args = {"entry"}},
     {"fleet_reader", "one", .args = {"r", "who", "5000", "5-0"}},

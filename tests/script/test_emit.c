@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* emit and read_stream, and what the life of a task does to its stream. */
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "rules.h"
 
 #define TAKES(ids) assert_string_equal(rules_assign("w1", 9, 0, "f"), ids)
@@ -41,6 +44,79 @@ TEST(test_a_task_that_emits_nothing_stores_nothing)
     READS("0", "wait QUEUED");
     REDIS("0", "EXISTS " KEY);
     assert_string_equal(rules_field("a", "emitted"), "");
+}
+
+#define EVER "99999999999999"
+
+/* Returns the word of trim's reply at that position, counted from 0. */
+static long long trim(const char *kind, int position)
+{
+    const char *word = ASK("trim", kind, "0", EVER, EVER, EVER);
+    while (position-- > 0)
+        word = strchr(word, ' ') + 1;
+    return atoll(word);
+}
+
+enum { FREED = 2, COMPLETED_BYTES = 4, FAILED_BYTES = 6 };
+
+/* Lets task a emit n values of that many bytes. */
+static void emit_many(int n, int bytes)
+{
+    char *value = malloc((size_t)bytes + 20);
+    sprintf(value, "{\"value\":\"%0*d\"}", bytes, 0);
+    rules_is_quick = 1;
+    for (int i = 1; i <= n; i += 2)
+        EMITS(rules_text("%d", i), "", value, "", value);
+    rules_is_quick = 0;
+    free(value);
+}
+
+TEST(test_the_size_of_a_task_includes_its_stream)
+{
+    static const int cases[][2] = {{100, 4}, {600, 4}, {200, 100}, {4, 30000}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        rules_clean(NULL);
+        rules_bring("a", "RUNNING", "");
+        emit_many(cases[i][0], cases[i][1]);
+        ENDS("COMPLETED", "");
+        rules_now += 1000;
+        long long least = cases[i][0] * (cases[i][1] + 20);
+        long long most = cases[i][0] * (cases[i][1] + 100) + 1000;
+        assert_in_range(trim("none", COMPLETED_BYTES), least, most);
+        assert_in_range(trim("completed", FREED), least, most);
+        REDIS("0", "EXISTS " KEY);
+    }
+}
+
+TEST(test_a_shortage_cuts_the_stream_of_a_failed_task)
+{
+    rules_bring("a", "RUNNING", "");
+    emit_many(1100, 100);
+    ENDS("FAILED", "");
+    ASSERT_NO_WRITE(
+        assert_in_range(trim("none", FAILED_BYTES), 130000, 260000));
+    assert_in_range(trim("failed", FREED), 120000, 240000);
+    REDIS("101", "HLEN " KEY);
+    assert_in_range(trim("failed", FREED), 12000, 24000);
+    READS("0", "end FAILED" MISSED(1100, 1100));
+    ASSERT_NO_WRITE(assert_int_equal(trim("failed", FAILED_BYTES), 0));
+    ASK("requeue_task", "a", "0");
+    READS("7", "wait QUEUED" MISSED(1100, 1093) RESTART(1101, 0));
+}
+
+TEST(test_a_shortage_cuts_only_void_values_before_a_retry)
+{
+    rules_bring("a", "RUNNING", "retry=2");
+    EMITS("1", "1", V(7), "2", V(8));
+    ENDS("FAILED !0", "");
+    ASK("trim", "failed", "1000000000", EVER, EVER, EVER); /* in :retries */
+    READS("1", "wait QUEUED" MISSED(2, 1) RESTART(3, 0));
+    TAKES("a");
+    EMITS("1", "1", V(7));
+    COMPLETES("s");
+    ENDS("FAILED !0", "");
+    ASK("trim", "failed", "1000000000", EVER, EVER, EVER); /* in :retries */
+    READS("2", "wait QUEUED" RESTART(3, 0) GOT(4, 7));
 }
 
 TEST(test_wrong_calls_write_nothing)

@@ -12,7 +12,7 @@
 -- emits afterwards is void if the run ends in another way and the task runs again.
 --
 -- The hash :stream:ID has these fields:
---   1, 2...  the entries. The oldest are deleted when the stream exceeds BYTES_MAX
+--   1, 2...  the entries. The oldest are deleted when the stream exceeds BYTES_MAX. See also cut()
 --   head     the numbers of HEAD, with blanks between them
 --   =NAME    the fence of the run in which that step has emitted, until the step completes
 --
@@ -31,6 +31,7 @@ local streams = {}
 
 local BYTES_MAX = 8388608 -- as STREAM_BYTES_MAX in core/bounds.h
 local ENTRY_BYTES = 100   -- Each entry counts as this many bytes more.
+local CUT_MAX = 1000      -- how many entries cut() deletes at once
 local DISCARD_MS = '60000' -- With discard_results, followers have this long after the task's end.
 
 local HEAD = {
@@ -80,12 +81,16 @@ local function add(w, s, members)
     put(w, 'HSET', s.key, num(s.last), entry)
 end
 
+local function drop_oldest(w, s)
+    s.bytes = s.bytes - redis.call('HSTRLEN', s.key, num(s.first)) - ENTRY_BYTES
+    put(w, 'HDEL', s.key, num(s.first))
+    s.first = s.first + 1
+end
+
 -- Deletes the oldest entries until the stream fits, and writes the head. The caller saves `r`.
 function streams.save(w, r, s)
     while s.bytes > BYTES_MAX and s.first <= s.stored do
-        s.bytes = s.bytes - redis.call('HSTRLEN', s.key, num(s.first)) - ENTRY_BYTES
-        put(w, 'HDEL', s.key, num(s.first))
-        s.first = s.first + 1
+        drop_oldest(w, s)
     end
     local words = {}
     for i, name in ipairs(HEAD) do
@@ -189,6 +194,41 @@ end
 
 function streams.drop(w, id)
     put(w, 'UNLINK', streams.key(w.base, id))
+end
+
+-- ---- A shortage of memory -----------------------------------------------------------
+
+-- Returns how many of the oldest entries a failed task can lose. If it waits for a retry, its values
+-- must all be void, and the restart that says so stays.
+local function n_to_cut(r, s)
+    local n = s and s.last - s.first + 1 or 0
+    if n == 0 or ENDED[r.status] then
+        return n
+    end
+    return s.kept == 0 and s.marked == s.last and n - 1 or 0
+end
+
+-- Returns about how many bytes cut() would free in the end.
+function streams.size_of_cut(base, id, r)
+    local s = streams.open(base, id, r)
+    return n_to_cut(r, s) > 0 and s.bytes or 0
+end
+
+-- Deletes the oldest of those entries, for which followers then get "missed". Returns how many it
+-- has deleted, about how many bytes that frees, and true if it is done.
+function streams.cut(w, id, r)
+    local s = streams.open(w.base, id, r)
+    local n = n_to_cut(r, s)
+    if n <= 0 then
+        return 0, 0, true
+    end
+    local before = s.bytes
+    for _ = 1, math.min(n, CUT_MAX) do
+        drop_oldest(w, s)
+    end
+    s.bytes = s.first > s.last and 0 or math.max(s.bytes, 0)
+    streams.save(w, r, s)
+    return math.min(n, CUT_MAX), before - s.bytes, n <= CUT_MAX
 end
 
 -- Returns how many entries the task's stream has, and their bytes.

@@ -2,10 +2,11 @@
 -- for each key that a task owns. Each gets the key, the task's id, its record and the writer.
 --
 -- The estimate must be within a factor of two of what a deletion frees. A function that reads much
--- adds that to w.outcomes_read, by which the caller bounds its work.
+-- tells outcomes.spend(), by which the caller bounds its work.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local outcomes = require 'task.outcomes'
 local signals = require 'features.workflows.signals'
 local streams = require 'features.observing.streams'
 
@@ -30,10 +31,6 @@ end
 -- Returns the number that a command replies, or 0 if the key has a wrong type.
 local function count(...)
     return tonumber(redis.pcall(...)) or 0
-end
-
-local function spend(w, bytes)
-    w.outcomes_read = (w.outcomes_read or 0) + bytes
 end
 
 -- The task's entry in a hash that all tasks share.
@@ -69,7 +66,7 @@ function sizes.history(key, _, _, w)
         last = #redis.call('LINDEX', key, num(n_read))
         n_read, bytes = n_read + 1, bytes + last
     end
-    spend(w, bytes + n_read * COMMAND_COST)
+    outcomes.spend(w, bytes + n_read * COMMAND_COST)
     return of_entries(n, bytes + (n - n_read) * last, PACKED_BYTES)
 end
 
@@ -84,7 +81,7 @@ function sizes.state_and_signals(key, id, r, w)
     for _, field in ipairs(fields) do
         bytes = bytes + count('HSTRLEN', key, field)
     end
-    spend(w, #fields * COMMAND_COST)
+    outcomes.spend(w, #fields * COMMAND_COST)
     return of_entries(count('HLEN', key), bytes, FIELD_BYTES)
 end
 

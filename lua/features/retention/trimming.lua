@@ -2,7 +2,7 @@
 -- trim), and when their group has a shorter retention (the verb prune). A task that something
 -- needs stays (features/retention/needs.lua), and the id of a deleted task is kept
 -- (features/retention/kept_ids.lua).
--- A shortage of memory deletes no failed task, but cuts its outcomes (task/outcomes.lua).
+-- A shortage of memory deletes no failed task, but cuts its outcomes (task/outcomes.lua) and its stream.
 --
 -- :finished is sorted by the end of each task's own retention, which says little about its age. So
 -- a *sweep* goes through the whole set in steps, and compares each task's end with a time. Its
@@ -28,6 +28,7 @@ local hooks = require 'features.hooks'
 local kept_ids = require 'features.retention.kept_ids'
 local needs = require 'features.retention.needs'
 local sizes = require 'features.retention.sizes'
+local streams = require 'features.observing.streams'
 
 local trimming = {}
 
@@ -35,6 +36,7 @@ local DELETED_MAX = 80     -- how many tasks a step deletes; kept_ids keeps the 
 local READERS_MAX = 100    -- a step ends when it has checked so many readers of results
 local YOUNG_MS = 1000      -- a client that has just been woken has this long to read the result
 local RUNS_MAX = 20        -- how many earlier runs a task keeps
+local ENTRY_COST = 256     -- what cutting an entry of a stream costs, in bytes that could be read
 local RETRIES_RANK = 1e9
 local SWEEPS = 10          -- how many sweeps a group gets within its retention
 
@@ -62,27 +64,45 @@ local function meet_ended(w, s, id, r, now)
     return true
 end
 
--- Does the same for the outcomes of a task that has failed, or that waits for a retry.
-local function meet_failure(w, s, id, r)
-    local kind, has_ended = s.failed, ENDED[r.status]
-    if has_ended then
-        s.owed = s.owed + sizes.of_task(w, id, r)
-    end
-    if r.is_cut or r.discard_results or r.broadcast then
-        return true
-    elseif r.stop > kind.ended_by or not kind.gives_way then
-        measure(kind, r, outcomes.size(w, id, math.min(r.times_failed or 1, RUNS_MAX)))
-        return true
-    end
+-- Cuts the outcomes of a task. Returns true if that is done.
+local function cut_outcomes(w, s, id, r)
     -- A workflow makes its child's error anew from the whole outcome.
     local is_read = r.caller and not r.is_released and callers.may_need(w.base, r)
-    local freed, is_done = outcomes.cut_all(w, id, has_ended and not is_read)
+    local freed, is_done = outcomes.cut_all(w, id, ENDED[r.status] and not is_read)
     s.freed = s.freed + freed
     if is_done then
         r.is_cut = '1'
         put(w, 'HSET', w.base .. keys.STATE, id, records.encode(r))
     end
     return is_done
+end
+
+-- Cuts the stream of a task. Returns true if that is done.
+local function cut_stream(w, s, id, r)
+    local n, freed, is_done = streams.cut(w, id, r)
+    outcomes.spend(w, n * ENTRY_COST)
+    s.freed = s.freed + freed
+    return is_done
+end
+
+-- Like meet_ended(), for the outcomes and the stream of a task that has failed or waits for a retry.
+local function meet_failure(w, s, id, r)
+    local kind, owed = s.failed, ENDED[r.status] and sizes.of_task(w, id, r) or 0
+    local has_outcomes = not (r.is_cut or r.discard_results or r.broadcast)
+    if r.stop > kind.ended_by or not kind.gives_way then
+        local size = r.emitted and streams.size_of_cut(w.base, id, r) or 0
+        if has_outcomes then
+            size = size + outcomes.size(w, id, math.min(r.times_failed or 1, RUNS_MAX))
+        end
+        if has_outcomes or size > 0 then
+            measure(kind, r, size)
+        end
+    elseif r.emitted and not cut_stream(w, s, id, r)
+        or has_outcomes and not cut_outcomes(w, s, id, r) then
+        return false
+    end
+    s.owed = s.owed + owed
+    return true
 end
 
 local function meet(w, s, id, text, now)
