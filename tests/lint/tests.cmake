@@ -14,5 +14,7 @@ endforeach()
 stint_add_test(lint/dashboard COMMAND bash ${tests_dir}/browser/lint.sh)
 stint_add_test(lint/generated
   COMMAND ${python} -B ${PROJECT_SOURCE_DIR}/tools/generate --check)
+stint_add_test(generate/test_keys
+  COMMAND ${python} -B ${tests_dir}/generate/test_keys.py)
 stint_add_test(generate/test_options
   COMMAND ${python} -B ${tests_dir}/generate/test_options.py)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../declared_keys.h"
 #include "err.h"
 #include "sim.h"
 #include "time/cron.h"
@@ -312,6 +313,22 @@ static void check_output(struct sim *s, int group)
     sim_redis_free(s, r);
 }
 
+/* Each key is declared, and no group has one that a worker owns. */
+static void check_keys(struct sim *s)
+{
+    redisReply *r = sim_redis_ask(s, "KEYS {stint*");
+    for (size_t i = 0; i < reply_n(r); i++) {
+        const char *key = r->element[i]->str;
+        const struct declared_key *declared = declared_key(key);
+        if (declared == NULL)
+            sim_fail(s, "schema/keys.toml does not declare %s", key);
+        else if (strcmp(declared->owner, "worker") == 0 &&
+                 strncmp(key, "{stint:", 7) == 0)
+            sim_fail(s, "all have left, but there is %s", key);
+    }
+    sim_redis_free(s, r);
+}
+
 /* All workers have left. */
 void sim_check_end(struct sim *s)
 {
@@ -325,8 +342,7 @@ void sim_check_end(struct sim *s)
         check_ended_counts(s, i);
         check_output(s, i);
     }
-    sim_check_empty(s, "{stint:*}:running:*");
-    sim_check_empty(s, "{stint:*}:assigned:*");
+    check_keys(s);
     for (int i = 0; i < SIM_GROUPS; i++) {
         snprintf(base, sizeof(base), "{stint:%s}:workers", sim_groups[i]);
         sim_check_empty(s, base);

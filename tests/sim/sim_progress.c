@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../declared_keys.h"
 #include "sim_client.h"
 
 #define LOOK_MS 3000
@@ -73,24 +74,33 @@ void sim_progress_begin(struct sim *s)
         sim_push(s, s->end_ms, progress_on_look, NULL);
 }
 
+/* Returns 1 if the key must be gone some time after all tasks were stopped. */
+static int is_untidy(const struct sim *s, const char *key)
+{
+    /* These may stay in general, but not with the simulator's settings. */
+    static const char *const kinds[] = {":breakers", ":levels", ":unique",
+                                        ":ready",    ":holds",  ":timers"};
+    /* The last two wait for a clock that went back. */
+    size_t n = sizeof(kinds) / sizeof(*kinds) - (s->back_ms > 0 ? 2 : 0);
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(strchr(key, '}') + 1, kinds[i]) == 0)
+            return 1;
+    const struct declared_key *declared = declared_key(key);
+    return declared != NULL && declared->lifetime == KEY_LIVE &&
+           strcmp(declared->owner, "limit") == 0;
+}
+
 /* Writes the name of a key that should be gone; "": there is none. */
 static void find_left(struct sim *s, char key[static 80])
 {
-    static const char *const kinds[] = {
-        "slots:*",  "line:*",   "lines",  "naming:*", "turns:*",
-        "claims:*", "breakers", "levels", "unique",   "peers:*",
-        "ready",    "holds",    "timers"};
-    /* The last two wait for a clock that went back. */
-    size_t n = sizeof(kinds) / sizeof(*kinds) - (s->back_ms > 0 ? 2 : 0);
+    redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:*");
     *key = '\0';
-    for (size_t i = 0; i < n && !*key; i++) {
-        redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:%s", kinds[i]);
-        for (size_t k = 0; k < reply_n(r);
-             k++) /* Redis names them in any order */
-            if (!*key || strcmp(r->element[k]->str, key) < 0)
-                snprintf(key, 80, "%s", r->element[k]->str);
-        sim_redis_free(s, r);
+    for (size_t i = 0; i < reply_n(r); i++) { /* They come in any order. */
+        const char *name = r->element[i]->str;
+        if (is_untidy(s, name) && (!*key || strcmp(name, key) < 0))
+            snprintf(key, 80, "%s", name);
     }
+    sim_redis_free(s, r);
 }
 
 int sim_progress_is_tidy(struct sim *s)

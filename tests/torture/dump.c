@@ -12,6 +12,7 @@
 
 #include <stint/stint.h>
 
+#include "../declared_keys.h"
 #include "rounds.h"
 #include "spec.h"
 #include "task/task.h"
@@ -168,56 +169,29 @@ static int dump_pruned(stint *s, const struct history *h, struct dump *d)
     return 0;
 }
 
-static int key_is_among(const char *key, const char *const *patterns, size_t n)
+static int key_expires(struct node *node, const char *key)
 {
-    for (size_t i = 0; i < n; i++)
-        if (fnmatch(patterns[i], key, 0) == 0)
-            return 1;
-    return 0;
-}
-
-/* Keys that may be there when all has ended and everybody has left. */
-static int key_is_known(const char *key)
-{
-    static const char *const known[] = {
-        ":task",       ":state",      ":finished", ":ids",       ":run",
-        ":run:*",      ":ended",      ":wake",     ":wake:*",    ":large",
-        ":children:*", ":levels",     ":measures", ":history:*", ":kept:*",
-        ":settings",   ":batch*",     ":after:*",  ":schedules", ":failed",
-        ":functions",  ":parameters", ":absent"};
-    /* Starts of the last moments count for the rate; a breaker closes slowly.
-     * fsck checks that each journal and set of children has its workflow. */
-    static const char *const of_rounds[] = {
-        ":events", ":limits",   ":spent:pace", ":gates",   ":ready",
-        ":timers", ":breakers", ":failures",   ":step:*",  ":unset",
-        ":known",  ":unknown",  ":journal:*",  ":called:*"};
-    static const char rounds[] = "{stint:" ROUNDS_GROUP "}";
-    if (strncmp(key, "{stint}", 7) == 0)
-        return 1;
-    int is_rounds = strncmp(key, rounds, strlen(rounds)) == 0;
-    if (!is_rounds && strncmp(key, GROUP, strlen(GROUP)) != 0)
-        return 0;
-    key += strlen(is_rounds ? rounds : GROUP);
-    return key_is_among(key, known, sizeof(known) / sizeof(*known)) ||
-           (is_rounds && key_is_among(key, of_rounds,
-                                      sizeof(of_rounds) / sizeof(*of_rounds)));
-}
-
-/* The key :written lives for a second after somebody has waited for replicas.
- * The selection of an action that its client has given up lives for ten minutes
- * (lua/acting/selection.lua). */
-static int key_is_leaving(struct node *node, const char *key)
-{
-    int is_selection = fnmatch("*}:action:*", key, 0) == 0 ||
-                       fnmatch("*}:todo:*", key, 0) == 0;
-    if (!is_selection && fnmatch("*}:written", key, 0) != 0)
-        return 0;
     struct redisReply *r = node_command(node, "PTTL %s", key);
-    int is_leaving = r != NULL && r->type == REDIS_REPLY_INTEGER &&
-                     r->integer != -1 &&
-                     r->integer <= (is_selection ? 600000 : 1000);
+    int expires =
+        r != NULL && r->type == REDIS_REPLY_INTEGER && r->integer != -1;
     freeReplyObject(r);
-    return is_leaving;
+    return expires;
+}
+
+/* Returns 1 if the key may be there when all has ended and everybody has left.
+ * fsck checks that what a task owns has its task. */
+static int key_may_stay(struct node *node, const char *key)
+{
+    const struct declared_key *declared = declared_key(key);
+    if (declared == NULL)
+        return 0;
+    if (fnmatch("{stint}:*", key, 0) == 0) /* It remembers killed workers. */
+        return 1;
+    if (declared->lifetime == KEY_EXPIRES)
+        return key_expires(node, key);
+    return declared->lifetime != KEY_LIVE &&
+           (fnmatch(GROUP ":*", key, 0) == 0 ||
+            fnmatch("{stint:" ROUNDS_GROUP "}:*", key, 0) == 0);
 }
 
 static int dump_keys(struct node *node, struct dump *d)
@@ -232,7 +206,7 @@ static int dump_keys(struct node *node, struct dump *d)
         snprintf(cursor, sizeof(cursor), "%s", r->element[0]->str);
         for (size_t i = 0; i < r->element[1]->elements; i++) {
             const char *key = r->element[1]->element[i]->str;
-            if (key_is_known(key) || key_is_leaving(node, key))
+            if (key_may_stay(node, key))
                 continue;
             if (d->n_strange++ < 10)
                 fprintf(stderr, "torture: a key without an owner: %s\n", key);

@@ -148,6 +148,14 @@ def for_fsck(source: Source) -> str:
                           'FLEET', 'FLEET_KINDS'))
 
 
+def for_checkers(source: Source) -> str:
+    return ''.join(
+        '        {"%s%s", "%s", KEY_%s},\n' % (
+            '{stint}' if k.topic == 'fleet' else '{stint:*}',
+            k.prefix + '*' * k.has_word, k.owner, k.lifetime.upper())
+        for k in load(source))
+
+
 def table(keys: Iterable[Key]) -> str:
     return '\n' + prose.table(
         ['key', 'type', 'owner', 'lifetime', 'content'],

@@ -76,6 +76,7 @@ OUTPUTS: list[Output] = [
     Output('lua/task/moves.lua', keys.deletion, 'deletion'),
     Output('lua/features/retention/sizes.lua', keys.size, 'size'),
     Output('lua/fsck/known_keys.lua', keys.for_fsck, 'keys'),
+    Output('tests/declared_keys.h', keys.for_checkers, 'keys'),
     Output('docs/keys.md', keys.group_tables, 'group-keys'),
     Output('docs/keys.md', keys.fleet_table, 'fleet-keys'),
 
