@@ -134,6 +134,7 @@ local function look(a, line, at, rank, room)
             if room_at then
                 lines.set_timer(w, '+' .. at, room_at)
             end
+            lines.stand_aside(w, line, at)
             return 'stays', 0
         elseif name then
             lines.wait_at(w, head, name, reason, now)

@@ -14,8 +14,11 @@ static const char *take(int n)
 }
 
 /* Queues PREFIX000, PREFIX001 and so on. In `rules`, # stands for the number. */
-static void queue_many(const char *prefix, int n, const char *rules)
+static void queue_many(const char *given_prefix, int n, const char *given_rules)
 {
+    char prefix[16], rules[128]; /* rules_text() soon reuses its buffers. */
+    snprintf(prefix, sizeof(prefix), "%s", given_prefix);
+    snprintf(rules, sizeof(rules), "%s", given_rules);
     const char *mark = strchr(rules, '#');
     rules_is_quick = 1;
     for (int i = 0; i < n; i++)
@@ -160,6 +163,59 @@ TEST(test_further_keys_give_a_customer_no_further_turns)
     queue_many("b", 100, "limit=tenant/b");
     RUN(20);
     assert_in_range(RUN(80)['b'], 36, 44);
+}
+
+/* Customer a has `n_hooks` keys beside tenant/a, and customer b has one. */
+static void queue_hooks(int n_hooks, const char *rules)
+{
+    for (int i = 0; i < 400 / n_hooks; i++)
+        queue_many(rules_text("a%d-", i), n_hooks,
+                   rules_text("%slimit=tenant/a limit=hook/a@#", rules));
+    queue_many("b", 300, rules_text("%slimit=tenant/b limit=hook/b@1", rules));
+}
+
+TEST(test_keys_of_a_customer_share_its_turns)
+{
+    static const char *const shared[] = {"", "limit=llm "};
+    for (size_t i = 0; i < sizeof(shared) / sizeof(*shared); i++) {
+        rules_clean(NULL);
+        ASK("set_limit", "llm", "running", "1000", "rate", "10", "per", "100");
+        queue_hooks(50, shared[i]);
+        RUN(100);
+        assert_in_range(RUN(200)['b'], 80, 120);
+    }
+}
+
+TEST(test_a_weight_raises_the_share_of_a_customer_with_many_keys)
+{
+    ASK("set_limit", "tenant/a", "weight", "4");
+    queue_hooks(20, "");
+    RUN(50);
+    assert_in_range(RUN(200)['a'], 145, 170);
+}
+
+TEST(test_a_weight_is_not_divided_among_keys_that_customers_share)
+{
+    ASK("set_limit", "tenant/a", "weight", "4");
+    for (int i = 0; i < 20; i++) {
+        queue_many(rules_text("a%d-", i), 10, "limit=tenant/a limit=region/#");
+        queue_many(rules_text("b%d-", i), 10, "limit=tenant/b limit=region/#");
+    }
+    RUN(20);
+    assert_in_range(RUN(150)['a'], 108, 132);
+}
+
+TEST(test_keys_that_cannot_start_cost_their_customer_no_turns)
+{
+    ASK("set_limit", "hook", "running", "5");
+    queue_many("ap", 20, "limit=tenant/a limit=hook/a@p#");
+    queue_many("al", 20, "level=-1 limit=tenant/a limit=hook/a@l#");
+    for (int i = 0; i < 20; i++)
+        ASK("set_limit", rules_text("hook/a@p%d", i), "paused", "1");
+    queue_many("a", 150, "limit=tenant/a limit=hook/a@1");
+    queue_many("b", 150, "limit=tenant/b limit=hook/b@1");
+    RUN(60);
+    assert_in_range(RUN(100)['a'], 45, 55);
 }
 
 TEST(test_high_tags_are_set_back)

@@ -72,6 +72,8 @@ limits.ZERO = 'zero'
 --   band         its priority as a band (features/limits/rounds.lua)
 --   keeps_place, is_waking  true if its name says so
 --   has_keys     true if two or more of its limits have a key
+--   owner        the limit whose turns the line shares: tenant/acme, if another key begins with
+--                "acme@"
 --   fn, pool     for the line of a function: that function, and its pool
 --                (features/limits/lines.lua)
 limits.parse_line = memo.of(function(name)
@@ -87,6 +89,10 @@ limits.parse_line = memo.of(function(name)
     end
     for limit in string.gmatch(names, '[^+]+') do
         line[#line + 1] = limit
+        local key = line.has_keys and not line.owner and match(limit, '/[^@]*$')
+        if key and find(names, key .. '@', 1, true) then
+            line.owner = limit
+        end
     end
     return line
 end)

@@ -24,7 +24,8 @@
 -- senior. So it keeps that turn, and each limit keeps room for only one of these lines. :leavers
 -- remembers its tag at that limit, because a newcomer would lose a part of its weight.
 --
--- :peers:LIMIT is the set of the lines with several keys that share the weight of that key.
+-- :peers:LIMIT is the set of the lines with several keys that share the turns of that key. The lines
+-- of a priority other than 0 have their own set, :peers:LIMIT^PRIORITY.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -44,6 +45,8 @@ local STRIDE = rounds.STRIDE
 
 local RATE_STRIDE = 2 ^ 30      -- of a start that costs a whole rate
 local RATE_STRIDE_MIN = 2 ^ 13  -- A shorter stride could not be divided by a weight.
+local CROWD = 16         -- With more peers than this, newcomers are spread over two strides,
+local SPREAD = 0.414214  -- by multiples of this irrational number.
 local LAG_MAX = 16       -- A tag is seldom so many strides after the clock.
 local TOUCHES_STEP = 100 -- the budget of a call for what it has touched; the rest goes to :timers
 local TIMERS_STEP = 30   -- how many entries of :timers a call takes
@@ -70,20 +73,45 @@ end
 
 -- ---- Weights and strides ----------------------------------------------------------
 
--- Returns the product of the weights of the line's limits. Lines with several keys divide the
--- weight of a key, so that twenty endpoints do not give their customer twenty turns.
+local function peers_key(w, line, name)
+    return w.base .. keys.PEERS_OF .. name .. (string.match(line.name, '%^[^~!]+') or '')
+end
+
+-- Returns a true value if a line with several keys shares the turns of its limit `name`. That is so
+-- for its owner, and for each key of a NAME that has a weight. The weight of a single key does not
+-- count: the key would then share its turns while its rivals do not, and so lose by its weight.
+local function shares_turns(w, line, name)
+    return name == line.owner
+        or find(name, '/', 1, true) and limits.of(w, limits.plain_name(name)).weight
+end
+
+-- Returns the product of the weights of the line's limits. Lines that share the turns of a key
+-- divide its weight, so that twenty endpoints do not give their customer twenty turns.
 function lines.weight_of(w, line)
     local weight = 1
     for i = 1, #line do
         local its = limits.of(w, line[i]).weight
-        if its and line.has_keys and find(line[i], '/', 1, true) then
-            local key = w.base .. keys.PEERS_OF .. line[i]
+        if line.has_keys and shares_turns(w, line, line[i]) then
+            local key = peers_key(w, line, line[i])
             redis.call('SADD', key, line.name)
-            its = its / redis.call('SCARD', key)
+            its = (its or 1) / redis.call('SCARD', key)
         end
         weight = its and weight * its or weight
     end
     return weight
+end
+
+-- Lets a line that its key `at` stops leave its part of the turns to its peers. weight_of() enters
+-- it again.
+function lines.stand_aside(w, line, at)
+    if not line.has_keys or at == line.owner or not find(at, '/', 1, true) then
+        return
+    end
+    for _, name in ipairs(line) do
+        if name ~= at and shares_turns(w, line, name) then
+            redis.call('SREM', peers_key(w, line, name), line.name)
+        end
+    end
 end
 
 -- Returns what a start with that cost adds to the line's tag at the limit.
@@ -147,7 +175,11 @@ end
 function lines.put_away(w, line, due)
     local noted = w.limits or limit_state.new(w)
     for _, name in ipairs(line.has_keys and line or {}) do
-        writer.put(w, 'SREM', w.base .. keys.PEERS_OF .. name, line.name)
+        local key, plain_key = peers_key(w, line, name), w.base .. keys.PEERS_OF .. name
+        writer.put(w, 'SREM', key, line.name)
+        if key ~= plain_key then -- Release 0.4.0 has only that set.
+            writer.put(w, 'SREM', plain_key, line.name)
+        end
     end
     if line.pool then
         writer.put(w, 'HDEL', w.base .. keys.LEAVERS, line.name)
@@ -194,7 +226,10 @@ function lines.wait_at(w, head, name, reason, now)
         rounds.set(waiting, line.name, rounds.FRONT)
     else
         local tag = line.pool and head.at == line.pool and former_tag(w, head, name)
-        rounds.join(waiting, line.name, line.band, lines.stride_of(w, head, name), now,
+        -- Many peers have long strides. As one block, they would get their turns in bursts.
+        local spread = line.has_keys and lines.weight_of(w, line) < 1 / CROWD
+            and 2 * (rounds.count(waiting) * SPREAD % 1) or 1
+        rounds.join(waiting, line.name, line.band, spread * lines.stride_of(w, head, name), now,
                     math.min(n_moves, #line))
         if tag then
             rounds.set(waiting, line.name, tag)
@@ -208,6 +243,8 @@ function lines.wait_at(w, head, name, reason, now)
     local is_full = reason == 'running' and not limit.rate
     if not is_full and (limit.running == 1 or rounds.first(waiting) == line.name) then
         lines.open(w, name, now) -- Its turn finds out whether and when it has room.
+    else
+        lines.stand_aside(w, line, name)
     end
 end
 
