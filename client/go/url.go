@@ -25,6 +25,8 @@ import (
 // The parts of a URL are TLS, kind, user, password, hosts, path and query.
 var urlForm = regexp.MustCompile(`^(?:(?:redis|valkey)(s?)(\+cluster|\+sentinel)?|unix)://(?:([^/?#:]*)(?::([^/?#]*))?@)?([^/?#@]*)([^?#]*)(?:\?([^#]+))?$`)
 
+var parameterForm = regexp.MustCompile(`^\w{1,40}=`)
+
 // The parameters of a URL. Those with true may also stand in the environment.
 var parameters = map[string]bool{
 	"db": false, "namespace": false, "eviction": false, "password_file": true, "server_durability": true,
@@ -65,7 +67,10 @@ func parseURL(text string) (*redis.UniversalOptions, map[string]string, error) {
 	for pair := range strings.FieldsFuncSeq(m[7], func(c rune) bool { return c == '&' }) {
 		name, value, _ := strings.Cut(pair, "=")
 		if _, ok := parameters[name]; !ok || value == "" || strings.HasPrefix(name, "tls_") && !isTLS {
-			return nil, nil, errors.New("it has a parameter that is unknown, empty or of no use")
+			if !parameterForm.MatchString(pair) { // It may be the rest of a password.
+				return nil, nil, errors.New("it ends with something unknown")
+			}
+			return nil, nil, errors.New("its parameter " + name + " is unknown, empty or of no use")
 		}
 		own[name] = decode(value)
 	}

@@ -167,7 +167,8 @@ function queryRead(to, text) {
         if (!Object.hasOwn(QUERIES, ours) && foreignRead(to, part))
             continue;
         if (!Object.hasOwn(QUERIES, ours))
-            refuse(`the URL ends with something unknown (${
+            refuse(`the URL ${/^\w{1,40}=/.test(part) ? `has the unknown parameter ${name}`
+                                                     : 'ends with something unknown'} (${
                 to.kind === 'cluster' ? '' : '?db=NUMBER is known, and ' +
                 'others: '}see stint(1))`);
         if (!hasUse(to, ours))

@@ -203,9 +203,12 @@ class Url:
             if ours not in _QUERIES and self._read_foreign(part):
                 continue
             if ours not in _QUERIES:
-                _refuse("the URL ends with something unknown (%ssee stint(1))"
-                        % ("" if self.kind == "cluster" else
-                           "?db=NUMBER is known, and others: "))
+                _refuse("the URL %s (%ssee stint(1))" % (
+                    "has the unknown parameter " + name
+                    if re.match(r"\w{1,40}=", part, re.ASCII)
+                    else "ends with something unknown",
+                    "" if self.kind == "cluster"
+                    else "?db=NUMBER is known, and others: "))
             if not self._has_use(ours):
                 _refuse("%s is of no use in this URL (it is for %s)"
                         % (name, _QUERIES[ours][0]))
