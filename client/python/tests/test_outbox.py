@@ -38,7 +38,7 @@ from redis_server import PROGRAM, reserve_port, until
 from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from stint._outbox import connection, relay
-from stint._outbox.outbox import duties_start, outboxes
+from stint._outbox.outbox import duties_start, outboxes, relayed_check
 from stint._runs import hooks
 from test_client import WithServer
 from worker_case import HERE, WithWorker
@@ -613,6 +613,15 @@ class Rules(Table, WithServer):
         stint.outbox(self.django())
         ship.delay_in(self.django())
         self.assertEqual(self.errors(), [None])
+
+    def test_a_database_may_have_a_second_address(self):
+        direct, pooled, other = (
+            sqlalchemy.create_engine("postgresql+psycopg://127.0.0.1:" + rest)
+            for rest in ("5432/shop", "6432/shop", "5432/other"))
+        self.use(direct)
+        relayed_check(pooled)
+        self.assertRaisesRegex(ValueError, "relays the database other",
+                               relayed_check, other)
 
     def test_a_session_needs_a_single_database(self):
         ours = sqlalchemy.create_engine("sqlite:///" + SQLITE)

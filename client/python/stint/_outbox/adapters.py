@@ -125,9 +125,10 @@ def inserter_of(db: Any) -> tuple[Any, Callable[[str, str], Any]]:
         statement.values(token=token, task=task), **how)
 
 
-def address_of(db: Any) -> tuple[str, str]:
-    """Returns the package of a connection or an engine, and where its settings
-    say that the database is. Both are empty if it does not tell."""
+def address_of(db: Any) -> tuple[str, str, str]:
+    """Returns the package of a connection or an engine, and the name and the
+    server of its database, as its settings have them. The name of a file is its
+    path. All are empty if it does not tell."""
     if is_django(db):
         kind, is_file = "django", db.vendor == "sqlite"
         host, port, name = map(db.settings_dict.get, ("HOST", "PORT", "NAME"))
@@ -136,11 +137,10 @@ def address_of(db: Any) -> tuple[str, str]:
         kind, is_file = "sqlalchemy", url.get_backend_name() == "sqlite"
         host, port, name = url.host, url.port, url.database
     else:
-        return "", ""
+        return "", "", ""
     if not name:
-        return "", ""
-    return kind, (os.path.abspath(name) if is_file else "%s%s/%s" % (
-        host or "", ":%s" % port if port else "", name))
+        return "", "", ""
+    return kind, os.path.abspath(name) if is_file else name, f"{host}:{port}"
 
 
 def after_commit(db: Any, wake: Callable[[], None]) -> None:

@@ -79,14 +79,15 @@ def wake_all() -> None:
 
 
 def relayed_check(db: Any) -> None:
-    """Refuses a database that is none of the outboxes, if that can be known."""
-    kind, address = address_of(db)
-    known = [address_of(one._connect) for one in outboxes]
-    if kind and known and (kind, address) not in known and all(
+    """Refuses a database that is none of the outboxes, if that can be known.
+    Only names count, since a pooler gives a database a second address."""
+    kind, name, _ = address_of(db)
+    known = [address_of(one._connect)[:2] for one in outboxes]
+    if kind and known and (kind, name) not in known and all(
             other == kind for other, _ in known):
         raise ValueError(
             "no worker relays the database %s, so its task would never run. "
-            "Pass it to stint.outbox(), too" % address)
+            "Pass it to stint.outbox(), too" % name)
 
 
 def _of_test_bind(bind: Any, is_shared: bool) -> Outbox:
