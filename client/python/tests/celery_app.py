@@ -65,6 +65,10 @@ for _name in ("celeryd_init celeryd_after_setup worker_init worker_ready "
     _listen(_name)
 
 
+if "NO_MEMFD" in os.environ:  # as in the Python of conda
+    del os.memfd_create
+
+
 @signals.celeryd_after_setup.connect
 def _add_a_queue(instance, **_):
     if "OWN_QUEUE" in os.environ:

@@ -66,6 +66,17 @@ class Urls(unittest.TestCase):
             self.assertEqual((theirs["path"].lstrip("/"), theirs["db"]),
                              ("run/r.sock", 4))
 
+    def test_the_guide_moves_a_socket(self):
+        app = celery.Celery(broker="redis+socket:///run/r.sock",
+                            set_as_current=False)
+        conf = app.conf
+        conf.broker_transport = "stint.celery:Transport"
+        self.assertFalse(hasattr(app.connection_for_write().transport, "takes"))
+        conf.broker_read_url = conf.broker_write_url = (
+            conf.broker_url.removeprefix("redis+"))
+        for connection in app.connection_for_read(), app.connection_for_write():
+            self.assertTrue(connection.transport.takes("celery"))
+
     def test_sentinels_and_prefix(self):
         ours, theirs = self.both(
             "sentinel://:pw@a:1/5;sentinel://:pw@b/5",

@@ -21,7 +21,7 @@ app = shop.app
 
 def setUpModule():
     flush()
-    Case.worker = Worker("--concurrency", "2", "--name", "one")
+    Case.worker = Worker("--concurrency", "2", "--name", "one", NO_MEMFD="1")
     Case().until(lambda: "worker_ready" in dict(shop.noted("signals")))
 
 
@@ -161,6 +161,17 @@ class Sending(Case):
         id = client.queue_task("add", [1], {"b": 2}, group="celery")
         self.assertEqual(self.get(app.AsyncResult(id)), 3)
 
+    def test_a_task_that_stint_has_queued_ends_after_its_retries(self):
+        id = client.queue_task("flaky", [2], group="celery", retry_failed=0)
+        self.assertEqual(self.ends(id)["result"], "2")
+        id = client.queue_task("flaky", [9], group="celery")
+        dependent = client.queue_task("add", [1], group="celery",
+                                      depends_on=[id])
+        self.assertIn("try 2", self.ends(id, "FAILED")["error"])
+        self.assertEqual(self.ends(dependent, "FAILED")["runs"], [])
+        client.requeue_task(id)
+        self.assertEqual(len(self.ends(id, "FAILED")["runs"]), 6)
+
     def test_output(self):
         output = self.ends(shop.talks.delay().id)["output"]
         self.assertRegex(output, r"WARNING/.*\] printed")
@@ -244,6 +255,34 @@ class Options(Case):
         self.assertIn("rate.rated", str(client.why(second.id)))
         app.control.rate_limit("rated", "100/s")
         self.assertEqual(self.get(app.AsyncResult(third.id)), "ran")
+
+    def test_a_command_gives_a_rate_to_a_task_that_has_none(self):
+        def command(rate):
+            self.assertIn("ok", str(app.control.rate_limit(
+                "talks", rate, reply=True, limit=1, timeout=WAIT_S)))
+
+        def how(result):
+            found = app.control.inspect(limit=1, timeout=WAIT_S).query_task(
+                result.id)
+            return [one[0] for reply in found.values() for one in reply.values()]
+
+        command("1/h")
+        self.addCleanup(command, 0)
+        first = shop.talks.delay()
+        self.get(first)
+        rest = [shop.talks.delay() for _ in range(3)]
+        self.until(lambda: client.limits("rate.talks", group="celery")[0][
+            "tasks_waiting"] == 3)
+        self.assertEqual([how(one) for one in rest], [["reserved"]] * 3)
+        command(0)
+        for one in rest:
+            self.get(one)
+        with Paused():
+            due, later = shop.add.delay(1), shop.add.apply_async([1],
+                                                                 countdown=999)
+            self.assertEqual([how(due), how(later)],
+                             [["reserved"], ["scheduled"]])
+            later.revoke()
 
     def test_options_of_stint(self):
         client.set_limit("api", running=5, group="celery")

@@ -4,6 +4,7 @@ handlers answer those that need only the application, and custom commands."""
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
 import time
 from collections.abc import Callable, Iterator
@@ -15,7 +16,7 @@ from celery.utils.functional import maybe_list
 from celery.worker import control
 from celery.worker import state as worker_state
 
-from . import _message, _revoking, _sending
+from . import _message, _revoking
 from ._request import request_of
 from ._url import address_of
 
@@ -26,6 +27,8 @@ LISTED_MAX = 1000  # tasks of a group in a reply
 _NOT_SUPPORTED = (
     "add_consumer", "autoscale", "cancel_consumer", "election", "pool_grow",
     "pool_restart", "pool_shrink", "time_limit")
+
+_log = logging.getLogger("stint.celery")
 
 
 def _request(node: Node, task: dict[str, Any]) -> Any:
@@ -45,34 +48,54 @@ def _requests(node: Node, groups: list[str],
                     continue
 
 
+def _seconds_of(text: str) -> float:
+    return datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+
+
 def active(state: Any, safe: bool = False, **_: Any) -> list[Any]:
     node = state.consumer
     return [{**request.info(safe=safe), "acknowledged": True,
-             "time_start": datetime.fromisoformat(
-                 task["last_run_time"].replace("Z", "+00:00")).timestamp()}
+             "time_start": _seconds_of(task["last_run_time"])}
             for task, request in _requests(node, node.groups, status="RUNNING")]
 
 
-def scheduled(state: Any, **_: Any) -> list[Any]:
-    """Delayed tasks wait in Redis. One worker of each group lists them."""
-    node = state.consumer
+def _listed_groups(node: Node) -> list[str]:
+    """Tasks wait in Redis. One worker of each group tells of them."""
     workers = sorted((one["name"], one["groups"].split(","))
                      for one in node.broker.client.workers()
                      if one["status"] != "DEAD")
-    groups = [group for group in node.groups if node.is_named(next(
+    return [group for group in node.groups if node.is_named(next(
         (name for name, served in workers if group in served), ""))]
+
+
+def scheduled(state: Any, **_: Any) -> list[Any]:
+    node = state.consumer
     return [{"eta": (request.eta.isoformat() if request.eta
                      and not task["times_failed"] else task["next_run_time"]),
              "priority": 6, "request": request.info()}
-            for task, request in _requests(node, groups, status="QUEUED",
-                                           since="+0.001s")]
+            for task, request in _requests(node, _listed_groups(node),
+                                           status="QUEUED", since="+0.001s")]
+
+
+def _waiting(node: Node, ids: list[str]) -> Iterator[tuple[str, Any]]:
+    groups = _listed_groups(node)
+    for task in (one for id in ids
+                 for one in _revoking.tasks_of(node.broker, id)):
+        if (task["status"] in ("QUEUED", "ASSIGNED")
+                and task["group_name"] in groups):
+            start = task["next_run_time"]
+            is_later = start and _seconds_of(start) > time.time()
+            with contextlib.suppress(Exception):  # of another application
+                yield ("scheduled" if is_later else "reserved",
+                       _request(node, task).info())
 
 
 def query_task(state: Any, ids: Any, **_: Any) -> dict[str, Any]:
-    found = [*(("scheduled", one["request"]) for one in scheduled(state)),
+    """It looks at the running tasks last, so it finds one that starts."""
+    ids = maybe_list(ids) or []
+    found = [*_waiting(state.consumer, ids),
              *(("active", one) for one in active(state))]
-    return {info["id"]: (how, info) for how, info in found
-            if info["id"] in maybe_list(ids)}
+    return {info["id"]: (how, info) for how, info in found if info["id"] in ids}
 
 
 def stats(state: Any, **_: Any) -> dict[str, Any]:
@@ -124,10 +147,11 @@ def revoke_by_stamped_headers(state: Any, headers: Any, terminate: bool = False,
 
 
 def rate_limit(state: Any, task_name: str, rate_limit: Any, **_: Any) -> Any:
-    if not _sending.rate_limit_of(state.app.tasks.get(task_name)):
-        return control.nok("Stint changes only the rate of a task that has a "
-                           "rate_limit in the code")
-    state.consumer.set_rate(task_name, rate_limit)
+    if task_name not in state.app.tasks:
+        _log.error("Rate limit attempt for unknown task %s", task_name)
+        return control.nok("unknown task")
+    if not state.app.conf.worker_disable_rate_limits:
+        state.consumer.command_rate(task_name, rate_limit)
     return control.ok("new rate limit set successfully")
 
 

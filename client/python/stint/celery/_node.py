@@ -6,6 +6,7 @@ from __future__ import annotations
 import functools
 import inspect
 import logging
+import mmap
 import os
 import threading
 import time
@@ -158,6 +159,10 @@ class Node:
         self.reruns_lost = bool(flag_of(app, "stint_rerun_lost_tasks"))
         self.events.follow_the_setting()
         self.groups = groups_of(app, self.queues)
+        # For each task, whether a command has given it a rate. The listener
+        # shares these bytes with the processes that run tasks.
+        self._places = {name: i for i, name in enumerate(app.tasks)}
+        self._commanded = mmap.mmap(-1, len(self._places) + 1)
         app.conf.include = tuple({*app.conf.include, *(  # as Celery's worker
             type(one).__module__ for one in app.tasks.values())})
         with app.connection_for_write() as own:
@@ -250,6 +255,16 @@ class Node:
     def has_breaker(self, group: str) -> bool:
         return bool(self.broker.client.breakers(group=group)["failures"])
 
+    def has_rate(self, name: str) -> bool:
+        return bool(_sending.rate_limit_of(self.app.tasks.get(name))
+                    or self._commanded[self._places.get(name, -1)])
+
+    def command_rate(self, name: str, rate_limit: Any) -> None:
+        """Raises KeyError for a task that this worker does not know."""
+        place = self._places[name]
+        self.set_rate(name, rate_limit)
+        self._commanded[place] = bool(rate(rate_limit))
+
     def set_rate(self, name: str, rate_limit: Any) -> None:
         """Spreads the starts evenly, as Celery does."""
         per_second = rate(rate_limit)
@@ -271,7 +286,8 @@ class Node:
                     for row in self.broker.client.limits(group=group)}
         for name, one in self.app.tasks.items():
             rate_limit = _sending.rate_limit_of(one)
-            if one.rate_limit or _names.limit_of(name) in existing:
+            if (one.rate_limit or self.has_rate(name)
+                    or _names.limit_of(name) in existing):
                 self.set_rate(name, rate_limit or 0)
 
     def declare(self) -> None:

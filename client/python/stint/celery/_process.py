@@ -15,6 +15,7 @@ import multiprocessing.util
 import os
 import signal
 import sys
+import tempfile
 import threading
 import time
 from collections.abc import Sequence
@@ -109,9 +110,18 @@ def _take_index(file: int) -> int:
     return index
 
 
+def _nameless_file() -> int:
+    """Some builds of Python, such as conda's, lack memfd_create. It is
+    preferred, because a container may have no folder that it can write."""
+    if hasattr(os, "memfd_create"):
+        return os.memfd_create("indexes")
+    with tempfile.TemporaryFile() as file:
+        return os.dup(file.fileno())
+
+
 def _add_hooks(node: Node) -> None:
     """Call this after the listener is forked."""
-    template, indexes = os.getpid(), os.memfd_create("indexes")
+    template, indexes = os.getpid(), _nameless_file()
     # If all processes get SIGTERM, this one has to stay for the listener.
     on_sigterm = signal.signal(signal.SIGTERM, lambda *_: None)
 

@@ -63,7 +63,7 @@ class Check:
 
 
 def tasks_of(broker: Broker, celery_id: str) -> Iterator[dict[str, Any]]:
-    """Yields the first tasks of that id, and the delayed later ones."""
+    """Yields the first tasks of that id, and the later ones."""
     first = _names.id_of(celery_id)
     later = broker.redis.smembers(broker.key("later", first))
     # A search for an id that no task has would read all tasks.

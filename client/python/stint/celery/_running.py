@@ -37,7 +37,7 @@ from celery.app import trace
 from celery.exceptions import TimeLimitExceeded
 from celery.worker import state as worker_state
 
-from .. import Cancelled, NoRetry, Retry, Run
+from .. import Again, Cancelled, NoRetry, Retry, Run
 from .._runs import outcome
 from . import (
     _bodies,
@@ -130,10 +130,11 @@ class Delivery:
     def __init__(self, node: Node, task: Any, run: Run) -> None:
         self.node, self.task, self.run = node, task, run
         self.state: dict[str, Any] = run.state or {}
+        is_single = not run.task.get("broadcast") and "@" not in run.id
         # Only then does the task have the options of _sending.py.
-        self.has_more_runs = (ENVELOPE in run.vars
-                              and not run.task.get("broadcast")
-                              and "@" not in run.id)
+        self.has_more_runs = is_single and ENVELOPE in run.vars
+        # Stint has queued it. It may have no retries, so it continues instead.
+        self.is_by_name = is_single and ENVELOPE not in run.vars
         self.retry: Message | None = None
         self.successor: str | None = None
         self.is_requeued = False
@@ -191,16 +192,17 @@ class Delivery:
 
     def take_retry(self, message: Message, group: str) -> bool:
         """Makes a retry the next run of this task, if it needs no other
-        options. The task then keeps its history, key and place at a limit."""
+        options. The task then keeps its history, key and place at a limit. One
+        that was queued by name keeps the options that it got from Stint."""
         old, new = self.message["headers"], message["headers"]
-        if not (self.has_more_runs and self.retry is None
+        fits = self.is_by_name or (
+            self.has_more_runs and _sending.priority_of(message)
+            == _sending.priority_of(self.message)
+            and (new.get("timelimit") or [None])[0]
+            in (None, (old.get("timelimit") or [None])[0]))
+        if not (fits and self.retry is None and group == self.run.group
                 and (new["id"], new["task"]) == (old["id"], old["task"])
-                and (new.get("retries") or 0) > (old.get("retries") or 0)
-                and group == self.run.group
-                and _sending.priority_of(message)
-                == _sending.priority_of(self.message)
-                and (new.get("timelimit") or [None])[0]
-                in (None, (old.get("timelimit") or [None])[0])):
+                and (new.get("retries") or 0) > (old.get("retries") or 0)):
             return False
         envelope = _message.opaque(message)[1][ENVELOPE]
         if len(envelope) > RETRY_CHARS_MAX:
@@ -218,18 +220,22 @@ class Delivery:
         """If Celery has not been told, _endings.py does that later."""
         self._save(error=error[:10_000], ended=self.run.run_id,
                    told=self.is_told, late=self.state.get("late"))
+        if self.is_by_name and self.run.state:  # a requeue has all retries
+            self.run.save({})
         raise NoRetry(error)
 
     def _end_failed(self, error: str) -> NoReturn:
         """Ends a run whose function has not succeeded."""
         if self.retry is not None:
             eta = _message.eta_of(self.retry, self.node.app)
-            if eta is None or patiently(
-                    lambda: _revoking.is_revoked(self.node.broker,
-                                                 self.request.id)
-                    and not self._is_pardoned()):
-                raise Retry(error)
-            raise Retry(error, after=max(0, eta.timestamp() - time.time()))
+            is_due = eta is None or patiently(
+                lambda: _revoking.is_revoked(self.node.broker, self.request.id)
+                and not self._is_pardoned())
+            after = max(0, eta.timestamp() - time.time()) if (
+                eta and not is_due) else 0
+            if self.is_by_name:
+                raise Again(after=after, state={"retry": self.state["retry"]})
+            raise Retry(error, after=after)
         if self.is_requeued and self.has_more_runs:
             self._save(retry=self.state.get("retry"), again=True,
                        lost=self.state.get("lost"))
@@ -357,8 +363,9 @@ class Delivery:
             self._end_stopped("expired")
 
     def _lacks_its_rate(self) -> bool:
-        """A sender that does not import the task cannot name its limit."""
-        return bool(self.has_more_runs and _sending.rate_limit_of(self.task)
+        """A sender that does not import the task cannot name its limit, and no
+        sender knows of a rate that a command has set."""
+        return bool(self.has_more_runs and self.node.has_rate(self.task.name)
                     and not self.state.get("retry")
                     and "stint_rate" not in self.message["properties"])
 
@@ -436,6 +443,7 @@ class Delivery:
                 self._fail("WorkerLostError: it ends each process that gets it")
         elif self._lacks_its_rate():
             self.message["properties"]["delivery_tag"] += ".rate"
+            self.message["properties"]["stint_rate"] = True
             _bodies.fetch(self.node.broker, self.message)
             _sending.send(self.node.broker, self.message, run.group)
             return "queued again, under the limit " + _names.limit_of(
@@ -458,7 +466,8 @@ class Delivery:
         return self._call()
 
     def perform(self) -> str | None:
-        """Returns the result for Stint, or raises Retry, NoRetry or Skipped."""
+        """Returns the result for Stint, or raises Retry, NoRetry, Again or
+        Skipped."""
         token = _sending.running.set(self)
         before = self.state
         try:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from contextvars import ContextVar
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 from typing import Any, Protocol
 
 from kombu.exceptions import EncodeError
@@ -127,7 +127,7 @@ def _options(message: Message, task: Any, is_broadcast: bool) -> dict[str, Any]:
     options["priority"] = -priority_of(message) or None
     if is_broadcast:
         return {**options, "broadcast": True}
-    if rate_limit_of(task):
+    if rate_limit_of(task) or "stint_rate" in message["properties"]:
         limit = _names.limit_of(headers["task"])
         options["limits"] = [*options.get("limits", ()), limit]
         message["properties"]["stint_rate"] = True
@@ -195,10 +195,11 @@ def _later_id(message: Message) -> str:
 def _queue_later_one(broker: Broker, message: Message,
                      options: dict[str, Any]) -> list[str]:
     first, id = options["id"], _later_id(message)
-    if options["start_time"]:  # it may outlast the key that `revoke` leaves
-        key = broker.key("later", first)
-        broker.redis.pipeline().sadd(key, id).expireat(
-            key, options["start_time"] + timedelta(days=14)).execute()
+    # Commands find it by this key. It may outlast the one that `revoke` leaves.
+    key, start = broker.key("later", first), options["start_time"]
+    broker.redis.pipeline().sadd(key, id).expireat(
+        key, start + timedelta(days=14) if start
+        else datetime.now(timezone.utc) + timedelta(days=1)).execute()
     try:
         return _queue(broker, message, {**options, "id": id})
     except Refused as why:
