@@ -35,7 +35,7 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
   test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
   test_step_names test_step_retries test_step_rounds test_step_rules
   test_step_values test_steps_at_once test_testing test_testing_replay
-  test_wait_names test_warn test_workflow_recipes test_workflows)
+  test_valid_programs test_wait_names test_warn test_workflow_recipes test_workflows)
 # system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
   ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry

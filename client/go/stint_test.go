@@ -192,6 +192,13 @@ func TestLostResult(t *testing.T) {
 	}
 }
 
+func TestMarkedResult(t *testing.T) {
+	text := json.RawMessage(`{"n": 1, "client": {"apiKey": "(not stored)"}}`)
+	equal(t, must(readResult[struct{ N int }]("id", text)).N, 1)
+	_, err := readResult[struct{ Client struct{ APIKey string } }]("id", text)
+	is(t, err, ErrInvalid)
+}
+
 func TestOptions(t *testing.T) {
 	f := begin(t)
 	later := Remote[Args, any]("later", f.in, WithStartIn(time.Hour))

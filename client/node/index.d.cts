@@ -519,9 +519,9 @@ export function logFields(): {stint_task_id?: string, stint_attempt?: number};
 
 /** Throw this to fail the run, and to start the next retry `after` that many seconds. A task
  * that has retry_failed gets no more retries than that allows. Any other task is retried up to
- * 20 times in a row. */
+ * 20 times in a row. `after` may also be the value of the header Retry-After, in either form. */
 export class Retry extends Error {
-    constructor(options?: {after?: number; limit?: string; reason?: string; cause?: unknown});
+    constructor(options?: {after?: number | string | null; limit?: string; reason?: string; cause?: unknown});
     readonly after: number;
     /** No task of this limit starts for `after` seconds, and the run costs no attempt. */
     readonly limit: string | undefined;

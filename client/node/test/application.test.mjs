@@ -401,12 +401,16 @@ test('startWorker says why it cannot start', (t) => Promise.all([
     assert.match(said.stdout, /^(start\nstop\n)?$/);
 })));
 
-test('a task that startWorker serves cannot be defined again', async (t) => {
-    const {exit, said} = application(t, {}, `
-        (await import('${new URL('../index.js', import.meta.url)}')).task('pid', () => 'another');
-        await worker.close();`);
-    assert.equal(await exit, 1);
-    assert.match(said.stderr, /task pid: there is one already/);
+test('startWorker keeps its definition when a bundler loads a module again', () => {
+    const url = JSON.stringify(server.url);
+    const {stdout, stderr} = spawnSync(process.execPath, ['--input-type=module', '-e', `
+        import {startWorker, task} from '${new URL('../index.js', import.meta.url)}';
+        task('bundled', () => 'first');
+        const worker = await startWorker({program: '${STINT}', url: ${url}});
+        console.log(await (await task('bundled', () => 'second').delay()).result());
+        await worker.close();`], {encoding: 'utf8', env: {...process.env, STINT_URL: server.url}});
+    assert.equal(stdout, 'first\n', stderr);
+    assert.match(stderr, /task bundled is defined again/);
 });
 
 test('startWorker refuses two tasks with one name', () => {

@@ -12,7 +12,7 @@ test.after(() => server.stop());
 const anything = {'~standard': {version: 1, vendor: 'test', validate: (value) => ({value})}};
 const plain = task('plain', (run, data) => data);
 const checked = task('checked', {schema: [anything]}, () => {});
-const two = task('two', (run, data, more) => [data, more]);
+const update = task('update', (run, id, changes = {}) => [id, changes]);
 
 function withClient(name, body) {
     test(name, async () => {
@@ -30,9 +30,9 @@ test('a handler completes, but a result that JSON drops is stored as lost', asyn
                          {env: {STINT_CHILD_SERVE: '1'}});
     await d.next();
     for (const code of ['new Set().add(1)', '({n: 1, m: new Map([[1, 2]])})', '[Promise.resolve(1)]',
-        'new ArrayBuffer(1)', 'new Date("soon")', 'new Response("x")', '[{reason: new Error("oh")}]',
-        'setTimeout(() => {}, 1)', '() => {}', '(function* () {})()', 'new Error("oh")'])
-        for (const name of code.includes('Error') ? ['one'] : ['one', 'many']) {
+        'new ArrayBuffer(1)', 'new Date("soon")', 'new Response("x")',
+        'setTimeout(() => {}, 1)', '() => {}', '(function* () {})()'])
+        for (const name of ['one', 'many']) {
             const run = d.run(name, [code]), frame = await d.next();
             assert.deepEqual([frame.type, frame.run, frame.result.$stint[0]], ['done', run, 'lost'], code);
         }
@@ -56,11 +56,8 @@ withClient('a value that is too large, before it is written', async () => {
         await assert.rejects(plain.delay(value), /args: too big/);
 });
 
-withClient('options behind the data of delay', async (client) => {
-    await assert.rejects(plain.delay('a', {start_time: '+1h'}), /no parameter for \{start_time\}/);
-    await assert.rejects(plain.delay('a', {delay: 5000, attempts: 3}), /options\(/);
-    assert.deepEqual(await client.list(), []);
-    assert.deepEqual((await (await two.delay('a', {priority: 1})).status()).args, ['a', {priority: 1}]);
+withClient('data whose keys are those of options', async () => {
+    assert.deepEqual((await (await update.delay(7, {name: 'Ann'})).status()).args, [7, {name: 'Ann'}]);
 });
 
 withClient('an unknown option', async (client) => {

@@ -8,7 +8,7 @@ import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
-import {Client, setDefaultClient, task} from '../index.js';
+import {Client, Retry, setDefaultClient, task} from '../index.js';
 import {Server} from './server.mjs';
 
 const TASKS = `
@@ -112,13 +112,15 @@ test('a duration that looks like milliseconds', (t) => {
                          `${name} is in seconds, but its value looks like milliseconds`));
 });
 
-test('options behind the data', async (t) => {
-    setDefaultClient({queueTask: () => 'id', wait() {}, taskStatus() {}});
-    t.after(() => setDefaultClient(null));
-    const mail = task('mail', (_run, data, more = {}) => [data, more]);
-    await mail.delay({priority: 1});
-    await mail.delay({to: 'ann'}, {subject: 'Hello', priority: 1});
-    await assert.rejects(mail.delay({to: 'ann'}, {delay: 5000, attempts: 3}), /mail has no parameter/);
+test('Retry takes both forms of the header Retry-After', (t) => {
+    t.mock.method(Date, 'now', () => Date.UTC(1994, 10, 6, 8, 49, 7));
+    for (const after of ['30', ' 30 ', 'Sun, 06 Nov 1994 08:49:37 GMT', 'Sunday, 06-Nov-94 08:49:37 GMT',
+                         'Sun Nov  6 08:49:37 1994'])
+        assert.equal(new Retry({after}).after, 30, after);
+    for (const after of [null, 'Sat, 05 Nov 1994 08:49:37 GMT'])
+        assert.equal(new Retry({after}).after, 0);
+    for (const after of ['', '-1', 'in 5'])
+        assert.throws(() => new Retry({after}), /Retry-After/);
 });
 
 test('definitions', () => {

@@ -8,9 +8,9 @@ import {deploy, done, double, failureOf, note, outputOf, queue, runsOf, scenario
 
 const RACE = /share the step name get, and await something that is no step/;
 /** Each branch bills a customer, after it has awaited `before`. */
-const bills = (before) => (run) => Promise.allSettled([0, 1].map(async (n) => {
+const bills = (before, stepMs = 0) => (run) => Promise.allSettled([0, 1].map(async (n) => {
     await before(run, n);
-    const invoice = await run.step('get', () => note(n));
+    const invoice = await run.step('get', () => sleep(stepMs).then(() => note(n)));
     await run.sleep(`nap ${n}`, 1);
     return invoice;
 })).then((all) => all.map(({value}) => value));
@@ -19,9 +19,27 @@ scenario('branches that share a name and await something else fail before the se
     for (const before of [() => sleep(1), (run, n) => sleep(n * 50),
                           (run, n) => run.step(`load ${n}`, () => n).then(() => sleep(1))]) {
         done.length = 0;
-        assert.match((await failureOf(await queue(bills(before)))).message, RACE);
+        assert.match((await failureOf(await queue(bills(before, 300)))).message, RACE);
         assert.ok(done.length <= 1, String(done));
     }
+});
+
+scenario('two loops with different names may await something else, with a warning', async () => {
+    const loop = async (run, name) => {
+        const all = [];
+        for (const n of [1, 2, 3]) {
+            all.push(await run.step(name, () => note(name + n)));
+            await sleep(1); // It writes a log.
+        }
+        return all;
+    };
+    const job = await queue(async (run) => {
+        const both = await Promise.all([loop(run, 'a'), loop(run, 'b')]);
+        await run.sleep('nap', 1);
+        return both;
+    });
+    assert.deepEqual([await job.result(), done.length], [[['a1', 'a2', 'a3'], ['b1', 'b2', 'b3']], 6]);
+    assert.match(await outputOf(job), /if branches that run at the same time share the step name/);
 });
 
 scenario('branches that await only steps may share a name', async () => {

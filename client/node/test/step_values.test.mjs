@@ -236,14 +236,14 @@ scenario('the key is a member of the argument of a step, but a delay gets no arg
 });
 
 class Client {
-    authToken = 'SECRET';
+    apiKey = 'SECRET';
+    region = 'eu';
 }
 
 class Page {
     client = new Client();
-    options = {key: 'SECRET'};
-    pool = [new Client()];
-    data = [{id: 1, tags: {a: 1}}];
+    options = {auth: {password: 'SECRET'}};
+    data = [{id: 1, password: 'hash', tags: {secret: 'a'}}];
 }
 
 async function secretLacks(job) {
@@ -267,18 +267,49 @@ scenario('an instance keeps its own fields, whatever their names are', async () 
     assert.deepEqual(done, Array(2).fill([user, user, user]));
 });
 
-scenario('the objects within an instance are not stored, and each use or copy throws', async () => {
+/** @param {any} page what is stored of a Page */
+function pageCheck(page) {
+    for (const use of [(v) => v.client.apiKey, (v) => v.options.auth.password, (v) => ({...v.client}),
+                       JSON.stringify, structuredClone])
+        assert.throws(() => use(page), /(apiKey|password) of the .* was not stored/);
+    assert.deepEqual([page.data, page.client.region], [new Page().data, 'eu']);
+}
+
+scenario('an instance keeps its objects, its lists and its errors', async () => {
+    class Line {
+        price = {cents: 5};
+    }
+    class Invoice {
+        customer = {name: 'Ann', secret: 7};
+        lines = [new Line()];
+    }
+    const invoice = JSON.parse(JSON.stringify(new Invoice()));
+    assert.deepEqual(await resultOf(async (run) => {
+        const failed = await run.step('b', () => Object.assign(new Line(), {error: new RangeError('x')}));
+        note([await run.step('a', () => new Invoice()), failed.error instanceof RangeError]);
+        await run.sleep('s', 1);
+        return new Invoice();
+    }), invoice);
+    assert.deepEqual(done, Array(2).fill([invoice, true]));
+});
+
+scenario('a credential in an object within an instance is not stored, and each use or copy throws', async () => {
     const job = await queue(async (run) => {
         const {page} = await run.step('list', () => ({page: new Page(), mean: NaN, error: new Error('x')}));
-        for (const use of [(v) => v.client, (v) => v.options, (v) => [...v.pool], (v) => ({...v}),
-                           JSON.stringify, structuredClone])
-            assert.throws(() => use(page), /of the value of step list was not stored/);
-        note(page.data);
+        pageCheck(page);
+        pageCheck(await run.step('again', () => page));
         await run.sleep('s', 1);
     });
     await job.result();
-    assert.deepEqual(done, Array(2).fill(new Page().data));
     await secretLacks(job);
+});
+
+scenario('a result has the copies of its errors', async () => {
+    const fail = () => Promise.allSettled([Promise.reject(Object.assign(
+        new TypeError('no', {cause: new Error('why')}), {code: 7, config: {token: 'SECRET'}}))]);
+    for (const handler of [fail, (run) => run.step('a', fail)])
+        assert.deepEqual(await resultOf(handler), [{status: 'rejected', reason: {
+            name: 'TypeError', message: 'no', code: 7, cause: {name: 'Error', message: 'why'}}}]);
 });
 
 scenario('an error does not bring a client into a step', async () => {
@@ -291,14 +322,23 @@ scenario('an error does not bring a client into a step', async () => {
     await secretLacks(job);
 });
 
-scenario('a result with an object within an instance is not kept, and its task completes', async () => {
-    for (const [handler, why] of [[() => [new Page()], /could not be kept: .* at 0\.client,/],
-                                  [(run) => run.step('a', () => new Page()), /kept: it lacks client/]]) {
+const lister = task('lister', () => [new Page()]), loser = task('loser', () => new Set([1]));
+
+scenario('a mark in a result throws for a client, a dependent and a workflow', async () => {
+    for (const handler of [() => [new Page()], (run) => run.step('a', () => [new Page()]),
+                           (run) => run.call('a', lister)]) {
         const job = await queue(handler);
-        await assert.rejects(job.result(), why);
-        assert.equal((await job.status()).status, 'COMPLETED');
+        pageCheck((await job.result())[0]);
+        pageCheck((await t.client.results([job.id]))[0][0]);
         await secretLacks(job);
     }
+    const parents = [(await lister.delay()).id, (await loser.delay()).id];
+    assert.equal(await resultOf(async (run) => {
+        pageCheck(run.parents[parents[0]].result[0]);
+        assert.throws(() => run.parents[parents[1]].result, /could not be kept: it holds a Set/);
+        pageCheck((await run.call('a', lister))[0]);
+        return run.parents[parents[1]].status;
+    }, {depends_on: parents}), 'COMPLETED');
 });
 
 scenario('entities and objects with toJSON keep the objects that they hold', async () => {

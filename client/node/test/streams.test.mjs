@@ -138,3 +138,11 @@ test('with a worker', async (context) => {
     gates.emit('open');
     assert.deepEqual(await rests, Array(200).fill([null]));
 });
+
+test('half of an emoji becomes U+FFFD', async (context) => {
+    context.after((await testing()).close);
+    const job = await task('halves', (run) => run.emit({'\ud83d': ['a\ud83d', '\ude00 \\ud83d 😀']})).delay();
+    await job.result();
+    assert.deepEqual((await all(job.follow())).map(({value}) => value),
+                     [{'\ufffd': ['a\ufffd', '\ufffd \\ud83d 😀']}]);
+});

@@ -264,7 +264,7 @@ class Options(Case):
         def how(result):
             found = app.control.inspect(limit=1, timeout=WAIT_S).query_task(
                 result.id)
-            return [one[0] for reply in found.values() for one in reply.values()]
+            return [one[0] for got in found.values() for one in got.values()]
 
         command("1/h")
         self.addCleanup(command, 0)

@@ -193,7 +193,8 @@ static int query_take(struct conf *c, const struct query *q, const char *name,
 }
 
 #define NAME_SHOWN_MAX 40
-#define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+#define NAME_CHARS                                                             \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
 /* One name=value. */
 static int query_read(struct conf *c, const char *at, size_t len, int with_db,
@@ -214,11 +215,13 @@ static int query_read(struct conf *c, const char *at, size_t len, int with_db,
     /* What does not look like a parameter may be the rest of a password. */
     if (equals != NULL && name_len > 0 && name_len <= NAME_SHOWN_MAX &&
         strspn(at, NAME_CHARS) == name_len)
-        return err_set(err, STINT_INVALID,
-                       "the URL has the unknown parameter %.*s (%ssee stint(1))",
-                       (int)name_len, at, known);
+        return err_set(
+            err, STINT_INVALID,
+            "the URL has the unknown parameter %.*s (%ssee stint(1))",
+            (int)name_len, at, known);
     return err_set(err, STINT_INVALID,
-                   "the URL ends with something unknown (%ssee stint(1))", known);
+                   "the URL ends with something unknown (%ssee stint(1))",
+                   known);
 }
 
 static int query_from_environment(struct conf *c, struct stint_err *err)

@@ -5,19 +5,30 @@
 // When to try again. Unlike a class, all copies of the package share this key.
 const ADVICE = Symbol.for('stint.retry');
 
+/** Returns the seconds for either form of the header Retry-After, or NaN.
+ * @param {string} text */
+function retryAfterRead(text) {
+    if (/^\d+(\.\d+)?$/.test(text))
+        return Number(text);
+    // Date.parse takes almost any text. A date of HTTP is in GMT, also in the form that names no zone.
+    const isDate = /^[A-Z][a-z]+,? .* \d\d:\d\d:\d\d /.test(text);
+    return isDate ? Math.max(0, Date.parse(text.replace(/:\d\d \d{4}$/, '$& GMT')) - Date.now()) / 1000 : NaN;
+}
+
 // Fails the run and sets when the next try starts: `after` so many seconds, or
 // at once. It adds no tries.
 class Retry extends Error {
     name = 'Retry';
 
     constructor(options = {}) {
-        const {after = 0, limit, reason, cause} = options;
+        const {after: given, limit, reason, cause} = options;
+        const after = typeof given === 'string' ? retryAfterRead(given.trim()) : given ?? 0;
         super(reason ?? (after > 0 ? `to be tried again in ${after} s`
                                    : 'to be tried again'), {cause});
         if (typeof after !== 'number' || !(after >= 0) ||
             after === Infinity)
             throw new RangeError('Retry: after must be a number of ' +
-                                 'seconds >= 0');
+                                 'seconds >= 0, or the header Retry-After');
         if (limit !== undefined && !(typeof limit === 'string' && /^[\w.-]+(\/.+)?$/s.test(limit)))
             throw new RangeError('Retry: limit must be NAME or NAME/KEY');
         this.after = after;

@@ -56,6 +56,10 @@ function escapeWrite(escape, code) {
     return code === undefined ? escape : `\\u${code.toUpperCase()}`;
 }
 
+/** An onEscape that turns half of a surrogate pair into U+FFFD.
+ * @type {typeof escapeWrite} */
+const halfReplace = (escape, code) => code?.startsWith('d') ? '\ufffd' : escapeWrite(escape, code);
+
 /** Returns what JSON.stringify would write in place of an object or a BigInt.
  * @param {any} v @param {string | number} key */
 function plain(v, key) {
@@ -160,15 +164,15 @@ class Walk {
         return copy ?? object;
     }
 
-    /** @param {unknown} v @returns {string | undefined} */
-    write(v) {
+    /** @param {unknown} v @param {typeof escapeWrite} onEscape @returns {string | undefined} */
+    write(v, onEscape) {
         const checked = this.#value(v, '');
         lengthCheck(this.#length);
         let text = JSON.stringify(checked);
         if (this.#hasMarks)
             text = text.replace(MARKED, '$1');
         lengthCheck(text?.length ?? 0);
-        return text?.includes('\\u') ? text.replace(/\\(?:u(....)|.)/g, escapeWrite) : text;
+        return text?.includes('\\u') ? text.replace(/\\(?:u(....)|.)/g, onEscape) : text;
     }
 }
 
@@ -187,10 +191,11 @@ function lossRefuse(loss) {
 /** Returns the JSON of a value, or undefined for what JSON.stringify leaves out.
  * Throws JsonError.
  * @param {unknown} v
- * @param {(loss: string) => void} onLoss is called for each object whose content JSON drops */
-function jsonWrite(v, onLoss = opaqueRefuse) {
+ * @param {(loss: string) => void} onLoss is called for each object whose content JSON drops
+ * @param {typeof escapeWrite} onEscape */
+function jsonWrite(v, onLoss = opaqueRefuse, onEscape = escapeWrite) {
     try {
-        return new Walk(onLoss).write(v);
+        return new Walk(onLoss).write(v, onEscape);
     } catch (err) { // in such an object, whatever was met first is not the cause
         throw err instanceof JsonError && !(err instanceof TooLarge) && isCircular(v) ? new JsonError(
             `refers to itself, so it is nested deeper than ${JSON_DEPTH_MAX}`) : err;
@@ -287,5 +292,5 @@ const lostWrite = (loss) => JSON.stringify({$stint: ['lost', textClean(loss)]});
  * @param {any} result @returns {string | undefined} */
 const lostRead = (result) => result?.$stint?.[0] === 'lost' ? result.$stint[1] : undefined;
 
-module.exports = {HALVES, JsonError, TooLarge, isCircular, jsonRead, jsonSorted, jsonWrite, lossOf,
-                  lossRefuse, lostRead, lostWrite, realWrite, textClean};
+module.exports = {HALVES, JsonError, TooLarge, halfReplace, isCircular, jsonRead, jsonSorted, jsonWrite,
+                  lossOf, lossRefuse, lostRead, lostWrite, realWrite, textClean};

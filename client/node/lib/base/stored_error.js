@@ -347,6 +347,17 @@ function storedOf(thrown) {
     return stored === undefined ? causeStored(thrown) : stored.fields && stored;
 }
 
+/** @param {object} error */
+const isCopy = (error) => originals.has(error);
+
+/** Returns the copy of an error as plain data, which every language can read.
+ * @param {unknown} thrown @returns {unknown} */
+function errorJson(thrown) {
+    const plainOf = (/** @type {any} */ copy) => !isError(copy) ? copy : {
+        ...copy, name: copy.name, message: copy.message, cause: plainOf(copy.cause)};
+    return plainOf(causeBuilt(storedOf(thrown) ?? causeStored(thrown), () => {}));
+}
+
 /** Returns an OnMiss that passes on only its first field.
  * @param {OnMiss} onMiss @returns {OnMiss} */
 function firstMiss(onMiss) {
@@ -358,5 +369,5 @@ function firstMiss(onMiss) {
     };
 }
 
-module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, firstMiss,
-                  headersBuilt, headersOf, isError, storedOf};
+module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, errorJson,
+                  firstMiss, headersBuilt, headersOf, isCopy, isError, storedOf};

@@ -4,14 +4,15 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {SIGNAL_BYTES_MAX, STATE_BYTES_MAX, VALUE_BYTES_MAX} = require('../base/generated.js');
-const {TooLarge, jsonWrite, lossRefuse} = require('../base/json.js');
+const {TooLarge, halfReplace, jsonWrite, lossRefuse} = require('../base/json.js');
 const {keysLoad, seal, sealReady} = require('../queueing/encryption.js');
 
-/** @param {string} name @param {unknown} value @param {number} most */
-function textOf(name, value, most) {
+/** @param {string} name @param {unknown} value @param {number} most
+ * @param {typeof halfReplace} [onEscape] */
+function textOf(name, value, most, onEscape) {
     let text;
     try {
-        text = jsonWrite(value, lossRefuse);
+        text = jsonWrite(value, lossRefuse, onEscape);
     } catch (err) {
         if (err instanceof TooLarge)
             throw new StintError('TOOBIG', `${name} is larger than ${most} bytes`);
@@ -31,11 +32,12 @@ function stateFrame(frame, state) {
         textOf('the state', state, STATE_BYTES_MAX)}}`;
 }
 
-/** Returns the text of a frame with an emitted value. Throws StintError.
+/** Returns the text of a frame with an emitted value. A provider may cut its text within a
+ * surrogate pair, so each half becomes U+FFFD. Throws StintError.
  * @param {object} frame @param {unknown} value */
 function valueFrame(frame, value) {
     return `${JSON.stringify(frame).slice(0, -1)},"value":${
-        textOf('the value', value, VALUE_BYTES_MAX)}}`;
+        textOf('the value', value, VALUE_BYTES_MAX, halfReplace)}}`;
 }
 
 /** Returns the text for Redis. Throws StintError.

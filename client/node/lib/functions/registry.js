@@ -4,6 +4,7 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {namesCheck} = require('../base/option_names.js');
+const {warnOnce} = require('../base/warn.js');
 const {moduleName} = require('./origin.js');
 
 /** @typedef {import('../tasks/settings.js').Definition} Definition */
@@ -61,13 +62,19 @@ function clashOf(old, added) {
 function register(definition) {
     const {name} = definition, old = registry.tasks.get(name);
     const clash = old && clashOf(old, definition);
-    // Outside a worker the last one counts: a bundler such as Next evaluates a
-    // module several times.
-    if (clash && (process.env.STINT_CHILD_FD !== undefined || registry.served || registry.nAnnounced > 0))
+    // A bundler such as Next evaluates a module several times, and each copy has another text. A
+    // worker keeps the definition that it began with. Without a worker, the last one counts.
+    if (old !== undefined && registry.nAnnounced > 0) {
+        if (clash)
+            warnOnce(`task ${name} is defined again, in ${definition.file}. The worker keeps the ` +
+                     `definition that it began with, from ${old.file}`);
+        return;
+    }
+    if (clash && (process.env.STINT_CHILD_FD !== undefined || registry.served))
         throw new Error(clash);
     if (clash)
         registry.clashes.set(name, clash);
-    if (old === undefined && registry.nAnnounced > 0)
+    if (registry.nAnnounced > 0)
         process.stderr.write(`stint: task ${name} of ${definition.file} is not served: ` +
             'it is defined after the worker got the list of tasks. Define it while ' +
             'its module loads, after a top-level await, or in onStart()\n');

@@ -1,17 +1,25 @@
 // SPDX-License-Identifier: MIT
-// Keeps the objects that an instance of a class holds out of steps and results. The object of an SDK
-// holds its client, and with it the credentials, and a function returns it by accident. Plain data,
-// what toJSON returns and the rows of an ORM are what the user has chosen.
+// Keeps credentials out of steps and results. The object of an SDK holds its client, and a function
+// returns it by accident. So in an object that is a field of an instance, a string with the name of a
+// credential becomes a mark. Plain data, rows in lists, what toJSON returns and the rows of an ORM are
+// what the user has chosen.
 'use strict';
 const {isDeepStrictEqual} = require('node:util');
 
 const {JSON_DEPTH_MAX} = require('../base/generated.js');
+const {lostRead} = require('../base/json.js');
+const {errorJson, isCopy, isError} = require('../base/stored_error.js');
 const {travelled, valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal} = require('./outcome.js');
 
 const UNSTORED = '(not stored)';
-/** @type {WeakMap<object, string>} the errors of heldRefuse, with a text behind "it" */
+const CREDENTIALS = new Set(['apiKey', 'password', 'secret', 'secretAccessKey', 'privateKey',
+                             'authorization']);
+const MEMBERS_MAX = 4 << 20; // jsonWrite refuses a value with more
+/** @type {WeakMap<object, string>} the errors of marks, with a text behind "it" */
 const refusals = new WeakMap();
+/** @type {WeakSet<Function>} the getters that stand for marks */
+const markGetters = new WeakSet();
 
 /** Jest has classes Object of its own, so only the depth of the prototypes tells.
  * @param {object} value */
@@ -37,88 +45,139 @@ function isUndeclared(value) {
 /** @param {any} value */
 const isHolder = (value) => isUndeclared(value) && isInstance(value);
 
-/** Returns the value itself, or a copy in which each held object is replaced: an object that is a
- * field of an instance, or an instance within a list of one.
- * @param {any} whole @param {(held: object, place: string[]) => unknown} replace */
-function withoutHeld(whole, replace) {
+/** @param {string} key @param {unknown} one */
+const isCredential = (key, one) => typeof one === 'string' && CREDENTIALS.has(key);
+
+/** Returns a member. For a credential that is marked already, it returns the mark.
+ * @param {any} owner @param {string} key */
+const memberOf = (owner, key) => CREDENTIALS.has(key) &&
+    markGetters.has(Object.getOwnPropertyDescriptor(owner, key)?.get) ? UNSTORED : owner[key];
+
+/** Returns the value itself, or a copy in which `replace` has changed what instances hold. A value
+ * that has no JSON comes back as it is, and whoever writes it says why.
+ * @param {any} whole
+ * @param {(one: unknown, place: string[], isHeld: boolean) => unknown} replace gets each member of an
+ *     instance, and with `isHeld` each member of an object that an instance holds
+ * @param {(error: any) => unknown} [replaceError] */
+function withoutHeld(whole, replace, replaceError = (error) => error) {
     /** @type {string[]} */
-    const place = [];
-    /** @param {any} given @param {boolean} isWithin an instance @returns {unknown} */
-    const walk = (given, isWithin) => {
-        if (given === null || typeof given !== 'object' || ArrayBuffer.isView(given) ||
-            place.length === JSON_DEPTH_MAX)
+    const place = [], owners = [];
+    let nMembers = 0;
+    /** @param {any} given @param {boolean} isHeld @returns {unknown} */
+    const walk = (given, isHeld) => {
+        if (given === null || typeof given !== 'object' || ArrayBuffer.isView(given))
             return given;
-        const value = typeof given.toJSON === 'function' ? given.toJSON(place.at(-1) ?? '') : given;
+        const hasJson = typeof given.toJSON === 'function';
+        if (isInstance(given) && isError(given) && (!hasJson || isCopy(given)))
+            return replaceError(given);
+        const value = hasJson ? given.toJSON(place.at(-1) ?? '') : given;
         if (value === null || typeof value !== 'object')
             return given;
-        const holds = isHolder(value), within = holds || (isWithin && value === given && !isInstance(value));
+        const keys = Object.keys(value), holds = isHeld || isHolder(value);
+        if ((nMembers += keys.length) > MEMBERS_MAX || owners.includes(value) ||
+            owners.push(value) > JSON_DEPTH_MAX)
+            throw new RangeError('no JSON');
         let copy;
-        for (const key of Object.keys(value)) {
-            const one = value[key];
+        for (const key of keys) {
+            const one = memberOf(value, key);
             place.push(key);
-            const kept = (holds ? isUndeclared(one) : within && isHolder(one))
-                ? replace(one, place) : walk(one, within);
+            const kept = walk(holds ? replace(one, place, isHeld) : one, holds && isUndeclared(one));
             place.pop();
-            if (!Object.is(kept, one))
-                (copy ??= Array.isArray(value) ? [...value] : {...value})[key] = kept;
+            if (!Object.is(kept, one) || (kept === UNSTORED && CREDENTIALS.has(key)))
+                (copy ??= copyOf(value))[key] = kept;
         }
+        owners.pop();
         return copy ?? given;
     };
-    return walk(whole, false);
-}
-
-/** Returns where a value has its first held object, as a text behind "it", or undefined.
- * @param {unknown} value @returns {string | undefined} */
-function heldLoss(value) {
-    let loss;
-    withoutHeld(value, (held, place) => {
-        loss ??= `has an object within an instance of a class, at ${place.join('.').slice(0, 200)
-        }, which may be a client with credentials. Return plain data, or give the class a toJSON`;
-        return held;
-    });
-    return loss;
-}
-
-/** Returns the value itself, or a copy with a mark for each held object.
- * @param {unknown} value */
-const heldMarked = (value) => withoutHeld(value, () => UNSTORED);
-
-/** Makes each member with a mark throw when it is read, as any copy of its object does.
- * @param {any} json @param {string} step */
-function heldRefuse(json, step) {
-    for (const [key, one] of json !== null && typeof json === 'object' ? Object.entries(json) : []) {
-        if (one !== UNSTORED) {
-            heldRefuse(one, step);
-            continue;
-        }
-        Object.defineProperty(json, key, {enumerable: true, get() {
-            const err = new TypeError(`${key} of the value of step ${step} was not stored, because ` +
-                'an object within an instance of a class may be a client with credentials. Let the ' +
-                'step return plain data, or give the class a toJSON');
-            refusals.set(err, `lacks ${key}, which step ${step} has not stored`);
-            throw markFinal(err);
-        }});
+    try {
+        return walk(whole, false);
+    } catch {
+        return whole;
     }
 }
 
-/** Returns a text behind "it" if heldRefuse has caused the error, and otherwise undefined.
+/** The copy of an instance keeps its class, which a warning names.
+ * @param {any} value */
+function copyOf(value) {
+    if (Array.isArray(value))
+        return [...value];
+    const copy = Object.fromEntries(Object.keys(value).map((key) => [key, memberOf(value, key)]));
+    return isHolder(value) ? Object.setPrototypeOf(copy, Object.getPrototypeOf(value)) : copy;
+}
+
+/** Returns the value itself, or a copy with a mark for each credential.
+ * @param {unknown} value @param {(error: any) => unknown} [replaceError] */
+const heldMarked = (value, replaceError) => withoutHeld(value, (one, place, isHeld) =>
+    isHeld && isCredential(place.at(-1), one) ? UNSTORED : one, replaceError);
+
+/** Returns what a task stores of its result: it has marks, and the JSON of its errors' copies.
+ * @param {unknown} value */
+const resultStored = (value) => heldMarked(value, errorJson);
+
+/** Returns JSON itself, or a copy in which each mark throws when it is read, as any copy of its
+ * object does.
+ * @param {any} json @param {string} whose such as "the value of step pay"
+ * @param {boolean} [isAnywhere] The steps of 0.4.0 have marks under any name. */
+function marksGuarded(json, whose, isAnywhere = false) {
+    if (json === null || typeof json !== 'object')
+        return json;
+    let copy;
+    for (const key of Object.keys(json)) {
+        const one = json[key], isMark = one === UNSTORED && (isAnywhere || CREDENTIALS.has(key));
+        const value = marksGuarded(one, whose, isAnywhere);
+        if (isMark || value !== one)
+            Object.defineProperty(copy ??= copyOf(json), key, isMark ? {get: markGetter(key, whose)} : {value});
+    }
+    return copy ?? json;
+}
+
+/** @param {string} key @param {string} whose */
+function markGetter(key, whose) {
+    const get = () => {
+        const err = new TypeError(`${key} of ${whose} was not stored, because an object within an ` +
+            'instance of a class may be a client with credentials. Return plain data, or give the ' +
+            'class a toJSON');
+        refusals.set(err, `lacks ${key} of ${whose}, which was not stored`);
+        throw markFinal(err);
+    };
+    markGetters.add(get);
+    return get;
+}
+
+/** Returns the parents of a run. Reading a result that is lost throws, as reading a mark does.
+ * @param {Record<string, any>} parents */
+function parentsGuarded(parents) {
+    return Object.fromEntries(Object.entries(parents).map(([id, parent]) => {
+        const loss = lostRead(parent?.result);
+        return [id, loss === undefined ? marksGuarded(parent, `the result of task ${id}`) : {
+            ...parent, get result() {
+                throw markFinal(new TypeError(`the result of task ${id} could not be kept: it ${loss}`));
+            }}];
+    }));
+}
+
+/** Returns a text behind "it" if reading a mark has caused the error, and otherwise undefined.
  * @param {any} err */
 const refusedLoss = (err) => refusals.get(err);
 
-/** Does what valueWrite does, but leaves out the held objects that the schema does not use.
+/** Does what valueWrite does, but leaves out the objects and credentials within instances that the
+ * schema does not use.
  * @param {import('../functions/typed_values.js').Schema} schema @param {string} what
  * @param {unknown} value */
 async function declaredWrite(schema, what, value) {
     const json = await valueWrite(schema, what, value);
-    if (heldLoss(value) === undefined)
+    /** @param {unknown} output */
+    const usedBy = (output) => withoutHeld(value, (one, place, isHeld) =>
+        (typeof one === 'object' || (isHeld && isCredential(place.at(-1), one))) &&
+        place.reduce((owner, key) => owner?.[key], output) === undefined ? undefined : one);
+    if (Object.is(usedBy(undefined), value))
         return json;
-    const output = await valueRead(schema, what, json);
-    const rest = travelled(withoutHeld(value, (held, place) =>
-        place.reduce((one, key) => one?.[key], output) === undefined ? undefined : held));
+    const output = await valueRead(schema, what, json), rest = travelled(usedBy(output));
     // A transform may use a field under another name.
     const isSame = await valueRead(schema, what, rest)
         .then((read) => isDeepStrictEqual(read, output), () => false);
     return isSame ? rest : json;
 }
 
-module.exports = {declaredWrite, heldLoss, heldMarked, heldRefuse, isHolder, isInstance, refusedLoss};
+module.exports = {declaredWrite, heldMarked, isHolder, isInstance, marksGuarded, parentsGuarded,
+                  refusedLoss, resultStored};

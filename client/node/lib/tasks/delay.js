@@ -4,9 +4,7 @@
 const {setImmediate} = require('node:timers/promises');
 
 const {Refused} = require('../base/errors.js');
-const {FIELDS, SYNONYMS} = require('../base/generated.js');
-const {CALLEE, MODULE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
-       snakeName} = require('../base/option_names.js');
+const {CALLEE, MODULE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS} = require('../base/option_names.js');
 const {notOfOneRun} = require('../client/declared_schedules.js');
 const {Job, RowJob, YOUNG_MS} = require('../client/job.js');
 const {memory} = require('../connection/testing_switch.js');
@@ -28,17 +26,6 @@ const {directRun} = require('./direct_call.js');
 const {optionsJoin} = require('./settings.js');
 
 /** @typedef {import('./settings.js').Definition} Definition */
-
-/** BullMQ takes options behind the data. Here they would be one more argument.
- * @param {string} name @param {any} last an argument for which the handler has no parameter */
-function optionsRefuse(name, last) {
-    const keys = last?.constructor === Object ? Object.keys(last) : [];
-    const isOption = (/** @type {string} */ key) => Object.hasOwn(FIELDS, snakeName(key)) ||
-        SYNONYMS.includes(` ${key.toLowerCase()}=`);
-    if (keys.length > 0 && keys.every(isOption))
-        throw new Refused('INVALID', {args: `${name} has no parameter for {${keys.join(', ')}}. Pass ` +
-            'options as options({…}).delay(…). For data, give the handler a parameter without a default'});
-}
 
 /** Throws Refused for arguments that do not fit their schemas.
  * @param {unknown} err @returns {never} */
@@ -82,10 +69,6 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         const args = schemas ? await checked(given) : argsTrim(given);
         return [args, isShortened ? await withKey(args) : options];
     };
-    const surplusCheck = (given) => {
-        if (handler && !collect && given.length > Math.max(handler.length - 1, schemas?.length ?? 0, 1))
-            optionsRefuse(name, given.at(-1));
-    };
     const checkedAtOnce = (check) => {
         try {
             return atOnce(check, `${name} has an asynchronous schema, so delayIn could insert it ` +
@@ -96,7 +79,6 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
     };
     // Nothing may be awaited before the INSERT: the transaction could end meanwhile.
     const insert = (db, given) => {
-        surplusCheck(given);
         const args = schemas ? checkedAtOnce(argsWriting(schemas, argsTrim(given))) : argsTrim(given);
         const key = isShortened ? argsTrim(checkedAtOnce(argsShortening(schemas, args))) : undefined;
         const execute = adapterOf(db);
@@ -138,7 +120,6 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
             const client = clientGet();
-            surplusCheck(given);
             if (!(options.id || options.unique || options.unique_for))
                 currentRun()?.[DELAY_NOTE]?.(name);
             const [args, all] = schemas || checking ? await inOrder(prepared(given))

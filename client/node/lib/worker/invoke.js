@@ -10,7 +10,7 @@ const {lostWrite} = require('../base/json.js');
 const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled} = require('../functions/typed_values.js');
-const {declaredWrite, heldLoss, refusedLoss} = require('../runs/held_objects.js');
+const {declaredWrite, refusedLoss, resultStored} = require('../runs/held_objects.js');
 const {hooksAround} = require('../runs/hooks.js');
 const {childCause, failureFrame, isFinal, markFinal, whyNoTry,
        resultText} = require('../runs/outcome.js');
@@ -50,8 +50,7 @@ function mismatchThrow(err, advice = '') {
 function doneFrame(run, value) {
     let whole, loss;
     try {
-        whole = resultText(value, (found) => { loss = found; });
-        loss ??= heldLoss(value);
+        whole = resultText(resultStored(value), (found) => { loss = found; });
     } catch (err) { // A workflow may return the value of a step by accident, too.
         loss = refusedLoss(err);
         if (loss === undefined)

@@ -10,6 +10,7 @@ const {textClean} = require('../base/json.js');
 const {stateFrame, valueFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
+const {parentsGuarded} = require('../runs/held_objects.js');
 const {markFinal} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches/outside_awaits.js');
 const {inside} = require('../workflows/steps/current.js');
@@ -118,8 +119,8 @@ class Run {
             this.#stateWatch();
         }
         this.signalData = task.step?.signal ?? null;
-        this.parents = task.parents ?? {};
-        if (typeof this.parents === 'string') // why there are no results
+        this.parents = task.parents && typeof task.parents === 'object' ? parentsGuarded(task.parents) : {};
+        if (typeof task.parents === 'string') // why there are no results
             Object.defineProperty(this, 'parents', {get() {
                 throw new Error(task.parents);
             }});

@@ -255,8 +255,10 @@ class Workflow {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
                 this.journal.heard.delete(name);
-                if (how !== undefined)
+                if (how !== undefined) {
                     this.#outcomeNote(name);
+                    this.names.outcomeNote(given, key);
+                }
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps, true);
                     const stored = this.journal.steps.get(name);

@@ -8,8 +8,8 @@ from typing import Any
 
 from .._base import json as _json
 from .._base.errors import Error
-from .._base.generated import (SIGNAL_BYTES_MAX, STATE_BYTES_MAX,
-                               VALUE_BYTES_MAX)
+from .._base.generated import (JSON_DEPTH_MAX, SIGNAL_BYTES_MAX,
+                               STATE_BYTES_MAX, VALUE_BYTES_MAX)
 from .._queueing.encryption import keys_load
 
 
@@ -30,9 +30,27 @@ def state_copy(state: Any) -> Any:
     return json.loads(_text("the state", state, STATE_BYTES_MAX))
 
 
+def _without_halves(v: Any, room: int = JSON_DEPTH_MAX) -> Any:
+    if isinstance(v, str):
+        return v.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
+    if room and isinstance(v, dict):
+        return {_without_halves(key, 0): _without_halves(one, room - 1)
+                for key, one in v.items()}
+    if room and isinstance(v, (list, tuple)):
+        return [_without_halves(one, room - 1) for one in v]
+    return v
+
+
 def value_copy(value: Any) -> Any:
-    """Returns an emitted value as followers get it. Raises Error."""
-    return json.loads(_text("the value", value, VALUE_BYTES_MAX))
+    """Returns an emitted value as followers get it. A provider may cut its text
+    within a surrogate pair, so each half becomes U+FFFD. Raises Error."""
+    try:
+        return json.loads(_text("the value", value, VALUE_BYTES_MAX))
+    except Error as why:
+        if not str(why).endswith("not Unicode"):
+            raise
+    return json.loads(_text("the value", _without_halves(value),
+                            VALUE_BYTES_MAX))
 
 
 def signal_encode(id: str, data: Any) -> str:

@@ -16,6 +16,7 @@ from .._base.stored_error import TAG
 from .._base.time import span, time_write
 from .._connection.routing import Link
 from .._queueing.encryption import unseal
+from .marks import result_guarded
 from .queued_kinds import kind_of
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
@@ -109,11 +110,7 @@ def result_of(id: str, task: dict[str, Any]) -> Any:
     result = task["result"]
     if "locked" in task and result is None:
         raise Error("task %s: %s" % (id, task["locked"]), "NOAUTH")
-    tag = result.get(TAG) if isinstance(result, dict) else None
-    if isinstance(tag, list) and tag[:1] == ["lost"]:  # from Node.js
-        raise Error("task %s has completed, but its result could not be "
-                    "kept: it %s" % (id, tag[-1]), "INVALID")
-    return result
+    return result_guarded(id, result)
 
 
 def _run(id: str, fence: str, status: str, worker: str, start_ms: int,

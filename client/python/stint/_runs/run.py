@@ -21,6 +21,7 @@ from .._base.errors import Error
 from .._base.generated import COST_MAX
 from .._base.ids import is_limit
 from .._base.own_threads import to_own_thread
+from .._control.marks import parent_guarded
 from .._control.state_and_signals import state_copy, value_copy
 from .._functions.untyped_values import without_models
 
@@ -43,17 +44,29 @@ class Cancelled(BaseException):
         self.reason = reason
 
 
+def _retry_after(text: str) -> float:
+    """Returns the seconds for either form of the header Retry-After, or NaN."""
+    with contextlib.suppress(ValueError):
+        return float(text)
+    from email.utils import mktime_tz, parsedate_tz  # It is slow to import.
+    date = parsedate_tz(text)
+    return max(0.0, mktime_tz(date) - time.time()) if date else math.nan
+
+
 class Retry(Exception):
     """Raise this to fail the run, and to start the next retry `after` that many
     seconds, or at once. A task that has retry_failed gets no more retries than
-    that allows. Any other task is retried up to 20 times in a row."""
+    that allows. Any other task is retried up to 20 times in a row. `after` may
+    also be the value of the header Retry-After, in either form."""
 
-    def __init__(self, text: str = "", *, after: float = 0,
+    def __init__(self, text: str = "", *, after: float | str | None = 0,
                  limit: str | None = None) -> None:
+        after = _retry_after(after) if isinstance(after, str) else after or 0
         if limit is not None and not is_limit(limit):
             raise ValueError("limit must be NAME or NAME/KEY")
         if not (after >= 0 and math.isfinite(after)):
-            raise ValueError("after must be a number of seconds >= 0")
+            raise ValueError("after must be a number of seconds >= 0, or the "
+                             "header Retry-After")
         super().__init__(text or "asked for another try")
         self.after = after
         #: No task of this limit starts for `after` seconds, and the run costs
@@ -210,7 +223,7 @@ class Run:
         parents: dict[str, Any] | str = self.task.get("parents") or {}
         if isinstance(parents, str):
             raise Error(parents, "NOTFOUND")
-        return parents
+        return {id: parent_guarded(id, one) for id, one in parents.items()}
 
     def answer(self, value: Any = None) -> None:
         """Ends one run of a function with `collect`. Pass its result, or an

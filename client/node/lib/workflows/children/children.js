@@ -27,6 +27,7 @@ const {keysLoad} = require('../../queueing/encryption.js');
 const {valuesRead} = require('../../queueing/options.js');
 const {taskMake} = require('../../queueing/record.js');
 const {current} = require('../../runs/current.js');
+const {marksGuarded} = require('../../runs/held_objects.js');
 const {markFinal} = require('../../runs/outcome.js');
 const {Trouble, WAITS} = require('../journal/journal.js');
 const {stepKey} = require('../steps/keys.js');
@@ -94,7 +95,8 @@ function missWarn(name, field) {
  * @param {any} [cause] the stored error of the first child that has failed */
 async function returned(flow, name, callee, outcomes, isMap, cause) {
     const results = await Promise.all(outcomes.map((one, i) => Array.isArray(one)
-        ? decoded(flow, callee.result, name, one[0], {lost: lostRead(one[0])}, `${name}##${i}`)
+        ? decoded(flow, callee.result, name, callee.result ? one[0] : marksGuarded(one[0], `the value of step ${name}`),
+                  {lost: lostRead(one[0])}, `${name}##${i}`)
         : null));
     const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
     if (failures.length === 0)

@@ -33,6 +33,11 @@ class StepNames {
     #ordered = {};
     /** @type {Set<string>} the steps whose counts depend on which branch is faster */
     racing = new Set();
+    /** @type {Set<string>} the names, without counts, whose last step has no outcome yet */
+    #open = new Set();
+    /** @type {Set<string>} the names of which two steps have been under way at once. Without that
+     * proof, a repeated name may be that of one branch with a loop */
+    #shared = new Set();
     #hasStoredRace = false;
     #hasWarnedOfTwins = false;
     #hasWarnedOfOrder = false;
@@ -52,17 +57,28 @@ class StepNames {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);
         const isRepeated = count > 1 && this.#asyncIds.get(given) !== executionAsyncId();
-        if (isRepeated && isLateBranch(this.#run))
+        const isLate = isRepeated && isLateBranch(this.#run);
+        if (this.#open.has(given))
+            this.#shared.add(given);
+        this.#open.add(given);
+        if (isLate && this.#shared.has(given))
             this.racing.add(counted(given, count));
-        if (isRepeated && !this.#hasWarnedOfTwins &&
-            (working.has(counted(given, count - 1)) || (!this.#ordered && (isBeside || nMembers.get(this.#run))))) {
+        if (isRepeated && !this.#hasWarnedOfTwins && (isLate || working.has(counted(given, count - 1)) ||
+            (!this.#ordered && (isBeside || nMembers.get(this.#run))))) {
             this.#hasWarnedOfTwins = true;
-            warn(this.#run, `branches that run at the same time share the step name ${given}. If ` +
-                'they await anything but steps, a replay can swap their values. Give each step a ' +
-                'name of its own.');
+            warn(this.#run, `if branches that run at the same time share the step name ${given}, and ` +
+                'await anything but steps, a replay can swap their values. Give each step a name of its ' +
+                'own. One branch may repeat a name.');
         }
         this.#asyncIds.set(given, executionAsyncId());
         return counted(given, count);
+    }
+
+    /** Is told that a step has its outcome.
+     * @param {string} given @param {string} name with its count */
+    outcomeNote(given, name) {
+        if (name === counted(given, this.counts.get(given)))
+            this.#open.delete(given);
     }
 
     /** Refuses a new step that is `racing`. A workflow that has stored such a step goes on, because

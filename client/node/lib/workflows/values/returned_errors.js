@@ -15,8 +15,7 @@ const isOtherHolder = (value) => isHolder(value) && !isError(value);
  * @param {any} value that has JSON @param {Placed[]} found @param {string[]} place
  * @returns {unknown} */
 function withoutErrors(value, found, place = []) {
-    if (value === null || typeof value !== 'object' || typeof value.toJSON === 'function' ||
-        isOtherHolder(value))
+    if (value === null || typeof value !== 'object' || typeof value.toJSON === 'function')
         return value;
     const nBefore = found.length;
     if (isError(value))

@@ -11,7 +11,7 @@ const {warnOnce} = require('../../base/warn.js');
 const {Job} = require('../../client/job.js');
 const {filledIn, toStore} = require('../../functions/schema_defaults.js');
 const {valueRead} = require('../../functions/typed_values.js');
-const {declaredWrite, heldMarked, heldRefuse, isInstance} = require('../../runs/held_objects.js');
+const {declaredWrite, heldMarked, isInstance, marksGuarded} = require('../../runs/held_objects.js');
 const {markFinal, resultText} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 const {warn: warnOfRun, warnOfValue} = require('../warn.js');
@@ -99,9 +99,8 @@ function eachMember(whole, change) {
 
 /** @param {string} name @param {unknown} json @param {Beside} beside */
 function plainRead(name, json, {tagged, unstored, errors}) {
-    const value = tagged ? withoutTags(json) : json;
-    if (unstored)
-        heldRefuse(value, name);
+    const whole = tagged ? withoutTags(json) : json;
+    const value = unstored ? marksGuarded(whole, `the value of step ${name}`, true) : whole;
     return errors === undefined ? value : withErrors(
         value, errors, (field) => warnOnce(`an error that a step returns lacks the field ${field}`));
 }
@@ -255,7 +254,7 @@ function errorsText(run, name, value, text) {
     const errors = [], rest = withoutErrors(value, errors);
     if (errors.length === 0 || Buffer.byteLength(text + jsonWrite(errors)) > RESULT_BYTES_MAX)
         return undefined;
-    const [own, beside] = plainText(run, name, rest);
+    const [own, beside] = markedText(run, name, rest);
     return [own, beside?.lost === undefined ? {...beside, errors} : beside];
 }
 
@@ -263,6 +262,14 @@ function errorsText(run, name, value, text) {
  * @param {import('../../worker/run.js').Run} run @param {string} name @param {unknown} value
  * @returns {[string, Beside?]} */
 function plainText(run, name, value) {
+    const marked = heldMarked(value), [text, beside] = markedText(run, name, marked);
+    return [text, Object.is(marked, value) ? beside : {...beside, unstored: true}];
+}
+
+/** Does what plainText does, for a value that has its marks.
+ * @param {import('../../worker/run.js').Run} run @param {string} name @param {unknown} value
+ * @returns {[string, Beside?]} */
+function markedText(run, name, value) {
     if (value === undefined)
         return ['null'];
     const warn = lossWarner(run, name);
@@ -287,11 +294,7 @@ function plainText(run, name, value) {
             return [text, {lost: loss}];
         if (text !== 'null' && loss === undefined)
             changeWarn(run, value, `a step of ${run.function} has returned`, 'result', name);
-        const rest = text !== 'null' && changedIn(value) ? heldMarked(value) : value;
-        if (Object.is(rest, value))
-            return [text, beside];
-        const [restText, tags] = taggedText(rest, () => {});
-        return [restText, {...tags, unstored: true}];
+        return [text, beside];
     } catch (err) {
         const parts = !isProxy(value) && value?.constructor?.name === 'Object' ? Object.values(value) : [value];
         if (parts.flat(2).some((one) => UNDONE.includes(one?.[Symbol.toStringTag])))

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: MIT
+"""Node.js stores a mark for a credential within a result, and another for a
+result that JSON cannot hold. Reading either raises."""
+from __future__ import annotations
+
+from typing import Any
+
+from .._base.errors import Error
+from .._base.stored_error import TAG
+
+MARK = "(not stored)"
+_CREDENTIALS = ("apiKey", "password", "secret", "secretAccessKey", "privateKey",
+                "authorization")
+
+
+class _Marked(dict[str, Any]):
+    """`lacks` has a message for each key whose value is not stored."""
+
+    lacks: dict[str, str] = {}
+
+    def __getitem__(self, key: str) -> Any:
+        if key in self.lacks:
+            raise Error(self.lacks[key], "INVALID")
+        return super().__getitem__(key)
+
+    def get(self, key: str, default: Any = None) -> Any:
+        return self[key] if key in self else default
+
+
+def _marked(members: dict[str, Any], lacks: dict[str, str]) -> dict[str, Any]:
+    made = _Marked(members)
+    made.lacks = lacks
+    return made
+
+
+def _guarded(id: str, v: Any) -> Any:
+    if isinstance(v, list):
+        return [_guarded(id, one) for one in v]
+    if not isinstance(v, dict):
+        return v
+    members = {key: _guarded(id, one) for key, one in v.items()}
+    lacks = {key: "%s of the result of task %s was not stored, because it may "
+             "be a credential" % (key, id)
+             for key in _CREDENTIALS if v.get(key) == MARK}
+    return _marked(members, lacks) if lacks else members
+
+
+def result_guarded(id: str, result: Any) -> Any:
+    """Returns a result whose marks raise. Raises Error if it is lost."""
+    if not isinstance(result, (dict, list)):
+        return result
+    tag = result.get(TAG) if isinstance(result, dict) else None
+    if isinstance(tag, list) and tag[:1] == ["lost"]:
+        raise Error("task %s has completed, but its result could not be "
+                    "kept: it %s" % (id, tag[-1]), "INVALID")
+    # repr looks at all members sooner than a walk in Python does.
+    return _guarded(id, result) if MARK in repr(result) else result
+
+
+def parent_guarded(id: str, parent: Any) -> Any:
+    """Returns what a run knows of a parent, with such a result."""
+    if not isinstance(parent, dict) or "result" not in parent:
+        return parent
+    try:
+        return {**parent, "result": result_guarded(id, parent["result"])}
+    except Error as why:
+        return _marked(parent, {"result": str(why)})
