@@ -172,6 +172,8 @@
 #define REPLY_ELEMENTS_MAX  1000000
 /* The names of a function's parameters, with their commas and a NUL. */
 #define PARAMETERS_CAP      201
+/* The same for all names that these parameters have ever had. */
+#define PARAMETER_HISTORY_CAP 2048
 /* The calls that one stint_async has under way at once. */
 #define ASYNC_CALLS_MAX     2000
 /* The stack of each such call. Pages that are not touched take no memory. */

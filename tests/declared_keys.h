@@ -56,6 +56,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:kept:*", "group", KEY_EXPIRES},
         {"{stint:*}:settings", "group", KEY_KEPT},
         {"{stint:*}:parameters", "group", KEY_KEPT},
+        {"{stint:*}:parameter_history", "group", KEY_KEPT},
         {"{stint:*}:functions", "group", KEY_KEPT},
         {"{stint:*}:parts", "group", KEY_KEPT},
         {"{stint:*}:changed", "group", KEY_EXPIRES},

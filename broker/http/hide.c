@@ -112,15 +112,13 @@ static void item_hide(json_t *list, size_t i)
 
 /* An argument without a known name may be the hidden one. Only the members of
  * objects have names of their own. */
-static void nameless_hide(json_t *list, size_t from)
+static void nameless_hide(json_t *list, size_t i)
 {
-    for (size_t i = from; i < json_array_size(list); i++) {
-        json_t *v = json_array_get(list, i);
-        if (json_is_array(v))
-            nameless_hide(v, 0);
-        else if (!json_is_object(v))
-            item_hide(list, i);
-    }
+    json_t *v = json_array_get(list, i);
+    for (size_t k = 0; k < json_array_size(v); k++)
+        nameless_hide(v, k);
+    if (!json_is_array(v) && !json_is_object(v))
+        item_hide(list, i);
 }
 
 /* ---- A task --------------------------------------------------------------- */
@@ -128,19 +126,24 @@ static void nameless_hide(json_t *list, size_t from)
 static void positions_hide(const struct walk *w, json_t *task)
 {
     json_t *args = json_object_get(task, "args");
-    size_t i = 0, n = json_array_size(args);
+    size_t n = json_array_size(args);
     const char *names = n > 0 && w->parameters
                             ? w->parameters(text_of(task, "group_name"),
                                             text_of(task, "function"), w->arg)
                             : "";
-    for (; i < n && *names; i++) {
-        size_t len = strcspn(names, ",");
-        if (has_name(w->hide, names, len))
-            item_hide(args, i);
-        names += len + (names[len] == ',');
+    for (size_t i = 0; i < n; i++) {
+        bool is_nameless = *names == '\0';
+        for (char end = ' '; end == ' ' && *names;) {
+            size_t len = strcspn(names, " ,");
+            if (has_name(w->hide, names, len))
+                item_hide(args, i);
+            is_nameless |= *names == '*';
+            end = names[len];
+            names += len + (end != '\0');
+        }
+        if (is_nameless && w->has_inner_names)
+            nameless_hide(args, i);
     }
-    if (w->has_inner_names)
-        nameless_hide(args, i);
 }
 
 /* Celery's result is the text that Python prints for it. */
@@ -168,8 +171,10 @@ static void celery_hide(const struct walk *w, json_t *task)
     if (w->has_inner_names)
         member_hide(vars, CELERY_KWARGSREPR);
     /* The one argument stands for all, so it has no parameter's name. */
-    if (has_repr && w->has_inner_names)
-        nameless_hide(json_object_get(task, "args"), 0);
+    json_t *args = json_object_get(task, "args");
+    for (i = 0; has_repr && w->has_inner_names && i < json_array_size(args);
+         i++)
+        nameless_hide(args, i);
     celery_result_hide(w->hide, task);
     json_array_foreach (json_object_get(task, "runs"), i, run)
         celery_result_hide(w->hide, run);

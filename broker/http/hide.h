@@ -16,9 +16,10 @@ struct hide {
     size_t n;
 };
 
-/* Returns the names of a function's positional parameters with commas between
- * them, or "" if they are not known. The result is borrowed until the next
- * call. */
+/* Returns all names that a function's positional parameters have ever had, or
+ * "" if none is known. Commas separate the positions, and blanks the names of
+ * one position. "*" stands for an unknown name. The result is borrowed until
+ * the next call. */
 typedef const char *(*hide_parameters_fn)(const char *group,
                                           const char *function, void *arg);
 

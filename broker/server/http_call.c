@@ -275,7 +275,7 @@ bool call_hides(const struct http_call *c, const char *field)
 struct parameters {
     stint *redis;
     json_t *known; /* "GROUP FUNCTION" -> their names */
-    char names[PARAMETERS_CAP];
+    char names[PARAMETER_HISTORY_CAP];
 };
 
 /* After an error the names stay unknown, so that more is hidden. */

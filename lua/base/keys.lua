@@ -52,6 +52,7 @@ keys.IDS = ':ids'
 keys.KEPT_OF = ':kept:' -- HOUR:BUCKET
 keys.SETTINGS = ':settings'
 keys.PARAMETERS = ':parameters'
+keys.PARAMETER_HISTORY = ':parameter_history'
 keys.FUNCTIONS = ':functions'
 keys.PARTS = ':parts'
 keys.CHANGED = ':changed'

@@ -28,6 +28,7 @@ known_keys.GROUP = {
     {keys.IDS, 'zset'},
     {keys.SETTINGS, 'hash'},
     {keys.PARAMETERS, 'hash'},
+    {keys.PARAMETER_HISTORY, 'hash'},
     {keys.FUNCTIONS, 'hash'},
     {keys.PARTS, 'string'},
     {keys.CHANGED, 'string'},

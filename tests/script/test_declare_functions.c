@@ -176,6 +176,22 @@ TEST(test_a_run_that_asks_is_retried_up_to_a_bound)
     assert_string_equal(rules_status("b"), "FAILED");
 }
 
+TEST(test_each_name_of_a_position_is_remembered)
+{
+    REDIS("1", "HSET {stint:main}:parameters f user,password"); /* of 0.4.0 */
+    EXPECT("user,password user,password", "parameters", "f");
+    ASK("declare_functions", "f", "names=user,realm,password");
+    EXPECT("user,realm,password user,password realm,password", "parameters",
+           "f");
+    ASSERT_NO_WRITE(ASK("declare_functions", "f", "names=user,realm,password"));
+    ASK("declare_functions", "f", "names=user");
+    EXPECT("user user,password realm *,password *", "parameters", "f");
+    for (int i = 0; i < 30; i++)
+        ASK("declare_functions", "f", rules_text("names=n%099d", i));
+    assert_non_null(strstr(ASK("parameters", "f"), " *,password realm *,"));
+    assert_in_range(strlen(ASK("parameters", "f")), 1500, 1700);
+}
+
 TEST(test_wrong_rules_are_refused)
 {
     static const char *const wrong[] = {"repeats=0", "retry=x", "hold=5",

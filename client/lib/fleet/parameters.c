@@ -7,7 +7,7 @@
 #include "handle/client.h"
 
 int stint_private_parameters(stint *s, const char *group, const char *function,
-                             char names[static PARAMETERS_CAP],
+                             char names[static PARAMETER_HISTORY_CAP],
                              struct stint_err *err)
 {
     ERR_OWN(err);
@@ -20,7 +20,7 @@ int stint_private_parameters(stint *s, const char *group, const char *function,
     args_close(&a);
     if (r == NULL)
         return -1;
-    snprintf(names, PARAMETERS_CAP, "%s", reply_str(r, 1, &len));
+    snprintf(names, PARAMETER_HISTORY_CAP, "%s", reply_str(r, 2, &len));
     client_reply_free(r);
     return 0;
 }

@@ -7,12 +7,12 @@
 
 #include "bounds.h"
 
-/* Writes the names of the positional parameters that a worker of the group has
- * declared, with commas between them. They are "" if none has, and after an
- * error. Returns 0, or -1 and sets err. */
+/* Writes all names that workers of the group have ever declared for the
+ * positional parameters, as lua/features/fleet/parameters.lua describes. They
+ * are "" if none has, and after an error. Returns 0, or -1 and sets err. */
 STINT_API int stint_private_parameters(stint *s, const char *group,
                                        const char *function,
-                                       char names[static PARAMETERS_CAP],
+                                       char names[static PARAMETER_HISTORY_CAP],
                                        struct stint_err *err);
 
 #endif

@@ -27,6 +27,7 @@ local request = require 'task.request'
 local editions = require 'features.fleet.editions'
 local functions = require 'features.fleet.functions'
 local hooks = require 'features.hooks'
+local note_parameters = require('features.fleet.parameters').note
 
 local CALL_MAX = 256 -- functions in one call
 -- A part with so many functions notes no further one that has no options. The tasks of such a
@@ -65,6 +66,7 @@ return function(KEYS, ARGV)
                 in_force = text_of(stored[i], named[i])}
         end
     end
+    note_parameters(w, names, parameters, named) -- Tasks may come from a declaration that loses, too.
     editions.join(base, caller)
     editions.judge(w, caller, declarations)
     for _, one in ipairs(declarations) do

@@ -100,6 +100,17 @@ ends COMPLETED program
 contains "a program that takes over the name has no such names" '"args":["(hidden)"]' \
     "$(get "$reader" /api/v1/tasks/program)"
 
+sed 's/user: str, password: str/user: str, realm: str, password: str/' "$here/hide_tasks.py" >moved_tasks.py
+sed "s/hide_tasks/moved_tasks/; s|$PYTHONPATH|&:$tmp|" worker.json >moved.json
+s queue-task log_in --id older --group moving --args "[\"ann\", \"$marker\"]"
+s worker --config worker.json --group moving --drain 2>moving.log
+s queue-task log_in --id newer --group moving --args "[\"ann\", \"shop\", \"$marker\"]"
+s worker --config moved.json --group moving --drain 2>>moving.log
+contains "a parameter that has moved stays hidden in an older task" '"args":["ann","(hidden)"]' \
+    "$(get "$reader" '/api/v1/tasks/older?group_name=moving')"
+contains "and is hidden in a newer one" '"args":["ann","(hidden)","(hidden)"]' \
+    "$(get "$reader" '/api/v1/tasks/newer?group_name=moving')"
+
 # ---- Filters -------------------------------------------------------------------
 
 for path in "tasks?text=$marker" "tasks?error=$marker"; do
