@@ -43,7 +43,7 @@ find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis)
 pkg_check_modules(libevent REQUIRED IMPORTED_TARGET libevent)
-pkg_check_modules(jansson REQUIRED IMPORTED_TARGET jansson)
+pkg_check_modules(jansson REQUIRED IMPORTED_TARGET GLOBAL jansson)
 pkg_check_modules(seal REQUIRED IMPORTED_TARGET libcrypto>=1.1.1 libzstd>=1.4)
 pkg_check_modules(openssl REQUIRED IMPORTED_TARGET openssl>=1.1.1)
 # Only for the testing mode's module; distributions name it differently.
@@ -147,6 +147,8 @@ target_include_directories(stint INTERFACE
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_link_libraries(stint PRIVATE
   stintcore stintworker stintreaper stint_build)
+# The headers return values of jansson, which programs must be able to read.
+target_link_libraries(stint INTERFACE PkgConfig::jansson)
 add_library(stint::stint ALIAS stint)
 set_target_properties(stint PROPERTIES LINKER_LANGUAGE C)
 if(NOT STINT_SANITIZE)

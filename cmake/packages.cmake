@@ -80,7 +80,7 @@ stint_package(dev NAME libstint-dev SECTION libdevel
   SUMMARY "distributed task queue on Redis: development files"
   DESCRIPTION "Headers of the library of Stint, its manual page, and what
 pkg-config and CMake need to find it."
-  DEPENDS "${stint_library_same}")
+  DEPENDS "${stint_library_same}, libjansson-dev, pkg-config")
 stint_package(program NAME stint SECTION net
   SUMMARY "distributed task queue on Redis"
   DESCRIPTION "${stint_what}
