@@ -319,6 +319,30 @@ func TestCancels(t *testing.T) {
 	equal(t, must(job.Status(f.ctx)).Status, "QUEUED")
 }
 
+func TestIgnoredTimeouts(t *testing.T) {
+	f := begin(t)
+	release := make(chan none)
+	block := func(context.Context) (none, error) { <-release; return none{}, nil }
+	deaf := Define("deaf", func(ctx context.Context, _ none) (none, error) { return block(ctx) }, f.in)
+	flow := Define("flow", func(ctx context.Context, _ none) (none, error) { return Step(ctx, "deaf", block) }, f.in)
+	f.serve(Worker{Concurrency: 3, Flags: []string{"--grace", "0.1"}}, deaf, flow)
+	shows := func(parts ...string) func() bool {
+		return func() bool {
+			return slices.ContainsFunc(strings.Split(f.stint("workers", "--json"), "\n"), func(line string) bool {
+				return strings.Contains(line, `"`+f.group+`"`) &&
+					!slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) })
+			})
+		}
+	}
+	for _, function := range []*Function[none, none]{deaf, flow} {
+		_, err := call(f, function, none{}, WithTimeout(time.Second))
+		is(t, err, ErrTimeout)
+	}
+	until(shows(`"running":2`, "2 functions have not returned", "the oldest is deaf"))
+	close(release)
+	until(shows(`"running":0`, `"troubles":[]`))
+}
+
 func TestDeclarations(t *testing.T) {
 	f := begin(t)
 	var runs atomic.Int32

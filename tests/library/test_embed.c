@@ -309,6 +309,26 @@ static int is_deaf(stint_run *run, void *arg)
     return 0;
 }
 
+static int count_overstays(const struct stint_worker_status *w, void *arg)
+{
+    if (w->n_troubles == 1 && strstr(w->troubles[0], "the oldest is is_deaf"))
+        *(int64_t *)arg += w->running;
+    return 0;
+}
+
+static void until_overstays(struct program *p, int64_t wanted)
+{
+    struct stint_err err = STINT_ERR_INIT;
+    int64_t until = clock_mono_ms() + 90000;
+    for (int64_t n = -1; n != wanted;) {
+        n = 0;
+        assert_true(clock_mono_ms() < until);
+        event_base_loop(p->base, EVLOOP_ONCE);
+        assert_int_equal(stint_workers(p->client, count_overstays, &n, &err),
+                         0);
+    }
+}
+
 /* One slot of two is lost, the other goes on; then the first comes back. */
 TEST(test_a_slot_is_written_off)
 {
@@ -324,9 +344,11 @@ TEST(test_a_slot_is_written_off)
     t = look(p, "deaf");
     assert_string_equal(t->error, "timeout after 0.2 s; the function goes on");
     stint_status_free(t);
+    until_overstays(p, 1);
     queue(p, "count", "a", 60);
     until_status(p, "a", "COMPLETED");
     atomic_store(&p->may_return, 1);
+    until_overstays(p, 0);
     queue(p, "count", "b", 60);
     until_status(p, "b", "COMPLETED");
     stint_worker_stop(w);
@@ -514,7 +536,7 @@ TEST(test_settings_of_functions)
     assert_int_equal(stint_worker_register(w, "f", tells, p, &o, &err), -1);
     assert_int_equal(err.code, STINT_EXISTS);
     err = (struct stint_err){0};
-    queue(p, "f", "a", 60); /* 60 is the default: as if nothing was said */
+    queue(p, "f", "a", STINT_UNSET);
     assert_int_equal(stint_worker_run(w, &err), 0);
     assert_true(has_status(p, "a", "TIMEOUT"));
     stint_worker_free(w);

@@ -33,17 +33,19 @@ static json_t *record_run(const struct held *h)
 static json_t *record_runs(const struct worker *w, size_t room)
 {
     json_t *runs = json_array();
-    const struct held *h = w->held.in[HELD_RUNNING].first;
-    for (int i = 0; i < RUNS_SHOWN_MAX && h != NULL; i++, h = h->next) {
-        json_t *run = record_run(h);
-        size_t len = json_dumpb(run, NULL, 0, JSON_COMPACT) + 1;
-        if (len > room) {
-            json_decref(run);
-            break;
+    static const enum held_state lists[] = {HELD_OVERSTAYED, HELD_RUNNING};
+    for (int i = 0; i < 2; i++)
+        for (const struct held *h = w->held.in [lists[i]].first;
+             h != NULL && json_array_size(runs) < RUNS_SHOWN_MAX; h = h->next) {
+            json_t *run = record_run(h);
+            size_t len = json_dumpb(run, NULL, 0, JSON_COMPACT) + 1;
+            if (len > room) {
+                json_decref(run);
+                return runs;
+            }
+            room -= len;
+            json_array_append_new(runs, run);
         }
-        room -= len;
-        json_array_append_new(runs, run);
-    }
     return runs;
 }
 
@@ -123,7 +125,7 @@ char *record_write(const struct worker *w)
     if (!w->has_loaded)
         json_object_set_new(o, "loading", json_true());
     record_add(o, "concurrency", w->config->concurrency);
-    record_add(o, "running", w->held.in[HELD_RUNNING].n);
+    record_add(o, "running", w->held.in[HELD_RUNNING].n + worker_overstays(w));
     int used = worker_used_slots(w), all = w->config->concurrency;
     record_add(o, "busy", used < all ? used : all);
     json_object_set_new(o, "version", json_string(stint_version()));

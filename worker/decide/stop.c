@@ -38,10 +38,26 @@ int64_t empty_tick(struct worker *w, int64_t now_ms)
     return w->stop.n_asked > 0 ? now_ms : e->mono_ms;
 }
 
-/* Ends the worker if all its slots are lost to functions that do not return.
- * Only a new process can help then. */
+static void overstays_show(struct worker *w)
+{
+    const struct held *h = w->held.in[HELD_OVERSTAYED].first;
+    int n = worker_overstays(w);
+    if (n == 0)
+        trouble_clear(w, "overstay");
+    else
+        trouble_set(w, "overstay",
+                    "%d %s not returned after a timeout or a stop, and only a "
+                    "restart can end %s%s%s",
+                    n, n == 1 ? "function has" : "functions have",
+                    n == 1 ? "it" : "them", h != NULL ? "; the oldest is " : "",
+                    h != NULL ? h->run.function : "");
+}
+
+/* Shows the functions that do not return as a problem. Ends the worker if they
+ * have all its slots, because only a new process can help then. */
 void spent_tick(struct worker *w)
 {
+    overstays_show(w);
     if (w->stop.is_spent || w->stop.n_asked > 0 ||
         w->held.in[HELD_OVERSTAYED].n < w->config->concurrency)
         return;

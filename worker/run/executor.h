@@ -267,6 +267,9 @@ struct executor_ops {
 /* The first member of each implementation. */
 struct executor {
     const struct executor_ops *ops;
+    /* How many functions go on after their runs have ended without `overstays`,
+     * so that they keep no slots: see pool_overstay.c. */
+    int n_written_off;
 };
 
 struct executor_options {

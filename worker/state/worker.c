@@ -22,6 +22,15 @@ int worker_used_slots(const struct worker *w)
            w->held.n_gathered + w->held.n_gatherings;
 }
 
+int worker_overstays(const struct worker *w)
+{
+    int n = w->held.in[HELD_OVERSTAYED].n;
+    for (int i = 0; i < EXECUTOR_N; i++)
+        if (w->config->executors[i] != NULL)
+            n += w->config->executors[i]->n_written_off;
+    return n;
+}
+
 int worker_offered_slots(const struct worker *w)
 {
     int n = 0;

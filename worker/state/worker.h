@@ -614,6 +614,8 @@ int worker_rests(const struct worker *w);
 const char *worker_status(const struct worker *w);
 /* Returns how many slots its runs take. */
 int worker_used_slots(const struct worker *w);
+/* Returns how many functions go on after the grace period of their runs. */
+int worker_overstays(const struct worker *w);
 /* Returns how many slots its offers keep. */
 int worker_offered_slots(const struct worker *w);
 /* Returns how many slots the offers and assigns under way may fill. */

@@ -37,6 +37,8 @@ void overstay_begin(struct pool_run *e, int64_t now_ms)
         p->written_off = json_object();
     check(json_object_set_new(p->written_off, e->name,
                               json_string(e->run->id)) == 0);
+    e->pool->pools->executor.n_written_off =
+        (int)json_object_size(p->written_off);
     log_warn(e->pool->pools->o.log, log_event("overstay"),
              log_text("id", e->run->id), log_text("function", e->run->function),
              log_text("text", "its function does not return, and may still be "
@@ -56,5 +58,7 @@ int overstay_hear(struct place *p, const json_t *frame, int is_last)
                                   "after its retry or its compensation"));
     if (is_last)
         json_object_del(p->written_off, name);
+    p->pool->pools->executor.n_written_off =
+        (int)json_object_size(p->written_off);
     return 1;
 }
