@@ -100,6 +100,18 @@ code ~ /^function [a-z_]+\./ || code ~ /^[a-z_]+\.[^(]* =/ { note_definitions(co
 code ~ /^return function\(/ { is_function[module] = 1 }
 code ~ /^return [a-z_]+ *$/ { own_table[module] = $2; alias[module, $2] = module }
 
+# FUNCTION LIST describes a public verb by the first sentence of its file, and its arguments.
+file ~ /^verbs\/public\// && about[module] !~ /\.( |$)/ {
+    about[module] = about[module] substr($0, 3)
+}
+
+module in about && /^-- Arguments:/ {
+    sub(/^ [a-z_]+: /, "", about[module])
+    sub(/\. .*/, ".", about[module])
+    description[module] = ", description=[=[" toupper(substr(about[module], 1, 1)) \
+        substr(about[module], 2) substr($0, 3) "]=]"
+}
+
 /^-- FLAGS:/ {
     flags[module] = substr($0, 10)
     gsub(/[a-z-]+/, "'&'", flags[module])
@@ -178,8 +190,8 @@ function print_library(    i, name) {
     for (i = 1; i <= n_modules; i++)
         if (verb_of(name = modules[i]) != "")
             printf "redis.register_function{function_name='stint_%s', " \
-                "callback=function(KEYS, ARGV)\n%s\nend, flags={%s}}\n",
-                verb_of(name), body(name), flags[name]
+                "callback=function(KEYS, ARGV)\n%s\nend, flags={%s}%s}\n",
+                verb_of(name), body(name), flags[name], description[name]
 }
 
 function write_script(name,    path, call, i) {

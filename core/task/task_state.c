@@ -114,6 +114,8 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("run", NUMBER, times_run),
     STATE_FIELD("failed", NUMBER, times_failed),
     STATE_FIELD("lost", NUMBER, lost),
+    STATE_FIELD("away", NUMBER, away),
+    STATE_FIELD("released", FLAG, was_cut_off),
     STATE_FIELD("parked", NUMBER, parked),
     STATE_FIELD("parents", NUMBER, parents),
     STATE_FIELD("wait", NUMBER, waits),

@@ -102,6 +102,12 @@ struct task_state {
     /* How many runs were lost with their worker since the last success, if the
      * task is suspected of killing workers. */
     int64_t lost;
+    /* How many runs were lost with their worker since the last success, if the
+     * task is not a suspect. */
+    int64_t away;
+    /* Since the last success, a worker has given back a run that had begun, as
+     * it does at a shutdown. Only a task with a `stop_time` gets this flag. */
+    int was_cut_off;
     /* The task is due, but set aside. 1 means that no worker could run it, and
      * 2 that its function's breaker is open. */
     int64_t parked;

@@ -183,6 +183,11 @@ function records.deadline(r)
     return at and tonumber(at)
 end
 
+-- Returns true if the task can no longer start, and only waits for the verb expire.
+function records.is_overdue(r, now)
+    return (r.status == 'QUEUED' or r.status == 'ASSIGNED') and (records.deadline(r) or now) < now
+end
+
 -- Returns a true value if `text` may be stored as r.action_mark.
 function records.is_mark(text)
     return #text <= 15 and string.find(text, '^%d+$')

@@ -18,7 +18,7 @@ local WEIGHTS = {
     cause_parents = 0, cause_ended = 1, cause_running = 2, cause_worker = 3, cause_batch = 4,
     cause_time = 5, cause_retry = 6, cause_limit = 7, cause_signal = 8, cause_breaker = 9,
     cause_no_worker = 10, cause_function = 11, cause_key = 11, cause_zone = 11, cause_paused = 12,
-    cause_disabled = 13,
+    cause_disabled = 13, cause_overdue = 14,
 }
 
 local causes = {}
@@ -54,6 +54,8 @@ end
 local function cause_of(t, r, has_parent_tasks)
     if t.task == '' or t.task == '-' or records.ENDED[r.status] then
         return 'cause_ended'
+    elseif records.is_overdue(r, t.now) then
+        return 'cause_overdue'
     elseif r.status ~= 'QUEUED' then
         return 'cause_running'
     elseif r.disabled then

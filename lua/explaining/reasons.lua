@@ -481,7 +481,10 @@ function reasons.choose(t, fleet)
     local r = t.r or records.fresh(t.due or 0)
     local e = {t = t, r = r, fn = payloads.function_of(t.task), fleet = fleet, reasons = {}}
     e.step = r.awaits and journal.at(t.base, t.id, r, r.waits_at)
-    if r.status == 'QUEUED' then
+    if records.is_overdue(r, t.now) then
+        say(e, 'overdue', {past = t.now - records.deadline(r)})
+        e.has_named_step = true -- It will go on at no step.
+    elseif r.status == 'QUEUED' then
         explain_queued(e)
     elseif r.status == 'ASSIGNED' or r.status == 'RUNNING' then
         explain_held(e)

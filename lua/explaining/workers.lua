@@ -5,28 +5,13 @@ local registry = require 'features.fleet.registry'
 local inquiry = require 'explaining.inquiry'
 local syntax = require 'public.syntax'
 
-local find, match = string.find, string.match
+local lists, member, number = registry.lists, registry.member, registry.number
 
 local PAGE, PAGE_BYTES = 80, 262144 -- the most workers of one look, and the bytes of their records
 local BYTES_PER_WORKER = 8000 -- Reading a record takes as long as copying so many further bytes.
 local COUNTS = {'knowing', 'active', 'capacity', 'busy', 'troubled'}
 
 local workers = {}
-
--- Returns what the pattern captures of the first member with this name. A record has its nested
--- objects last.
-local function member(record, name, pattern)
-    local _, stop = find(record, '"' .. name .. '":', 1, true)
-    return stop and match(record, pattern, stop + 1)
-end
-
-local function lists(record, name, word)
-    return find(member(record, name, '^%s*(%b[])') or '', '"' .. word .. '"', 1, true)
-end
-
-local function number(record, name)
-    return tonumber(member(record, name, '^%s*(%d+)') or '')
-end
 
 local function add_worker(sum, name, record, fn)
     local troubles = member(record, 'troubles', '^%s*(%[%s*".*)')

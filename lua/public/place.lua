@@ -12,9 +12,14 @@ local SLOTS = 16384
 
 local place = {}
 
--- Begins a call. Returns a table with the time, and with what the call's key names.
-function place.enter(KEYS)
+-- Begins a call. Returns a table with the time, and with what the call's key names. With
+-- `takes_fleet`, that may be the key of the fleet, and the table then has only `prefix` and `now`.
+function place.enter(KEYS, takes_fleet)
     local base = #KEYS == 1 and KEYS[1] or ''
+    local fleet = takes_fleet and match(base, '^{([%w_.-]+)}$')
+    if fleet then
+        return {prefix = fleet, now = protocol.enter({protocol.VERSION, '0'}, base)}
+    end
     protocol.check_group_key(base)
     local now, now_us = protocol.enter({protocol.VERSION, '0'})
     local prefix, group, part = match(base, '^{([^:]*):([^~]*)~?(%d*)}$')

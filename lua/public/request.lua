@@ -55,6 +55,11 @@ function request.object(members)
     return '{' .. table.concat(written, ',') .. '}'
 end
 
+-- Returns a JSON array of these values, with a line for each.
+function request.lines(values)
+    return values[1] and '[\n' .. table.concat(values, ',\n') .. '\n]' or '[]'
+end
+
 -- ---- Cursors -------------------------------------------------------------------------------
 
 local function checksum(purpose, text)

@@ -44,9 +44,22 @@ local function queued_reason(r, fn, now)
     return r.limits and count(r.slot) == 0 and 'waiting for its limits' or 'waiting for a worker'
 end
 
+local function expired_reason(r)
+    if r.losses or r.suspect_losses then
+        return 'a run was lost with its worker, and stop_time passed before it could run again'
+    elseif r.was_cut_off then
+        return 'a run was cut off, and stop_time passed before it could run again'
+    end
+    return r.start > 0 and 'its next run would be after stop_time'
+        or 'stop_time passed before it could start'
+end
+
 -- Returns JSON. `failure` is the JSON of the last run's error, if there is one.
 function status.reason(r, fn, failure, now)
-    if r.status == 'QUEUED' then
+    if records.is_overdue(r, now) then
+        return '"its stop_time has passed, so it will not run; it becomes EXPIRED when a worker or '
+            .. 'broker starts"'
+    elseif r.status == 'QUEUED' then
         return quote(queued_reason(r, fn, now))
     elseif r.status == 'RUNNING' and count(r.stopping) > 0 then
         return '"being stopped"'
@@ -54,8 +67,7 @@ function status.reason(r, fn, failure, now)
         return format('"broadcast: %d of %d workers have ended"',
                       count(r.copies) - count(r.open_copies), count(r.copies))
     elseif r.status == 'EXPIRED' then
-        return r.start > 0 and '"its next run would be after stop_time"'
-            or '"stop_time passed before it could start"'
+        return quote(expired_reason(r))
     end
     return r.status == 'STOPPED' and '"stopped by a client"'
         or (r.status == 'FAILED' or r.status == 'TIMEOUT') and failure or '""'
@@ -207,6 +219,17 @@ end
 function status.write_listed(here, row, budget)
     return write(here.group, row.id, {here.now_us, row.record, row.task, row.due, '', last = row.outcome},
                  budget, NOT_LISTED)
+end
+
+-- Returns the members of a row's short form, for request.object. The time comes first, so that
+-- such lines sort by it.
+function status.short(here, row, name, budget)
+    local r = row.record ~= '' and records.decode(row.record) or records.fresh(count(row.due))
+    local fn, fields = match(row.task, '^%S*'), {}
+    add_times(fields, row.id, r)
+    return {'queued_time', fields.queued_time, 'id', quote(row.id), 'task_name', quote(name),
+            'status', quote(r.status),
+            'reason', status.reason(r, fn, syntax.members(row.outcome, budget).error, here.now)}
 end
 
 return status

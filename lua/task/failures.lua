@@ -1,5 +1,5 @@
 -- Says which ended tasks count as *failed*, and keeps their index. A task counts as failed if it is
--- FAILED or TIMEOUT, or if it has become EXPIRED after a failed run.
+-- FAILED or TIMEOUT, or if it has become EXPIRED after a run that failed, was lost or was cut off.
 --
 -- keys.FAILED has these tasks, each with the time of its end. They stand in keys.FINISHED, too. The
 -- index may lack tasks that an older version has stored. So the record decides whether a task is
@@ -16,7 +16,8 @@ failures.STATUSES = {FAILED = true, TIMEOUT = true}
 
 function failures.counts(r)
     return failures.STATUSES[r.status] or r.status == 'EXPIRED'
-        and (r.times_failed or r.free_failures or r.runs_alone or r.retry_at) ~= nil
+        and (r.times_failed or r.free_failures or r.runs_alone or r.retry_at
+             or r.losses or r.suspect_losses or r.was_cut_off) ~= nil
 end
 
 -- Does the same for a record as text, and decodes only that of an EXPIRED task.

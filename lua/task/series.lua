@@ -85,6 +85,9 @@ function series.reset_failures(r, status)
     if r.times_held then
         r.times_held = nil
     end
+    if r.was_cut_off then
+        r.was_cut_off = nil
+    end
     r.planned = false
 end
 
@@ -94,8 +97,8 @@ function series.note_progress(r)
     if r.times_held then
         r.times_held = nil
     end
-    if r.times_failed or r.free_failures or r.suspect_losses or r.losses then
-        r.times_failed, r.free_failures = r.earlier_failures, nil
+    if r.times_failed or r.free_failures or r.suspect_losses or r.losses or r.was_cut_off then
+        r.times_failed, r.free_failures, r.was_cut_off = r.earlier_failures, nil, nil
         r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
     end
 end

@@ -218,7 +218,7 @@ static int is_public(const char *verb)
            !strcmp(verb, "counts") || !strcmp(verb, "find") ||
            !strcmp(verb, "follow") || !strcmp(verb, "explain") ||
            !strcmp(verb, "act") || !strcmp(verb, "queue") ||
-           !strcmp(verb, "result");
+           !strcmp(verb, "result") || !strcmp(verb, "workers");
 }
 
 double call(const char *verb, int n, const char *const *args)

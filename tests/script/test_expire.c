@@ -46,6 +46,51 @@ TEST(test_prefetched_is_stale_then)
     assert_string_equal(rules_digest(), before);
 }
 
+static void run_with_stop_time(const char *rules)
+{
+    rules_clean(NULL);
+    rules_queue_at("a", "f", "+0", "+1000", rules);
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+}
+
+static void expire_and_count(const char *n_failed)
+{
+    rules_now += 1001;
+    EXPECT("1 0", "expire", "100");
+    assert_string_equal(rules_status("a"), "EXPIRED");
+    REDIS(n_failed, "ZCARD {stint:main}:failed");
+}
+
+TEST(test_after_a_lost_run_it_counts_as_failed)
+{
+    for (int has_crashed = 0; has_crashed < 2; has_crashed++) {
+        run_with_stop_time("");
+        EXPECT("1 0", "recover", "100", "0", "w1",
+               has_crashed ? "{\"signal\":11}" : "");
+        expire_and_count("1");
+    }
+}
+
+TEST(test_after_a_released_run_it_counts_as_failed_if_that_began)
+{
+    for (int has_begun = 0; has_begun < 2; has_begun++) {
+        run_with_stop_time("");
+        EXPECT(
+            "OK", "release", "w1", "a",
+            rules_text("%s%s", rules_ticket("a"), has_begun ? "" : " unrun"));
+        expire_and_count(has_begun ? "1" : "0");
+    }
+}
+
+TEST(test_a_success_makes_up_for_a_released_run)
+{
+    run_with_stop_time("repeats=2 period=500");
+    EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    assert_string_equal(rules_report("a", "COMPLETED"), "OK");
+    expire_and_count("0");
+}
+
 TEST(test_limit)
 {
     for (int i = 0; i < 5; i++)

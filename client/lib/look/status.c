@@ -397,16 +397,38 @@ static const char *running_reason(struct status_box *b,
     return "";
 }
 
+static const char *expired_reason(const struct task_state *st)
+{
+    if (st->lost > 0 || st->away > 0)
+        return "a run was lost with its worker, and stop_time passed before it "
+               "could run again";
+    if (st->was_cut_off)
+        return "a run was cut off, and stop_time passed before it could run "
+               "again";
+    return st->start_ms != 0 ? "its next run would be after stop_time"
+                             : "stop_time passed before it could start";
+}
+
+static int is_overdue(const struct task_state *st, int64_t now_ms)
+{
+    int64_t deadline_ms = st->late ? st->late_stop_ms : st->expire_ms;
+    return deadline_ms != 0 && deadline_ms < now_ms &&
+           (strcmp(st->status, "QUEUED") == 0 ||
+            strcmp(st->status, "ASSIGNED") == 0);
+}
+
 const char *status_reason(struct status_box *b, const struct task_state *st,
                           int64_t now_ms)
 {
+    if (is_overdue(st, now_ms))
+        return "its stop_time has passed, so it will not run; it becomes "
+               "EXPIRED when a worker or broker starts";
     if (strcmp(st->status, "QUEUED") == 0)
         return queued_reason(b, st, now_ms);
     if (strcmp(st->status, "RUNNING") == 0)
         return running_reason(b, st);
     if (strcmp(st->status, "EXPIRED") == 0)
-        return st->start_ms != 0 ? "its next run would be after stop_time"
-                                 : "stop_time passed before it could start";
+        return expired_reason(st);
     if (strcmp(st->status, "STOPPED") == 0)
         return "stopped by a client";
     if ((strcmp(st->status, "FAILED") == 0 ||

@@ -4,7 +4,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 
-local match = string.match
+local find, match = string.find, string.match
 
 local registry = {}
 
@@ -41,6 +41,22 @@ function registry.page_end(page, cursor, n, most)
     end
     local from, skip = match(cursor, '^(%S+) (%d+)$')
     return at .. ' ' .. num(same + (from == at and skip or 0))
+end
+
+-- Returns what the pattern captures of the first member with this name in a worker's record. A
+-- record has its nested objects last.
+function registry.member(record, name, pattern)
+    local _, stop = find(record, '"' .. name .. '":', 1, true)
+    return stop and match(record, pattern, stop + 1)
+end
+
+-- Returns a true value if that member is a list with the word.
+function registry.lists(record, name, word)
+    return find(registry.member(record, name, '^%s*(%b[])') or '', '"' .. word .. '"', 1, true)
+end
+
+function registry.number(record, name)
+    return tonumber(registry.member(record, name, '^%s*(%d+)') or '')
 end
 
 -- Returns a table that maps each group that is split into parts to its number of parts. The

@@ -193,12 +193,6 @@ local function why_not_replaceable(q, i, r)
     end
 end
 
--- Returns true if the task has not started and is past its stop_time, so that it will never
--- run.
-local function is_overdue(r, now)
-    return (r.status == 'QUEUED' or r.status == 'ASSIGNED') and (records.deadline(r) or now) < now
-end
-
 -- Lets task `from` of the call replace the earlier task `to` of the same call. The earlier
 -- task keeps its id, and stays disabled if it was.
 local function move_up(q, from, to)
@@ -246,7 +240,7 @@ local function judge_duplicate(q, i, id, r)
         return nil, 'it is being stopped'
     elseif ENDED[r.status] then
         return 'KEPT'
-    elseif how == REPLACE or not r.unique_for and is_overdue(r, q.now) then
+    elseif how == REPLACE or not r.unique_for and records.is_overdue(r, q.now) then
         -- If a task of this call depends on the owner, the new record has to say so.
         local parent = q.known_parents and q.known_parents[format('%s/%s', q.group, id)]
         if parent then

@@ -4,7 +4,9 @@
 -- FLAGS: no-writes
 -- Arguments: <filter>
 --   ARGV[1] filter  A JSON object with the filters of `stint list`, under their names in HTTP. It
---                   may also have `limit`, and the `cursor` of the last page.
+--                   may also have `limit`, and the `cursor` of the last page. With `"short":
+--                   true`, each task is one line with its `queued_time`, `id`, `task_name`,
+--                   `status` and `reason`.
 -- Reply: <page>
 --   page  A JSON object with `tasks`, `cursor` and `scanned`, as HTTP returns it. If it has
 --         `key`, the next call needs that key. `skipped` names the tasks that may fit, but that
@@ -12,6 +14,7 @@
 -- Refuses: INVALID, KEY, TOOBIG
 -- end generated: call
 local num = require('base.numbers').num
+local members = require 'finding.members'
 local search = require 'finding.search'
 local filter = require 'public.filter'
 local place = require 'public.place'
@@ -23,6 +26,14 @@ local SCAN = '100' -- how many tasks a call looks at
 local STEP = '25' -- Few more fit on a page, and the next call would read the others again.
 local FIRST = '=' -- the cursor of a search that has not begun
 local MARKS, MARKS_PER_TASK, BYTES_PER_MARK = 3000, 150, 100 -- the budget of public/syntax.lua
+local MARKS_PER_LINE = 75 -- a task in the short form
+
+local function write(page, here, row)
+    if page.is_short then
+        return request.object(status.short(here, row, members.label(row.task), page.budget))
+    end
+    return status.write_listed(here, row, page.budget)
+end
 
 -- Adds the task to the page if it fits. Returns false if it has to wait for the next call.
 local function add(page, here, f, row)
@@ -33,9 +44,9 @@ local function add(page, here, f, row)
     budget.spent, page.is_empty = budget.spent + (#row[4] + #row[6]) / BYTES_PER_MARK, false
     local fits, why = filter.test(f, row, budget)
     if fits then
-        budget.spent = budget.spent + MARKS_PER_TASK
-        local json = not syntax.is_spent(budget) and status.write_listed(
-            here, {id = row[2], record = row[3], task = row[4], due = row[5], outcome = row[6]}, budget)
+        budget.spent = budget.spent + (page.is_short and MARKS_PER_LINE or MARKS_PER_TASK)
+        local json = not syntax.is_spent(budget) and write(
+            page, here, {id = row[2], record = row[3], task = row[4], due = row[5], outcome = row[6]})
         why = syntax.is_spent(budget) and 'too large'
         page.tasks[#page.tasks + 1] = not why and json or nil
     end
@@ -60,11 +71,11 @@ local function fill(page, here, f, step, cursor, part)
     return step.told[1] ~= '' and step.told[1] or step.state.exact and FIRST or string.format('%s,', part), part
 end
 
--- Takes `cursor` and `limit` out of the members, and returns the names of the others.
+-- Takes `cursor`, `limit` and `short` out of the members, and returns the names of the others.
 local function filter_names(order)
     local others = {}
     for _, name in ipairs(order) do
-        others[#others + 1] = name ~= 'cursor' and name ~= 'limit' and name or nil
+        others[#others + 1] = name ~= 'cursor' and name ~= 'limit' and name ~= 'short' and name or nil
     end
     return others
 end
@@ -80,6 +91,8 @@ return function(KEYS, ARGV)
     local limit, cursor = given.limit and string.match(given.limit, '^[1-9]%d*$'), nil
     if not f or given.limit and not limit then
         return request.invalid(fault or 'limit: must be a whole number > 0')
+    elseif given.short and given.short ~= 'true' and given.short ~= 'false' then
+        return request.invalid('short: must be true or false')
     elseif given.cursor then
         cursor, refusal = request.read_cursor('find ' .. here.group .. (f.id or ''), syntax.text_of(given.cursor) or '')
     end
@@ -88,7 +101,7 @@ return function(KEYS, ARGV)
         return refusal
     end
     local page = {tasks = {}, skipped = {}, limit = tonumber(limit or ''), is_empty = true,
-                  budget = syntax.soft_budget(MARKS)}
+                  is_short = given.short == 'true', budget = syntax.soft_budget(MARKS)}
     local scanned, part = 0, here.name
     while part == here.name and scanned < tonumber(SCAN) and not page.is_full do
         local step = {base = here.base, part = here.name, now = here.now, now_us = here.now_us, state = {},
@@ -104,7 +117,7 @@ return function(KEYS, ARGV)
         cursor, part = fill(page, here, f, step, cursor or FIRST, reply[3])
     end
     return request.object({
-        'tasks', '[' .. table.concat(page.tasks, ',') .. ']',
+        'tasks', page.is_short and request.lines(page.tasks) or '[' .. table.concat(page.tasks, ',') .. ']',
         'cursor', part == '' and 'null' or request.cursor('find ' .. here.group .. (f.id or ''), cursor),
         'key', part ~= '' and part ~= here.name and syntax.quote(place.key(here, part, 0)), 'scanned', num(scanned),
         'skipped', page.skipped[1] ~= nil and '[' .. table.concat(page.skipped, ',') .. ']'})

@@ -111,6 +111,9 @@ local function release(w, id, r, task, now, turn, reason)
             moves.add_to_history(w, id, r, 'STOPPED', now, outcome_of(reason))
         end
         r.stop = now
+        if r.stop_time and cause_of_cut(reason) then
+            r.was_cut_off = '1' -- If the task expires now, it counts as failed.
+        end
     end
     if reason == 'apart' then
         r.runs_alone = '1'

@@ -269,6 +269,8 @@ answers=$(followed explain)
 contains "stint_explain says what it lacks" '"missing":"the list of workers"' "$answers"
 equal "and then says what why says" "$("$STINT" why kid --group new2 --json)" "$(tail -n 1 <<<"$answers")"
 contains "which names the parent" 'wide/held (QUEUED)' "$answers"
+contains "stint_workers names its key" 'KEY {stint} ' "$(node 0 -c FCALL_RO stint_workers 1 '{stint:new2}')"
+contains "and shows the fleet there" '"status":"ACTIVE"' "$(node 0 -c FCALL_RO stint_workers 1 '{stint}')"
 queue_tied() {
     node 0 -c FCALL stint_queue 1 "$1" "{\"register\":true${2:+,\"cursor\":\"$2\"}}" \
         '{"function":"sleep_ms","id":"tied","depends_on":["held"],"batch":"b"}' '' '{"args":[0]}' ''

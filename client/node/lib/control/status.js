@@ -144,7 +144,10 @@ function queuedReason({rules, next}, fn, nowMs) {
 }
 
 function reasonOf(st, fn, error, nowMs) {
-    const {stopping, cast, parts, open} = st.rules;
+    const {stopping, cast, parts, open, late, latestop, expire, lost, away, released} = st.rules;
+    if (['QUEUED', 'ASSIGNED'].includes(st.status) && (late ? latestop : expire) < nowMs)
+        return 'its stop_time has passed, so it will not run; it becomes EXPIRED when a ' +
+               'worker or broker starts';
     switch (st.status) {
     case 'QUEUED':
         return queuedReason(st, fn, nowMs);
@@ -152,6 +155,9 @@ function reasonOf(st, fn, error, nowMs) {
         return stopping ? 'being stopped' : cast
             ? `broadcast: ${parts - open} of ${parts} workers have ended` : '';
     case 'EXPIRED':
+        if (lost || away || released)
+            return `a run was ${lost || away ? 'lost with its worker' : 'cut off'}, and ` +
+                   'stop_time passed before it could run again';
         return st.start !== 0 ? 'its next run would be after stop_time'
                               : 'stop_time passed before it could start';
     case 'STOPPED':

@@ -4,9 +4,9 @@
 from typing import Literal
 
 Verb = Literal[
-    "add", "queue", "result", "show", "counts", "find", "explain", "act",
-    "queue_task", "assign", "declare_functions", "declare_limits", "offer",
-    "offer_modules", "close_offer", "start", "progress", "save_state",
+    "add", "queue", "result", "show", "counts", "find", "workers", "explain",
+    "act", "queue_task", "assign", "declare_functions", "declare_limits",
+    "offer", "offer_modules", "close_offer", "start", "progress", "save_state",
     "load_state", "report", "release", "heartbeat", "awaited", "complete_step",
     "fail_step", "sleep_step", "await_signal", "open_call", "store_part",
     "await_children", "load_steps", "follow", "read_stream", "watch_stream",
