@@ -73,7 +73,8 @@ STINT_API double stint_run_left_s(const stint_run *r);
  *
  * After the grace period, the worker reports the run even if the handler goes
  * on. A handler in a process is killed then. A handler on a thread cannot be,
- * so the worker lacks that thread until the handler returns. */
+ * so the worker lacks that thread until the handler returns. Meanwhile it
+ * counts the run as running and shows a problem, and a retry waits. */
 STINT_API int stint_run_is_cancelled(const stint_run *r);
 
 /* Reports how far the run is. `percent` is from 0 to 100, or negative for
@@ -183,8 +184,11 @@ typedef int (*stint_handler_fn)(stint_run *run, void *arg);
 
 /* Where a function runs. */
 enum stint_isolation {
-    /* On a thread of the worker's process. A run starts within microseconds,
-     * but a crash ends the worker. */
+    /* On a thread of the worker's process, which is the default. Choose it if
+     * the function shares state with the program. A crash ends the worker, and
+     * then each worker that takes the task, up to its max_crashes. Nothing can
+     * end a run that ignores its timeout, and printf writes to the program's
+     * output, not to the run's. */
     STINT_THREAD,
     /* In processes that the worker forks when it starts, and uses for run after
      * run. A crash costs one run, and a run that does not end in time is
@@ -282,7 +286,8 @@ struct stint_worker_options {
     const char *name;
     /* The time between heartbeats. 0 means STINT_HEARTBEAT, or else 3 s. */
     double heartbeat_s;
-    /* The time from cancelling a run to killing it. 0 means 5 s. */
+    /* The time from cancelling a run to killing its process. A run on a thread
+     * cannot be killed: see stint_run_is_cancelled. 0 means 5 s. */
     double grace_s;
     /* How long runs may go on after stint_worker_stop. 0 means 30 s. */
     double shutdown_s;
