@@ -26,11 +26,6 @@ protocol.FORMAT = FORMAT
 -- The library's version (SCRIPT_LIBRARY in script.h), and the SHA1 of its text.
 protocol.LIBRARY = LIBRARY
 
--- True in the library of functions, and false in a script for EVALSHA. Both have the same text, but only
--- a script has the global variable KEYS. Redis raises an error for a global that does not exist.
-local has_global, script_keys = pcall(function() return KEYS end) -- luacheck: read globals pcall KEYS
-protocol.IS_LIBRARY = not (has_global and script_keys)
-
 -- Returns true if the key base .. name may exist. Fails with TRYAGAIN if the key's hash slot is
 -- just moving to this node of a cluster.
 --

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The index of tags follows the payloads, and searches rely on it only while it
  * has all tasks. */
-#include "redis/lua_scripts.h"
 #include "rules.h"
 
 static void queue_json(const char *id, const char *rules, const char *json)
@@ -43,10 +42,10 @@ static void old_store(const char *id, const char *task)
     REDIS("1", "ZADD {stint:main}:queued 1000000000000 %s", id);
 }
 
-static void library_reload(void)
+/* As 0.4.0 leaves a group whose walk it has finished. */
+static void version_lose(void)
 {
-    REDIS("stint", "FUNCTION LOAD REPLACE %b", lua_library, lua_library_len);
-    rules_now++;
+    rules_redis("HSET {stint:main}:ended walk 1700000000000");
 }
 
 /* Returns how many calls of the reaper the walk has taken. */
@@ -156,7 +155,7 @@ TEST(test_the_walk_indexes_what_an_older_library_has_stored)
 {
     many_queue("t", 1000, "{\"tags\":[\"x\"]}");
     walk_finish();
-    library_reload();
+    version_lose();
     old_store("old", "f {\"tags\":[\"y\"]}");
     REDIS("1", "HDEL {stint:main}:task t7");
     REDIS("1", "ZREM {stint:main}:queued t7");
@@ -194,7 +193,7 @@ TEST(test_the_walk_and_fsck_index_failed_tasks)
     REDIS("1", "DEL {stint:main}:failed");
     assert_int_equal(faults_with("repair", "has failed, but is not in"), 1);
     REDIS("1", "DEL {stint:main}:failed");
-    library_reload();
+    version_lose();
     walk_finish();
     REDIS("a", "ZRANGE {stint:main}:failed 0 -1");
 }

@@ -7,16 +7,12 @@
 -- gives a group more than SMALL tasks takes the first. A smaller group needs no walk, because
 -- searching all of it is quick.
 --
--- An older library stores tasks without indexing them, and leaves no trace. So only the library
--- that has made a walk trusts it. It draws a *token* that it keeps in its own memory, and forgets when
--- Redis loads another library or restarts. A replica has another token. Scripts for EVALSHA have no such
--- memory, and older ones may run beside them at any time. So they keep no index of tags.
---
--- The field `walk` of :ended is "TOKEN STAGE CURSOR" during a walk, and TOKEN after it.
+-- The field `walk` of :ended is "VERSION STAGE CURSOR" during a walk, and VERSION after it. Any other
+-- value means that the indexes are incomplete. The scripts of 0.4.0 keep the indexes too, or else
+-- delete that field.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
@@ -25,12 +21,11 @@ local tags = require 'features.observing.tags'
 
 local find, match = string.find, string.match
 
+local VERSION = 'v1' -- Raise it when the indexes hold more, so that each group is walked again.
 local SMALL = 100 -- tasks
 local STEP = 400  -- a step ends when it has met so many tasks, failures and tags
 
 local indexes = {}
-
-local token -- This is the only variable that a module keeps from call to call.
 
 local function read_walk(base)
     return redis.pcall('HGET', base .. keys.ENDED, 'walk')
@@ -38,12 +33,12 @@ end
 
 -- Returns true if the indexes have all tasks of the group.
 function indexes.is_complete(base)
-    return token ~= nil and read_walk(base) == token
+    return read_walk(base) == VERSION
 end
 
 -- Gives each task ids[i] the tags texts[i]. If that is not possible, the indexes are incomplete.
 local function write_tags(base, ids, texts)
-    if not protocol.IS_LIBRARY and next(texts) or not tags.write(base, ids, texts) then
+    if not tags.write(base, ids, texts) then
         redis.pcall('HDEL', base .. keys.ENDED, 'walk')
         return false
     end
@@ -102,14 +97,12 @@ local STAGES = {
 }
 
 -- Takes the next step of the walk, if the group needs one. Returns true if more steps follow.
-function indexes.advance(base, now)
-    if not protocol.IS_LIBRARY or redis.call('HLEN', base .. keys.TASK) <= SMALL
-        or indexes.is_complete(base) then
+function indexes.advance(base)
+    if redis.call('HLEN', base .. keys.TASK) <= SMALL or indexes.is_complete(base) then
         return false
     end
-    token = token or num(now)
     local stored = read_walk(base)
-    local stage, cursor = match(type(stored) == 'string' and stored or '', '^' .. token .. ' ([12]) (%d+)$')
+    local stage, cursor = match(type(stored) == 'string' and stored or '', '^' .. VERSION .. ' ([12]) (%d+)$')
     stage, cursor = tonumber(stage or 1), cursor or '0'
     local count, met, bytes = reads.has_large(base) and '1' or '20', 0, 0
     while STAGES[stage] and met < STEP and bytes < bounds.ROOM do
@@ -125,7 +118,7 @@ function indexes.advance(base, now)
         stage = cursor == '0' and stage + 1 or stage
     end
     redis.pcall('HSET', base .. keys.ENDED, 'walk',
-                STAGES[stage] and token .. ' ' .. num(stage) .. ' ' .. cursor or token)
+                STAGES[stage] and VERSION .. ' ' .. num(stage) .. ' ' .. cursor or VERSION)
     return STAGES[stage] ~= nil
 end
 
@@ -133,19 +126,19 @@ end
 
 -- Begins the walk if the n new tasks of a call have made the group outgrow SMALL. So a new group has
 -- complete indexes without a reaper.
-function indexes.after_queueing(base, n, now)
+function indexes.after_queueing(base, n)
     local total = redis.call('HLEN', base .. keys.TASK)
     if total > SMALL and total - n <= SMALL then
-        indexes.advance(base, now)
+        indexes.advance(base)
     end
 end
 
 -- Indexes the task that fast/lone.lua has stored.
-function indexes.add(base, id, task, now)
+function indexes.add(base, id, task)
     local text = tags.of(task)
     if text then
         write_tags(base, {id}, {text})
-        indexes.after_queueing(base, 1, now)
+        indexes.after_queueing(base, 1)
     end
 end
 

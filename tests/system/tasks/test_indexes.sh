@@ -75,10 +75,16 @@ exits "errors" 0 "$STINT" errors --group main
 sent=$(cli INFO stats | sed -n 's/^total_net_output_bytes:\([0-9]*\).*/\1/p')
 ((sent < 100000)) || fail "Redis has sent $sent bytes, so errors has read the outputs"
 
-# An older library stores a task, and is replaced again.
+cli FUNCTION FLUSH >/dev/null
+exits "the library is loaded again, as after a restart" 0 "$STINT" stats
+calls >/dev/null
+ids --tag rare --group main >/dev/null
+(($(calls) < 8)) || fail "a new library distrusts the indexes"
+
+# A task is not in the indexes, and they have another version.
 cli HSET '{stint:main}:task' old 'f {"tags":["late"]}' >/dev/null
 cli ZADD '{stint:main}:queued' 5 old >/dev/null
-cli FUNCTION FLUSH >/dev/null
+cli HSET '{stint:main}:ended' walk 1700000000000 >/dev/null
 equal "a search finds what the index lacks" old "$(ids --tag late)"
 for filter in "${filters[@]}"; do
     # shellcheck disable=SC2086
@@ -86,7 +92,7 @@ for filter in "${filters[@]}"; do
 done
 equal "the indexes have changed no answer" "$(cat scanned)" "$(cat indexed)"
 
-is_walked() { [[ $(cli HGET '{stint:main}:ended' walk) =~ ^[0-9]+$ && $(cli HGET '{stint:main}:tagged' old) ]]; }
+is_walked() { [[ $(cli HGET '{stint:main}:ended' walk) =~ ^v[0-9]+$ && $(cli HGET '{stint:main}:tagged' old) ]]; }
 worker v
 until_true 60 "the reaper indexes it" is_walked
 exits "deleting by tag" 0 "$STINT" delete-task --matching --tag many --yes
