@@ -41,10 +41,6 @@ local records = {}
 -- The end states.
 records.ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 1}
 
--- The id and the function of the schedule in which workers of 0.3.0 relay
--- (features/outbox/relays.lua).
-records.RELAY = 'stint.outbox'
-
 -- Adds the key=value pairs in the text to the record, and returns the record. It also clears
 -- r.was_simple if one of the fields needs special treatment (see `simple` in schema/record.toml).
 -- fast/alike.lua copies a record to other tasks only if r.was_simple is true.

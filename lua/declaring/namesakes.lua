@@ -13,11 +13,11 @@ local PAGE = 200 -- groups
 local namesakes = {}
 
 -- Returns the calls that look for the id in the next groups, and notes those in job.asked. After the
--- last page, job.cursor is nil. `base` is that of the fleet. Each group of 0.3.0 has its own relay.
+-- last page, job.cursor is nil. `base` is that of the fleet.
 function namesakes.next_calls(base, job)
     local cursor, asks, is_skipped = job.cursor, {}, {[job.group] = true}
     job.asked, job.cursor = {}, nil
-    if not cursor or job.id == records.RELAY then
+    if not cursor then
         return asks
     end
     for _, group in ipairs(job.old) do

@@ -1,8 +1,7 @@
--- Keeps the scripts of 0.3 away from lines and rates that they would misread. On a server without
--- FUNCTION, each program runs the scripts of its own release.
+-- The *fence* is the string :gates, which says whether the lines of a group have today's form. In data
+-- up to 0.3, that key is a sorted set. The scripts of 0.4.0 read the string in the same way.
 --
--- Those scripts need :gates to be a sorted set. So the *fence* is a string under that name, and
--- makes them fail with WRONGTYPE before they start a task. Its value is UNCONVERTED until
+-- Its value is UNCONVERTED until
 -- features/limits/old_lines.lua has begun its walks. After that, assigning/serve.lua keeps in it a
 -- *mark* for each worker whose next odd start goes to the queues.
 local keys = require 'base.keys'

@@ -133,7 +133,7 @@ static redisReply *rules_reply(void)
     return r;
 }
 
-static redisReply *rules_fcall(const char *verb, int n, const char *const *args)
+redisReply *rules_fcall(const char *verb, int n, const char *const *args)
 {
     rules_other |= strcmp(rules_group, "main") != 0;
     rules_append(verb, rules_group, n, args);

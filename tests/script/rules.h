@@ -33,6 +33,9 @@ const char *rules_ask(const char *verb, ...);
 
 /* As rules_call, and fsck does not look: what it finds is the test's. */
 const char *rules_raw(const char *verb, int n, const char *const *args);
+/* Returns the reply as it is. The caller frees it. */
+struct redisReply *rules_fcall(const char *verb, int n,
+                               const char *const *args);
 
 /* The same, the lists in it in brackets with commas: OK [1 kill,2 resume]. */
 const char *rules_ask_all(const char *verb, ...);

@@ -735,7 +735,6 @@ static const struct one ones[] = {
     {"prune", "250, whose ids are kept", .prepare = just_ended,
      .args = {"250", "1000000"}},
     {"awaited", "2,000 by two tasks", .prepare = far_parents, .args = {"0"}},
-    {"postpone_task", "nothing", .args = {NULL}},
     {"find_tasks", "among 1,000", .has = {"q", 1000, "-", ":queued", 100, 0},
      .args = {"", "4", "parts", "main", "function", "f"}},
     {"change_tasks", "deletes of 1,000",
@@ -782,7 +781,6 @@ static const struct one ones[] = {
     {"change_outbox", "no relay", .args = {"wake"}},
     {"outboxes", "no relay", .args = {NULL}},
     {"absorber", "no task", .args = {"q1"}},
-    {"note_outbox", "no relay", .args = {"1500", "2"}},
     {"retire_schedule", "1 MiB",
      .has = {"q", 1, SCHEDULE "_owner=o", ":queued", LARGEST, 0},
      .args = {"q1", "o", "1.a", "other", "0"}},
@@ -1048,8 +1046,8 @@ TEST(no_step_of_a_declaration_takes_long)
 }
 
 /* Those that go on in steps. */
-static const char *const in_steps[] = {"list", "search",  "task_status",
-                                       "fsck", "declare", "sync_schedules"};
+static const char *const in_steps[] = {"list", "task_status", "fsck", "declare",
+                                       "sync_schedules"};
 
 TEST(every_verb_is_there)
 {

@@ -53,26 +53,37 @@ static double list_places(void)
     return us;
 }
 
-static double search_some(const char *states, const char *error, size_t wanted)
+static double search_some(const char *error, size_t wanted)
 {
-    const char *args[] = {"150", "", states, "", "", "", "", "", error, ""};
+    char cursor[1000] = "main,";
+    const char *args[] = {
+        "",  error ? "10" : "8", "parts", "main",  "by_part", "1", "errors",
+        "1", "cursor",           cursor,  "error", error};
+    double most = 0;
     size_t n = 0;
-    double us = walk("search", 10, args, 1, 1, "", 3, 6, &n);
+    for (int i = 0; i < STEPS_MAX && strcmp(cursor, "end") != 0; i++) {
+        double us = call("find_tasks", error ? 12 : 10, args);
+        const redisReply *told = last->element[4];
+        most = us > most ? us : most;
+        n += told->elements - 2;
+        snprintf(cursor, sizeof(cursor), "%s", told->element[0]->str);
+    }
+    assert_string_equal(cursor, "end");
     assert_int_equal(n, wanted);
-    return us;
+    return most;
 }
 
 static double search_large(void)
 {
     make((struct some){"q", 20, "-", ":queued", LARGEST, 0});
     make((struct some){"r", 10, RUNNING, ":running:w1", LARGEST, 0});
-    return search_some("", "", 30);
+    return search_some(NULL, 30);
 }
 
 static double search_places(void)
 {
     make_places("1100");
-    return search_some("", "", 2200);
+    return search_some(NULL, 2200);
 }
 
 /* What has completed has no error, and its result is not read for one. */
@@ -80,7 +91,7 @@ static double search_errors(void)
 {
     make((struct some){"c", 100, COMPLETED, ":finished", 10, 256 * KIB});
     make((struct some){"f", 20, FAILED, ":finished", 10, 256 * KIB});
-    return search_some("", "xx", 20);
+    return search_some("xx", 20);
 }
 
 /* All steps. *n: tasks; returns the number of faults, two elements each in a
@@ -255,9 +266,9 @@ struct row {
 static const struct row rows[] = {
     {"list", "30 tasks of 1 MiB", list_large},
     {"list", "1,100 workers, 1,100 functions", list_places},
-    {"search", "30 tasks of 1 MiB", search_large},
-    {"search", "1,100 workers, 1,100 functions", search_places},
-    {"search", "for an error, 120 results of 256 KiB", search_errors},
+    {"find_tasks", "30 tasks of 1 MiB", search_large},
+    {"find_tasks", "1,100 workers, 1,100 functions", search_places},
+    {"find_tasks", "for an error, 120 results of 256 KiB", search_errors},
     {"task_status", "60 runs with 256 KiB each", status_runs},
     {"task_status", "1,000 results of 20 KiB", status_outcomes},
     {"task_status", "1,000 results of 100 bytes", status_small},

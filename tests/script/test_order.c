@@ -99,8 +99,7 @@ TEST(test_times_are_whole)
         {"task_status", "1", "a"},
         {"family", "10", "a"},
         {"list", "", "", "10", ""},
-        {"assign", "w1", "t", "0", "0", "f"},
-        {"search", "10", "", "", "", "", "", "", "", "", "", ""}};
+        {"assign", "w1", "t", "0", "0", "f"}};
     rules_queue("b", "");
     rules_queue("a", "");
     EXPECT("OK", "delete_task", "b");
@@ -116,6 +115,8 @@ TEST(test_times_are_whole)
         if (due == NULL || due[13] == '.')
             fail_msg("%s: %s", asked[i][0], words);
     }
+    const char *found = ASK_ALL("find_tasks", "", "2", "parts", "main");
+    assert_non_null(strstr(found, " 1000000000000 "));
     REDIS("w 1000000000000", "ZRANGE {stint:main}:wake 0 0 WITHSCORES");
 }
 

@@ -1,65 +1,76 @@
 /* SPDX-License-Identifier: MIT */
-/* search: what Redis leaves out and what it does not, and that its cursor stays
+/* find_tasks: what Redis leaves out and what it does not, and that its cursor stays
  * where it is whatever is taken away. The library decides on the rest: see
- * test_find.c. */
-#include "rules.h"
+ * library/test_find.c. */
+#include <hiredis/hiredis.h>
 
-#define ARGS_N 12
+#include "rules.h"
 
 struct filter {
     const char *step, *states, *fn, *prefix, *from, *until, *scheduled;
-    const char *error, *text, *name;
+    const char *error, *text;
 };
 
-static const char *search(const struct filter *f, const char *cursor)
+/* Makes one call, and returns what it has told: a position, a count and rows.
+ * Returns NULL if the call was refused. The caller frees *reply. */
+static const redisReply *search(const struct filter *f, const char *cursor,
+                                redisReply **reply)
 {
-    const struct {
-        const char *v, *otherwise;
-    } all[] = {{f->step, "100"}, {cursor, ""},       {f->states, ""},
-               {f->fn, ""},      {f->prefix, ""},    {f->from, ""},
-               {f->until, ""},   {f->scheduled, ""}, {f->error, ""},
-               {f->text, ""}};
-    const char *args[ARGS_N];
-    int n = 0;
+    const char *all[][2] = {{"parts", "main"},
+                            {"by_part", "1"},
+                            {"errors", "1"},
+                            {"cursor", cursor},
+                            {"scan", f->step},
+                            {"status", f->states},
+                            {"function", f->fn},
+                            {"id_prefix", f->prefix},
+                            {"from", f->from},
+                            {"until", f->until},
+                            {"scheduled", f->scheduled},
+                            {"error", f->error},
+                            {"text", f->text}};
+    const char *args[2 + sizeof(all) / sizeof(**all)] = {""};
+    int n = 2;
     for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
-        args[n++] = all[i].v != NULL ? all[i].v : all[i].otherwise;
-    if (f->name != NULL)
-        args[n++] = f->name;
-    return rules_call("search", n, args);
+        if (all[i][1] != NULL) {
+            args[n++] = all[i][0];
+            args[n++] = all[i][1];
+        }
+    char count[12];
+    snprintf(count, sizeof(count), "%d", n - 2);
+    args[1] = count;
+    *reply = rules_fcall("find_tasks", n, args);
+    return (*reply)->type == REDIS_REPLY_ARRAY ? (*reply)->element[4] : NULL;
 }
+
+static int n_calls;       /* of the last walk */
+static char outcome[100]; /* of the last task that it has found */
 
 /* The ids it finds in the order in which it does, with blanks; each call from
  * where the last one was. between (may be NULL) is called with each id. */
 static const char *walk(const struct filter *f, void (*between)(const char *))
 {
     static char found[4096];
-    char cursor[300] = "";
+    char cursor[300] = "main,";
     size_t len = 0;
     found[0] = '\0';
-    for (int i = 0; i < 1000; i++) {
-        char *words = strdup(search(f, cursor)), *at = NULL;
-        char *first = strtok_r(words, " ", &at);
-        assert_non_null(first);
-        if (strchr(first, ',') != NULL)
-            snprintf(cursor, sizeof(cursor), "%s", first);
-        else
-            cursor[0] = '\0';
-        /* Behind each task stands the cursor behind it, which ends in its id. */
-        for (char *w = cursor[0] ? strtok_r(NULL, " ", &at) : first; w != NULL;
-             w = strtok_r(NULL, " ", &at)) {
-            char *comma = strrchr(w, ',');
-            if (comma == NULL)
-                continue;
+    for (n_calls = 0; strcmp(cursor, "end") != 0; n_calls++) {
+        redisReply *reply;
+        const redisReply *told = search(f, cursor, &reply);
+        assert_non_null(told);
+        assert_true(n_calls < 1000);
+        snprintf(cursor, sizeof(cursor), "%s", told->element[0]->str);
+        for (size_t i = 2; i < told->elements; i++) {
+            const char *id = told->element[i]->element[1]->str;
+            snprintf(outcome, sizeof(outcome), "%s",
+                     told->element[i]->element[5]->str);
             len += (size_t)snprintf(found + len, sizeof(found) - len, "%s%s",
-                                    len > 0 ? " " : "", comma + 1);
+                                    len > 0 ? " " : "", id);
             if (between != NULL)
-                between(comma + 1);
+                between(id);
         }
-        free(words);
-        if (cursor[0] == '\0')
-            return found;
+        freeReplyObject(reply);
     }
-    fail_msg("search does not end");
     return found;
 }
 
@@ -79,8 +90,6 @@ TEST(test_waiting)
     rules_queue("c2", "after=p level=2");
     rules_queue("held", "after=p disabled=1");
     rules_queue("off", "disabled=1");
-    EXPECT_START("-INVALID this program is too old", "search", "9", "",
-                 "QUEUED WAITING", "", "", "", "", "", "", "");
     FINDS("high p c1 c2 held off", .states = "QUEUED");
 }
 
@@ -92,8 +101,8 @@ TEST(test_every_status)
         const char *before = rules_digest();
         for (int k = 0; k < RULES_STATES; k++)
             FINDS(i == k ? "a" : "", .states = rules_states[k]);
-        FINDS("a", .states = "QUEUED ASSIGNED RUNNING COMPLETED FAILED TIMEOUT "
-                             "STOPPED EXPIRED");
+        FINDS("a", .states = "QUEUED,ASSIGNED,RUNNING,COMPLETED,FAILED,TIMEOUT,"
+                             "STOPPED,EXPIRED");
         FINDS("a", .fn = "f");
         FINDS("", .fn = "g");
         assert_string_equal(rules_digest(), before);
@@ -171,8 +180,8 @@ TEST(test_errors)
     FINDS("c a", .error = "status 3");
     FINDS("c b", .text = "no space");
     /* Without being asked for, they come along. */
-    assert_non_null(strstr(search(&(struct filter){.states = "FAILED"}, ""),
-                           "{\"error\":\"exit status 3\"}"));
+    FINDS("c b a", .states = "FAILED");
+    assert_string_equal(outcome, "{\"error\":\"exit status 3\"}");
 }
 
 TEST(test_prefix)
@@ -252,7 +261,7 @@ TEST(test_held_ones)
     }
 }
 
-/* Whoever makes cursors up gets tasks or none, and breaks nothing. */
+/* A cursor that is made up gives tasks or a refusal, and never an error of Lua. */
 TEST(test_odd_cursors)
 {
     static const char *const odd[] = {
@@ -260,9 +269,13 @@ TEST(test_odd_cursors)
         "99,,,", "6,,5,nosuch", "10,,5,a", "1,nosuch,0,", "1,w1,17,z"};
     rules_queue("a", "");
     rules_queue("b", "level=3");
-    for (size_t i = 0; i < sizeof(odd) / sizeof(*odd); i++)
-        assert_int_not_equal(search(&(struct filter){.step = "5"}, odd[i])[0],
-                             '-');
+    for (size_t i = 0; i < sizeof(odd) / sizeof(*odd); i++) {
+        redisReply *reply;
+        if (search(&(struct filter){.step = "5"}, rules_text("main,%s", odd[i]),
+                   &reply) == NULL)
+            assert_non_null(strstr(reply->str, "INVALID cursor"));
+        freeReplyObject(reply);
+    }
 }
 
 /* Not more bytes than Redis reads in a moment; always one task, at least. */
@@ -277,15 +290,8 @@ TEST(test_large_ones)
         queue_json(rules_text("a%d", i), json);
     queue_json("b", "{}");
     free(json);
-    int calls = 0;
-    char cursor[100] = "";
-    do {
-        const char *words = search(&(struct filter){.text = "nosuch"}, cursor);
-        snprintf(cursor, sizeof(cursor), "%.*s", (int)strcspn(words, " "),
-                 words);
-        calls++;
-    } while (strchr(cursor, ',') != NULL && calls < 20);
-    assert_in_range(calls, 3, 6);
+    FINDS("", .text = "nosuch");
+    assert_in_range(n_calls, 3, 6);
 }
 
 RULES_MAIN()

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Where a workflow meets the other rules: its end, a requeue, a series, why,
  * repairs and so on. test_open_call.c has the tasks that it calls. */
+#include <hiredis/hiredis.h>
+
 #include "flow.h"
 #include "why.h"
 
@@ -745,11 +747,20 @@ TEST(test_a_search_by_time_finds_a_task_that_is_kept_for_it)
     flow_queue("main", "kept", rules_text("%s ttl=0", flow_call("c")));
     flow_run("main", "kept", "COMPLETED");
     ASK("prune", "9", "9");
-    const char *all =
-        ASK("search", "9", "", "COMPLETED", "", "", from, "", "", "", "");
-    const char *cursor = rules_text("%.*s", (int)strcspn(all, " "), all);
-    all = ASK("search", "9", cursor, "COMPLETED", "", "", from, "", "", "", "");
-    assert_non_null(strstr(all, " kept COMPLETED"));
+    char cursor[200] = "main,";
+    const char *args[] = {"",        "10", "parts",  "main",
+                          "by_part", "1",  "status", "COMPLETED",
+                          "from",    from, "cursor", cursor};
+    size_t n_found = 0;
+    for (int page = 0; page < 5 && strcmp(cursor, "end") != 0; page++) {
+        redisReply *reply = rules_fcall("find_tasks", 12, args);
+        const redisReply *told = reply->element[4];
+        snprintf(cursor, sizeof(cursor), "%s", told->element[0]->str);
+        for (size_t i = 2; i < told->elements; i++, n_found++)
+            assert_string_equal(told->element[i]->element[1]->str, "kept");
+        freeReplyObject(reply);
+    }
+    assert_int_equal(n_found, 1);
 }
 
 /* ---- why ---------------------------------------------------------------- */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The application of system/upgrade/test_upgrade.sh, as in app.mjs. Each run notes
+"""The application of system/test_upgrade, as in app.mjs. Each run notes
 its id and its release. As a program, it queues rounds of tasks and waits."""
 import itertools
 import os
@@ -63,8 +63,7 @@ def round_of(client, id):
         "member": {"batch": id},
         "callback": {"after_batch": id},
         "dependent": {"depends_on": [jobs[id + "-flaky"].id]},
-        **{f"order{i}": {"limits": ["order/a", "rate"]}
-           for i in range(3 if os.environ["LIMITS"] == "yes" else 0)},
+        **{f"order{i}": {"limits": ["order/a", "rate"]} for i in range(3)},
     }.items():
         jobs[f"{id}-{name}"] = py_plain.options(**options).delay(f"{id}-{name}")
     client.close_batch(id)

@@ -298,10 +298,6 @@ static void wait_on_reply(const struct redisReply *reply,
         wait_failed(wait, reply, err);
     else
         wait->n_failed = 0;
-    /* The scripts of 0.3.0 do not set the markers of lists. */
-    for (int i = wait->first;
-         wait->has_lists && reply_n(reply) == 0 && i < wait_end(wait); i++)
-        w->groups.at[i].is_hungry = 1;
     if (reply_n(reply) == 3) {
         const char *key = reply_str(reply, 0, &len);
         if (wait->for_work)
@@ -367,7 +363,6 @@ static int keys_add_work(struct keys *k, struct worker_wait *wait)
     char *sealed = sealed_names(w, w->config->types, w->config->n_types);
     int n = wait_end(wait) - wait->first, is_partial = 0;
     int has_all = !w->rooms.is_tight || w->rooms.n_full + w->rooms.n_down == 0;
-    wait->has_lists = 0;
     for (int i = 0; i < n; i++) {
         const struct worker_group *g =
             &w->groups.at[wait->first + (wait->turn + i) % n];
@@ -378,12 +373,10 @@ static int keys_add_work(struct keys *k, struct worker_wait *wait)
         keys_add_wake(k, wait, g->name, NULL);
         if (zones_are_avoided(w))
             continue;
-        if (has_all && group_list(g) != NULL) {
+        if (has_all && group_list(g) != NULL)
             keys_add_wake(k, wait, g->name, group_list(g));
-            wait->has_lists = 1;
-        } else {
+        else
             is_partial |= keys_add_parked(k, wait, g->name, sealed);
-        }
     }
     free(sealed);
     return is_partial;

@@ -359,7 +359,6 @@ struct worker_wait {
     int is_waiting;  /* BZPOPMIN is under way. */
     int no_suspects; /* It does not wait for suspects. */
     int no_parked;   /* It does not wait for parked tasks: see held/zones.c. */
-    int has_lists;   /* It waits for the marker of a list of functions. */
     int is_dropped;  /* We have ended the call ourselves. */
     int turn;        /* which of its groups the next call names first */
     int64_t sent_mono_ms; /* when the call was sent */

@@ -120,18 +120,13 @@ int stint_set_limit(stint *s, const char *group, const char *limit,
     if (!(full.per_s <= 1e9 && full.hold_s <= 1e9))
         return err_set(err, STINT_INVALID,
                        "per_s and hold_s must be at most 31 days");
-    /* In the struct of 0.3.0, which ends before `weight`, 0 lifts a setting. */
-    bool is_old =
-        o != NULL && o->size <= offsetof(struct stint_limit_options, weight);
     struct limit_word words[LIMIT_WORDS_MAX];
     int n = limit_settings_write(&full, words);
     args_init(&a);
     args_add_str(&a, limit);
     for (int i = 0; i < n; i++) {
         args_add_str(&a, words[i].name);
-        args_add_str(&a, is_old && strcmp(words[i].value, "zero") == 0
-                             ? "none"
-                             : words[i].value);
+        args_add_str(&a, words[i].value);
     }
     return audit_change(s, settings_send(s, group, limit, &a, err),
                         (struct audited){n > 0 ? "change" : "delete", "limits",

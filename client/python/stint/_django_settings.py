@@ -2,7 +2,7 @@
 """Finds and reads Django's settings. As a program, it prints the Redis and the
 groups of the setting TASKS for `stint worker --django`, which reads them in
 client/cli/commands/fleet/worker_application.c. The worker starts it by its
-name, which that of 0.3.0 knows, too."""
+name, also that of the previous release."""
 from __future__ import annotations
 
 import contextlib

@@ -10,13 +10,8 @@
 --       SEEN     when HOLDER last called
 --       SINCE    when the oldest unsent row was inserted, or else when the next pass is due
 -- Between its passes, the holder blocks on :inbox:outbox.DATABASE.
---
--- Workers of 0.3.0 relay in the schedule records.RELAY. Its record has `unsent_since` and
--- `refused_rows`, which the verb note_outbox sets.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local records = require 'base.records'
-local series = require 'task.series'
 
 local relays = {}
 
@@ -59,10 +54,9 @@ end
 
 -- Appends what the reply of stats says about the outbox, if the group has one. A relay that is
 -- behind its time cannot know its rows, so their wait then counts from when it should have run.
-function relays.add_stats(reply, base, now, has_living)
+function relays.add_stats(reply, base, now)
     local all = relays.read(base)
-    local old = has_living and redis.call('HMGET', base .. keys.STATE, records.RELAY)[1]
-    if not all[1] and not old then
+    if not all[1] then
         return
     end
     local since, refused, is_relayed = now, 0, false
@@ -70,15 +64,9 @@ function relays.add_stats(reply, base, now, has_living)
         since, refused = math.min(since, one.since), refused + one.refused
         is_relayed = is_relayed or relays.is_relayed(one, now)
     end
-    if old then
-        local r = records.decode(old)
-        since = math.min(since, r.unsent_since and tonumber(r.unsent_since)
-            or (r.succeeded_at or r.start_time or r.next) + (r.period or series.PERIOD))
-        refused = math.max(refused, tonumber(r.refused_rows or 0))
-    end
     local n = #reply
     reply[n + 1], reply[n + 2] = num(now - since), num(refused)
-    reply[n + 3], reply[n + 4] = all[1] and not is_relayed and '1' or '0', is_relayed and '1' or '0'
+    reply[n + 3], reply[n + 4] = is_relayed and '0' or '1', is_relayed and '1' or '0'
 end
 
 return relays

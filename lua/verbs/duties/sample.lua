@@ -13,7 +13,7 @@
 -- FLAGS: allow-oom
 -- Arguments: [<unused>] [<was_cut_off:0|1>]
 --   ARGV[3] unused       The verb ignores it. It keeps the next argument where the reapers of
---                        0.3.0 pass it.
+--                        0.4.0 pass it.
 --   ARGV[4] was_cut_off  With 1, the search for schedules that the index lacks begins anew unless
 --                        it has ended. Pass it if Redis may have restarted.
 -- Reply: <now_us> <written> [<more>]

@@ -20,8 +20,6 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local kept_ids = require 'features.retention.kept_ids'
 
-local match = string.match
-
 -- Listing one child takes about as long as reading this many bytes. So each child counts as that
 -- many bytes against the budget of the call.
 local BYTES_PER_CHILD = 160
@@ -29,7 +27,7 @@ local BYTES_PER_CHILD = 160
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    local most = match(ARGV[3], '^%d+') -- Clients of 0.3.0 add a word.
+    local most = ARGV[3]
     local reply, bytes, hours = {num(now_us)}, 0, nil
     for i = 4, #ARGV do
         if bytes >= bounds.ROOM then

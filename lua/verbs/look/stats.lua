@@ -120,7 +120,7 @@ return function(KEYS, ARGV)
             or 0
         reply[#reply + 1], reply[#reply + 2] = num(behind),
             num(behind > 0 and counts.behind_wait or 0)
-        relays.add_stats(reply, base, now, has_living)
+        relays.add_stats(reply, base, now)
     end
     return reply
 end

@@ -27,7 +27,8 @@ CALLS = {call.name: call for call in calls.load(Source(ROOT))}
 COMMANDS = {one.name: one.command for one in actions.load(Source(ROOT))}
 VECTORS = json.loads((ROOT / "tests/vectors/calls.json").read_text())
 client, server = stint.Client(), redis.from_url(os.environ["STINT_URL"])
-node = subprocess.Popen(["node", ROOT / "tests/system/clients/doors.mjs"], text=True,
+node = subprocess.Popen(["node", ROOT / "tests/system/clients/doors.mjs"],
+                        text=True,
                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
 

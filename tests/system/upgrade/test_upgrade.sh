@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # A fleet goes from the previous release to this one and back, while clients of both
 # queue tasks and wait for them: tests/upgrade. Every task runs once, and Redis refuses
-# no call. With FUNCTIONS=no, Redis has no functions, so each release runs its own scripts.
+# no call. What the previous release then reads is right, or fails loudly.
+# With FUNCTIONS=no, Redis has no functions, so each release runs its own scripts.
 . "$(dirname "$0")/../lib.sh"
 app=$here/../upgrade
 previous=$("$app/previous" 2>"$tmp/build.out")
@@ -16,9 +17,8 @@ options=()
 [ "${FUNCTIONS:-yes}" = yes ] ||
     options=(--rename-command FCALL '' --rename-command FCALL_RO '' --rename-command FUNCTION '')
 start_redis "$tmp/redis.sock" --appendonly yes "${options[@]}"
-# Without functions, the programs of a group with limits are upgraded together.
 export STINT_URL=unix://$tmp/redis.sock STINT_PYTHON=/usr/bin/python3 \
-    NODE_PATH=/usr/share/nodejs LIMITS=${FUNCTIONS:-yes}
+    NODE_PATH=/usr/share/nodejs
 
 declare -A program=([old]=$previous/build/stint [new]=$STINT)
 declare -A source=([old]=$previous [new]=$here/../..)
@@ -88,10 +88,8 @@ stage() {
 : >"$tmp/noted"
 "${program[old]}" outbox schema sqlite | "$STINT_PYTHON" -c 'import sqlite3, sys
 sqlite3.connect(sys.argv[1]).executescript(sys.stdin.read())' "$tmp/outbox.db"
-if [ "$LIMITS" = yes ]; then
-    exits "a limit" 0 "${program[old]}" limit order --running 1 --group py
-    exits "a rate" 0 "${program[old]}" limit rate --rate 1000/1 --group py
-fi
+exits "a limit" 0 "${program[old]}" limit order --running 1 --group py
+exits "a rate" 0 "${program[old]}" limit rate --rate 1000/1 --group py
 
 start_workers old
 start_clients old
@@ -137,4 +135,28 @@ equal "no worker has logged a problem" "" "$(grep -hE 'level=(warn|error)' "$tmp
 equal "Redis has refused no call" "" "$(test_redis INFO errorstats |
     grep '^errorstat_' | grep -vE '^errorstat_(ERR|NOSCRIPT):')"
 fsck_clean
+
+# reads_alike FIELDS COMMAND...: these fields of its JSON have today's values, unless the
+# previous release fails with a message.
+reads_alike() {
+    local pattern="\"($1)\": ?(\"[^\"]*\"|[0-9.]+)" now
+    now=$("$STINT" "${@:2}" --json | grep -oE "$pattern" | sort)
+    [ -n "$now" ] || fail "${*:2} shows none of $1"
+    if "${program[old]}" "${@:2}" --json >"$tmp/read" 2>"$tmp/read.err"; then
+        equal "the previous release reads ${*:2}" "$now" "$(grep -oE "$pattern" "$tmp/read" | sort)"
+    else
+        contains "the previous release refuses ${*:2}" "stint: " "$(<"$tmp/read.err")"
+    fi
+}
+exits "a task that waits" 0 "$STINT" queue-task none --group py --id waits --limit order/a
+reads_alike 'id|status' list --limit 0
+reads_alike id list --limit 0 --tag customer-1
+reads_alike id list --limit 0 --status FAILED
+reads_alike id list --limit 0 --limit-key order/a
+reads_alike 'function|digest|count|tasks' errors
+reads_alike 'status|function' task-status late
+reads_alike 'group_name|queued|running|completed|failed' stats
+reads_alike 'id|owner' schedules
+reads_alike 'limit|name|running|rate' limit order --group py
+reads_alike 'reason|code' why waits
 passed

@@ -17,7 +17,6 @@ const REST_MS = 10; // between two passes, at least
 const RETRY_MAX_MS = 5000;
 const START_MS = 5000; // for which a process that starts waits for its first pass
 const LEAVE_MS = 2000; // for which a process that ends lets its pass go on
-const OLD_MS = 5000; // from one look for the relay of 0.3.0 to the next
 
 // Another process relays the database, or the relay is paused.
 class LeaseLost extends Error {}
@@ -44,13 +43,12 @@ class Duty {
     #periodMs;
     #holder = randomBytes(8).toString('hex');
     #database = 'unknown';
-    // By performance.now(): the last call for the lease, when the next pass is due, before when it
-    // must not begin, and the next look for 0.3.0.
+    // By performance.now(): the last call for the lease, when the next pass is due, and before
+    // when it must not begin.
     #told = -Infinity;
     #due = 0;
     #rested = 0;
-    #oldDue = 0;
-    #hasOldRelay = false;
+    #isMigrated = false;
     #isSending = false;
     #isLeaving = false;
     #hasLeft = false;
@@ -86,22 +84,20 @@ class Duty {
             throw new LeaseLost();
     }
 
-    // Workers of 0.3.0 relay in a schedule, and declare it again if it is gone. Returns true while
-    // one of them lives, and removes it otherwise.
-    async #retireOldRelay() {
+    // Deletes the schedule in which 0.3.0 has relayed, and keeps its pause. Returns false while a
+    // lost worker still holds it.
+    async #migrate() {
         const client = defaultClient(), groups = client[GROUPS]().timed(), group = this.#group;
         await groups.refresh(group);
         if ((await groups.look(group, [RELAY])).get(RELAY)?.[1] !== '+')
-            return false;
-        if ((await client.workers()).some((w) => w.status !== 'DEAD' &&
-                w.groups.split(',').includes(group) && w.functions.split(',').includes(RELAY)))
             return true;
         const old = await client.taskStatus(RELAY, {group});
         if (old.disabled)
             await groups.caller.call('change_outbox', group, ['pause']);
-        if (!['ASSIGNED', 'RUNNING'].includes(old.status))
-            await client.deleteTask(RELAY, {group});
-        return false;
+        if (['ASSIGNED', 'RUNNING'].includes(old.status))
+            return false;
+        await client.deleteTask(RELAY, {group});
+        return true;
     }
 
     // Returns false if a row needs a key that this process lacks. A relay that must not send still
@@ -110,14 +106,12 @@ class Duty {
         const begun = performance.now();
         let done = {busyMs: 0, fault: ''};
         this.#database = await this.#relay.identify(); // The pool may lead to another server.
-        if (begun >= this.#oldDue) {
-            this.#hasOldRelay = await this.#retireOldRelay();
-            this.#oldDue = begun + OLD_MS;
-        }
+        if (!this.#isMigrated)
+            this.#isMigrated = await this.#migrate();
         const verdict = await this.#tell('hold');
         if (verdict === 'OTHER')
             throw new LeaseLost();
-        if (verdict === 'YOURS' && !this.#hasOldRelay) {
+        if (verdict === 'YOURS') {
             this.#isSending = true;
             done = await this.#relay.run(defaultClient()).finally(() => {
                 this.#isSending = false;
@@ -128,7 +122,7 @@ class Duty {
         // Passes that find nothing take at most half of the time.
         const now = performance.now();
         this.#rested = now + Math.max(REST_MS, now - begun - done.busyMs);
-        this.#due = begun + (this.#hasOldRelay ? TURN_MS : this.#periodMs);
+        this.#due = begun + this.#periodMs;
         return !done.fault;
     }
 

@@ -26,7 +26,6 @@ REST_S = 0.01  # between two passes, at least
 RETRY_MAX_S = 5
 START_S = 5  # for which a process that starts waits for its first pass
 LEAVE_S = 2  # for which a process that ends lets its pass go on
-OLD_S = 5  # from one look for the relay of 0.3.0 to the next
 
 _log = logging.getLogger("stint")
 
@@ -45,9 +44,9 @@ class Duty:
         self._threads: set[Connection] = set()
         self._relay = Relay(self._execute, self._renew)
         # By time.monotonic(): the last call for the lease, when the next pass
-        # is due, before when it must not begin, and the next look for 0.3.0.
-        self._told = self._due = self._rested = self._old_due = 0.0
-        self._has_old_relay = self._is_sending = False
+        # is due, and before when it must not begin.
+        self._told = self._due = self._rested = 0.0
+        self._is_migrated = self._is_sending = False
         self._is_leaving = self._has_left = False
         self._start_due = time.monotonic() + START_S
         self._has_begun = threading.Event()
@@ -85,37 +84,33 @@ class Duty:
         if connection is not None:
             connection.close(has_failed)
 
-    def _retire_old_relay(self) -> bool:
-        """Workers of 0.3.0 relay in a schedule, and declare it again if it is
-        gone. Returns True while one of them lives, and removes it otherwise."""
+    def _migrate(self) -> bool:
+        """Deletes the schedule in which 0.3.0 has relayed, and keeps its pause.
+        Returns False while a lost worker still holds it."""
         client, group = default_client(), self._group
         with client._link.deadline.call():
             client._link.refresh(group)
             if "+" not in client._link.look(group, [RELAY]).get(RELAY, ()):
-                return False
-        if any(w["status"] != "DEAD" and group in w["groups"].split(",") and
-               RELAY in w["functions"].split(",") for w in client.workers()):
-            return True
+                return True
         old = client.task_status(RELAY, group=group)
         if old["disabled"]:
             with client._link.deadline.call():
                 client._link.call("change_outbox", group, "pause")
-        if old["status"] not in ("ASSIGNED", "RUNNING"):
-            client.delete_task(RELAY, group=group)
-        return False
+        if old["status"] in ("ASSIGNED", "RUNNING"):
+            return False
+        client.delete_task(RELAY, group=group)
+        return True
 
     def _pass(self) -> bool:
         """Returns False if a row needs a key that this process lacks. A relay
         that must not send still counts the rows."""
         self._connect()
         begun, busy_s, fault = time.monotonic(), 0.0, ""
-        if begun >= self._old_due:
-            self._has_old_relay = self._retire_old_relay()
-            self._old_due = begun + OLD_S
+        self._is_migrated = self._is_migrated or self._migrate()
         verdict = self._tell("hold")
         if verdict == "OTHER":
             raise _LeaseLost
-        if verdict == "YOURS" and not self._has_old_relay:
+        if verdict == "YOURS":
             self._is_sending = True
             try:
                 busy_s, fault = self._relay.run(default_client())
@@ -127,7 +122,7 @@ class Duty:
         # Passes that find nothing take at most half of the time.
         now = time.monotonic()
         self._rested = now + max(REST_S, now - begun - busy_s)
-        self._due = begun + (TURN_S if self._has_old_relay else self._period_s)
+        self._due = begun + self._period_s
         return not fault
 
     def _turn(self) -> bool:
