@@ -44,6 +44,8 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:children:*", "task", KEY_STORED},
         {"{stint:*}:watchers:*", "task", KEY_EXPIRES},
         {"{stint:*}:absorbed:*", "task", KEY_EXPIRES},
+        {"{stint:*}:pending", "task", KEY_STORED},
+        {"{stint:*}:removed:*", "task", KEY_EXPIRES},
         {"{stint:*}:expiry", "group", KEY_LIVE},
         {"{stint:*}:retries", "group", KEY_LIVE},
         {"{stint:*}:failed", "group", KEY_STORED},

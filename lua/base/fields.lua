@@ -23,8 +23,8 @@ fields.KEYS = {
     'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood',
     'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module', 'recent', 'good',
     'owed', 'continued', 'skip', 'dropped', 'spent', 'owner', 'arrives', 'move',
-    'leaves', 'began', 'failing', 'trials', 'woke', 'wasat', 'held', 'unbooked',
-    'unsent', 'refused', 'emitted'
+    'leaves', 'pending', 'began', 'failing', 'trials', 'woke', 'wasat', 'held',
+    'unbooked', 'unsent', 'refused', 'emitted'
 }
 
 -- The names, in the same order.
@@ -56,9 +56,9 @@ fields.NAMES = {
     'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
     'watch', 'zone_was_missing', 'module', 'recent_runs', 'succeeded_at', 'owed_since',
     'continued_since', 'stops_run', 'dropped_due', 'given_up_fence', 'owner',
-    'arrives_from', 'move_generation', 'leaves_for', 'first_failure', 'was_failing',
-    'failed_trials', 'woke', 'former_slot', 'times_held', 'is_unbooked', 'unsent_since',
-    'refused_rows', 'emitted'
+    'arrives_from', 'move_generation', 'leaves_for', 'pending', 'first_failure',
+    'was_failing', 'failed_trials', 'woke', 'former_slot', 'times_held', 'is_unbooked',
+    'unsent_since', 'refused_rows', 'emitted'
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.

@@ -18,6 +18,7 @@ local batches = require 'features.links.batches'
 local broadcasts = require 'features.links.broadcasts'
 local call_stops = require 'features.workflows.call_stops'
 local callers = require 'features.workflows.callers'
+local declarations = require 'features.schedules.declarations'
 local declared = require 'features.schedules.declared'
 local dependencies = require 'features.links.dependencies'
 local events = require 'features.observing.events'
@@ -29,6 +30,7 @@ local lines = require 'features.limits.lines'
 local measures = require 'features.observing.measures'
 local owners = require 'features.schedules.owners'
 local parents = require 'features.links.parents'
+local pending = require 'features.schedules.pending'
 local schedules = require 'features.schedules.schedules'
 local slot_return = require 'features.limits.slot_return'
 local slot_taking = require 'features.limits.slot_taking'
@@ -259,6 +261,9 @@ function hooks.on_save(w, id, r)
     if r.owner then
         owners.on_save(w, id, r)
     end
+    if r.pending then
+        pending.on_save(w, id, r)
+    end
 end
 
 -- Called when the writer has stored or deleted payloads, with the list of that command.
@@ -359,6 +364,13 @@ function hooks.after_flush(w, now)
     end
     if w.n_stored then
         indexes.after_queueing(w.base, w.n_stored)
+    end
+    local ended = w.ended_rounds
+    if ended then -- The declarations read what this call has written.
+        w.ended_rounds = nil
+        for id in pairs(ended) do
+            declarations.apply_pending(hooks.writer(w.base, 'queue_task'), id, now)
+        end
     end
 end
 

@@ -8,6 +8,7 @@ local reads = require 'base.reads'
 local request = require 'task.request'
 local declarations = require 'features.schedules.declarations'
 local declared = require 'features.schedules.declared'
+local hooks = require 'features.hooks'
 local kept_ids = require 'features.retention.kept_ids'
 local outbox = require 'features.outbox.outbox'
 local owners = require 'features.schedules.owners'
@@ -52,7 +53,7 @@ function duplicates.apply_declaration(q)
     if new.owner and owners.is_superseded(q.base, new.owner, new.token_of_sync) then
         return {q.reply[1], '0', 'KEPT', 'superseded', id}
     elseif stored and stored ~= '-' then
-        return declarations.replace(q.base, id, stored, new, q.now, q.now_us)
+        return declarations.replace(hooks.writer(q.base, 'queue_task'), id, stored, new, q.now, q.now_us)
     end
     local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, id)
     if ending and declared.has_digest(new, digest)

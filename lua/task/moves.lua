@@ -78,6 +78,9 @@ function moves.erase(w, id, record)
     if r.has_children then
         put(w, 'UNLINK', base .. keys.CHILDREN_OF .. id)
     end
+    if r.pending then
+        put(w, 'HDEL', base .. keys.PENDING, id)
+    end
     -- end generated: deletion
     if record then
         failures.unindex(w, id, r)

@@ -320,23 +320,54 @@ TEST(test_other_arguments_between_two_steps_begin_at_the_first)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
 }
 
-TEST(test_a_series_drops_the_state_of_a_run_with_other_arguments)
+#define SERIES    "repeats=0 period=100 retry=1 delay=0"
+#define STORED(n) REDIS("f {\"args\":[" #n "]}", "HGET {stint:main}:task a")
+
+TEST(test_a_schedule_gets_other_arguments_when_its_round_has_ended)
 {
-    for (int fails = 0; fails < 2; fails++) {
+    for (int when = 0; when < 3; when++) {
         rules_clean(NULL);
-        declare("+0", "repeats=0 retry=1 delay=0", 1);
+        declare("+0", SERIES, 1);
         assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
-        declare("+0", "repeats=0 retry=1 delay=0 anew=1", 2);
+        if (when == 0)
+            assert_string_equal(declare("+0", SERIES " anew=1", 2), CHANGED);
         EXPECT("OK", "save_state", "a", rules_ticket("a"), "1", "4");
-        if (fails)
-            assert_string_equal(rules_report("a", "FAILED"), "OK");
-        else
-            step_end();
-        REDIS("0", "EXISTS {stint:main}:step:a");
+        assert_string_equal(rules_report("a", "FAILED"), "OK");
+        if (when == 1)
+            assert_string_equal(declare("+0", SERIES " anew=1", 2), CHANGED);
         assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
         step_end();
+        if (when == 2)
+            assert_string_equal(declare("+0", SERIES " anew=1", 2), CHANGED);
+        ASSERT_NO_WRITE(
+            assert_string_equal(declare("+0", SERIES, 2), UNCHANGED));
         REDIS("5", "HGET {stint:main}:step:a state");
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
+        rules_now += 9000;
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        STORED(1);
+        assert_string_equal(rules_report("a", "COMPLETED"), "OK");
+        STORED(2);
+        REDIS("0", "EXISTS {stint:main}:step:a {stint:main}:pending");
+        assert_int_equal(rules_number("a", "next"), rules_now + 100);
+        ASSERT_NO_WRITE(
+            assert_string_equal(declare("+0", SERIES, 2), UNCHANGED));
     }
+}
+
+TEST(test_a_declaration_that_waits_is_taken_back_or_follows_a_stop)
+{
+    declare("+0", SERIES, 1);
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    step_end();
+    declare("+0", SERIES " anew=1", 2);
+    assert_string_equal(declare("+0", SERIES, 1), CHANGED);
+    REDIS("0", "EXISTS {stint:main}:pending");
+    REDIS("5", "HGET {stint:main}:step:a state");
+    declare("+0", SERIES " anew=1", 3);
+    ASK("stop_task", "a");
+    assert_string_equal(rules_status("a"), "STOPPED");
+    STORED(3);
 }
 
 TEST(test_a_pruned_task_is_declared_again)

@@ -202,7 +202,7 @@ TEST(test_workers_of_different_modules_keep_each_others_schedules)
     assert_string_equal(from("backups", "a", "x/main"), "OK y/main");
     rules_now += 100000; /* all are gone */
     assert_string_equal(from("reports", "d", "w/main"), "OK z/main y/main");
-    assert_non_null(strstr(from("reports", "0", ""), "-INVALID"));
+    assert_string_equal(from("reports", "0", ""), "EMPTY");
     assert_string_equal(from("reports,backups", "e", "w/main"),
                         "OK x/main z/main y/main");
 }

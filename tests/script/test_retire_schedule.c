@@ -63,6 +63,26 @@ TEST(test_a_schedule_is_removed_in_every_state)
     }
 }
 
+TEST(test_a_removed_schedule_goes_on_where_it_was)
+{
+    static const char *const orders[] = {NULL, "stop_task", "disable_task"};
+    for (int i = 0; i < 3; i++) {
+        rules_clean(NULL);
+        declare("main", "owner=shop sync=1.a");
+        rules_run_once("a", "COMPLETED");
+        if (orders[i] != NULL)
+            ASK(orders[i], "a");
+        assert_string_equal(retire("main", "2.b", ""), "DELETED");
+        REDIS("0", "EXISTS {stint:main}:task");
+        rules_now += 10;
+        declare("main", "owner=shop sync=3.a");
+        assert_string_equal(rules_status("a"), i == 1 ? "STOPPED" : "QUEUED");
+        assert_string_equal(rules_field("a", "disabled"), i == 2 ? "1" : "");
+        assert_int_equal(rules_number("a", "next"), RULES_START + 100);
+        REDIS("0", "EXISTS {stint:main}:removed:a");
+    }
+}
+
 TEST(test_only_the_owner_changes_or_removes_a_schedule)
 {
     declare("main", "");

@@ -14,6 +14,7 @@
 #include "text/time_text.h"
 
 #define RUNS_SHOWN_MAX   20
+#define CRONLINES_MAX    20
 #define RECORD_BYTES_MAX 8192 /* runs that do not fit are left out */
 
 int64_t record_rss_kb(void)
@@ -62,6 +63,18 @@ static json_t *record_modules(const struct config *c)
                             json_string(c->types[i].module));
     }
     return modules;
+}
+
+/* Adds the schedules that functions ask for, so that doctor can miss them. */
+static void record_cronlines(const struct config *c, json_t *o)
+{
+    json_t *places = json_array();
+    for (int i = 0; i < c->n_types; i++)
+        if (*c->types[i].schedule && json_array_size(places) < CRONLINES_MAX)
+            json_array_append_new(places, json_string(c->types[i].schedule));
+    if (json_array_size(places) > 0)
+        json_object_set(o, "cronlines", places);
+    json_decref(places);
 }
 
 static json_t *record_sources(const struct config *c)
@@ -162,6 +175,7 @@ char *record_write(const struct worker *w)
         json_object_set_new(o, "modules", modules);
         json_object_set_new(o, "sources", record_sources(w->config));
     }
+    record_cronlines(w->config, o);
     char *text = json_write(o, JSON_COMPACT);
     check(text != NULL);
     json_decref(o);

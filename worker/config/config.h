@@ -34,6 +34,9 @@ struct task_type {
     char module[MODULE_BYTES_MAX + 1];
     /* The names of its first positional parameters, with commas, or "". */
     char parameters[PARAMETERS_CAP];
+    /* ID/GROUP of the schedule that its cronline asks for, if its process does
+     * not synchronize that, or "". */
+    char schedule[STINT_ID_LEN + STINT_NAME_LEN + 2];
     /* No later run would repeat the work of a run that has begun. So that run
      * goes on even if Redis has taken the task from us. */
     int is_irreplaceable;

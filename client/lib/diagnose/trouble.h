@@ -50,6 +50,8 @@ enum trouble_code {
     TROUBLE_SCHEDULE_LATE,
     TROUBLE_SCHEDULE_OVERDUE,
     TROUBLE_SCHEDULE_MISSING,
+    TROUBLE_OWNER_EMPTIED,
+    TROUBLE_CRONLINE_UNUSED,
     TROUBLE_OUTBOX_REFUSED,
     TROUBLE_OUTBOX_STOPPED,
     TROUBLE_WORKFLOW_STRANDED,
@@ -175,6 +177,7 @@ int trouble_is_beat_group(const char *name);
 int trouble_look_strays(struct trouble_look *l);
 int trouble_look_releases(struct trouble_look *l);
 int trouble_look_declared(struct trouble_look *l);
+int trouble_look_cronlines(struct trouble_look *l);
 int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_pauses(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g);

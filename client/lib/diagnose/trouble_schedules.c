@@ -3,6 +3,7 @@
  * (lua/features/schedules/schedules.lua), and which ones their owners
  * declare. */
 #include <hiredis/hiredis.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,10 +91,12 @@ int trouble_look_schedules(struct trouble_look *l,
 
 /* ---- Declared schedules ---------------------------------------------------- */
 
-/* The schedules of one owner. Once a schedule is checked, its entry in `groups`
+/* The schedules of one owner, or without an owner those that functions of a
+ * worker ask for. Once a schedule is checked, its entry in `groups`
  * is NULL. */
 struct declared {
     const char *owner;
+    int is_emptied; /* Its workers declare none any more. */
     size_t n;
     const char *ids[STINT_SYNC_MAX], *groups[STINT_SYNC_MAX];
     const char *asked[STINT_SYNC_MAX];
@@ -114,11 +117,14 @@ static int group_check(struct trouble_look *l, struct declared *d, size_t first)
         }
     if (stint_ids_exist(l->s, group, d->asked, n, d->exists, l->err))
         return -1;
+    enum trouble_code code = d->owner == NULL ? TROUBLE_CRONLINE_UNUSED
+                             : d->is_emptied  ? TROUBLE_OWNER_EMPTIED
+                                              : TROUBLE_SCHEDULE_MISSING;
     for (size_t i = 0; i < n; i++)
-        if (!d->exists[i])
-            trouble_tell(l, &(struct trouble_facts){
-                                TROUBLE_SCHEDULE_MISSING, .group = group,
-                                .subject = d->asked[i], .name = d->owner});
+        if (!d->exists[i] == !d->is_emptied)
+            trouble_tell(l, &(struct trouble_facts){code, .group = group,
+                                                    .subject = d->asked[i],
+                                                    .name = d->owner});
     return 0;
 }
 
@@ -132,6 +138,7 @@ static int owner_check(struct trouble_look *l, const char *owner,
     if (d == NULL)
         return err_set(l->err, STINT_NOMEM, "out of memory");
     d->owner = owner;
+    d->is_emptied = strncmp(places, "emptied ", strlen("emptied ")) == 0;
     memcpy(d->text, places, strlen(places));
     for (char *id = strtok_r(d->text, " ", &rest);
          id != NULL && d->n < STINT_SYNC_MAX; id = strtok_r(NULL, " ", &rest)) {
@@ -167,4 +174,44 @@ int trouble_look_declared(struct trouble_look *l)
             return -1;
     } while (*cursor != '\0');
     return 0;
+}
+
+/* Checks the places that a worker's record lists, except those in `checked`. */
+static int cronlines_check(struct trouble_look *l, const char *record,
+                           json_t *checked)
+{
+    if (strstr(record, "\"cronlines\":") == NULL)
+        return 0;
+    json_t *o = json_loads(record, 0, NULL);
+    const json_t *places = json_object_get(o, "cronlines");
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < json_array_size(places); i++) {
+        const char *place = json_string_value(json_array_get(places, i));
+        if (place != NULL && json_object_get(checked, place) == NULL &&
+            json_object_set_new(checked, place, json_true()) == 0)
+            rc = owner_check(l, NULL, place);
+    }
+    json_decref(o);
+    return rc;
+}
+
+int trouble_look_cronlines(struct trouble_look *l)
+{
+    enum { FIRST = 4 };
+    char cursor[FLEET_AT] = "";
+    json_t *checked = json_object();
+    int rc;
+    do {
+        struct redisReply *r = client_fleet(l->s, "workers", cursor, l->err);
+        size_t len;
+        rc = r == NULL ? -1 : 0;
+        for (size_t i = FIRST; rc == 0 && i + 3 < reply_n(r); i += 3)
+            if (reply_i64(r, i + 1) >= reply_i64(r, 0) / 1000) /* its lease */
+                rc = cronlines_check(l, reply_str(r, i + 2, &len), checked);
+        snprintf(cursor, sizeof(cursor), "%s",
+                 rc == 0 ? reply_str(r, reply_n(r) - 1, &len) : "");
+        client_reply_free(r);
+    } while (*cursor != '\0');
+    json_decref(checked);
+    return rc;
 }

@@ -197,6 +197,7 @@ static const struct {
     {"releases", trouble_look_releases, 0},
     {"limits", trouble_look_strays, 1},
     {"declared schedules", trouble_look_declared, 1},
+    {"cronlines", trouble_look_cronlines, 1},
 };
 
 static const struct {

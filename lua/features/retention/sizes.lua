@@ -121,6 +121,9 @@ function sizes.of_task(w, id, r)
     if r.has_children then
         bytes = bytes + sizes.references(base .. keys.CHILDREN_OF .. id, id, r, w)
     end
+    if r.pending then
+        bytes = bytes + sizes.field(base .. keys.PENDING, id, r, w)
+    end
     -- end generated: size
     return bytes
 end

@@ -3,6 +3,7 @@
 -- with the stored task, and features/schedules/declared.lua makes the changes. That file also
 -- explains the table `new`, which holds the new declaration, and the fields of a record that
 -- declarations use.
+local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
@@ -12,8 +13,8 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local declared = require 'features.schedules.declared'
 local functions = require 'features.fleet.functions'
-local hooks = require 'features.hooks'
 local owners = require 'features.schedules.owners'
+local pending = require 'features.schedules.pending'
 
 local format = string.format
 
@@ -71,7 +72,7 @@ end
 -- a newer key than the stored one, this stores that payload, so that the old key can be retired.
 -- A host that still encrypts with an older key does not move the task back. This function also
 -- updates r.meaning, the client's digest of the declared JSON, and which defaults the task names.
-function declarations.keep(base, id, r, task, new, now)
+local function keep(w, id, r, task, new, now)
     local has_newer_key = key_of(new.task) > key_of(task)
     local names_others = not ENDED[r.status]
         and (declared.differs(r, new, declared.EDITABLE)
@@ -80,10 +81,11 @@ function declarations.keep(base, id, r, task, new, now)
              and declared.without_defaults(task) == declared.without_defaults(new.task))
     new.meaning = new.meaning or r.meaning
     local is_claimed = new.owner and owners.claim(r, new)
-    if not has_newer_key and not names_others and new.meaning == r.meaning and not is_claimed then
+    if not has_newer_key and not names_others and new.meaning == r.meaning and not is_claimed
+        and not r.pending then
         return
     end
-    local w = hooks.writer(base, 'queue_task')
+    pending.drop(w, id, r)
     r.meaning = new.meaning
     if names_others then
         declared.copy(r, new, declared.EDITABLE)
@@ -102,8 +104,8 @@ function declarations.keep(base, id, r, task, new, now)
 end
 
 -- Gives the task the new definition.
-local function change(base, id, r, task, new, now, now_us)
-    local w = hooks.writer(base, 'queue_task')
+local function change(w, id, r, task, new, now, now_us)
+    pending.drop(w, id, r)
     if r.status == 'RUNNING' and not r.restart_at then
         local fingerprint = declared.fingerprint(r, task)
         r.prior_declaration = fingerprint
@@ -127,6 +129,17 @@ local function change(base, id, r, task, new, now, now_us)
     writer.flush(w, now)
 end
 
+-- Lets the declaration wait for the end of the round. Without `described`, it waits already.
+local function put_off(w, id, r, new, described, now)
+    if new.owner and owners.claim(r, new) or described then
+        if described then
+            pending.store(w, id, r, described, new.task)
+        end
+        moves.save(w, id, r)
+        writer.flush(w, now)
+    end
+end
+
 local function has_same_rules(r, new)
     return not declared.means_other(r, new, declared.EDITABLE)
         and not declared.means_other(r, new, declared.OTHERS)
@@ -134,8 +147,10 @@ end
 
 -- Applies the declaration `new` to the task `id`, whose stored payload is `task`. This
 -- writes, and returns the reply of queue_task: KEPT, REPLACED or a refusal.
-function declarations.replace(base, id, task, new, now, now_us)
+function declarations.replace(w, id, task, new, now, now_us)
+    local base = w.base
     local r = reads.read_record(base, id, task)
+    local described = recent.is_schedule(r) and pending.is_in_round(r) and pending.describe(new)
     functions.follow_declaration(base, id, r, new, payloads.function_of(new.task))
     local field, why = declarations.obstacle(r, new)
     if field then
@@ -164,6 +179,7 @@ function declarations.replace(base, id, task, new, now, now_us)
         and r.limits == new.limits and r.costs == new.costs
         and r.declared_disabled == new.declared_disabled
         and (has_same_rules(r, new) or has_same_rules(functions.own(r), functions.own(new)))
+    local waits_already = described and described.is_comparable and described.fingerprint == r.pending
     local restarts = is_same and declarations.restarts(r.status, new, now)
     local is_kept = is_same and not restarts
     -- No declaration starts a schedule that an operator has stopped.
@@ -171,12 +187,25 @@ function declarations.replace(base, id, task, new, now, now_us)
     local note = restarts and 'restarted'
         or (is_kept and declared.is_stopped(r) or new.keeps_stop)
             and declarations.note_on('STOPPED', new) or 'id'
+    local is_unchanged = waits_already or is_kept and not r.pending
     if not new.is_dry then
-        local apply = is_kept and declarations.keep or change
-        apply(base, id, r, task, new, now, now_us)
+        if waits_already or described and new.has_other_work then
+            put_off(w, id, r, new, not waits_already and described, now)
+        else
+            local apply = is_kept and keep or change
+            apply(w, id, r, task, new, now, now_us)
+        end
         owners.note_declaration(base, new)
     end
-    return {num(now_us), '0', is_kept and 'KEPT' or 'REPLACED', note, id}
+    return {num(now_us), '0', is_unchanged and 'KEPT' or 'REPLACED', note, id}
+end
+
+-- Applies the declaration that has waited for the end of the schedule's round. `w` is a new writer.
+function declarations.apply_pending(w, id, now)
+    local new, task = pending.read(w.base, id), redis.call('HGET', w.base .. keys.TASK, id)
+    if new and task then
+        declarations.replace(w, id, task, new, now, now * 1000)
+    end
 end
 
 return declarations

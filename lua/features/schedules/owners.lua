@@ -19,11 +19,13 @@
 -- in at least one. That holds wherever the client is killed.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
+local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local recent = require 'task.recent'
 local series = require 'task.series'
 local declared = require 'features.schedules.declared'
 local dependencies = require 'features.links.dependencies'
@@ -38,6 +40,7 @@ local NOWHERE = '-'   -- in leaves_for: the schedule is removed, not moved
 local NOTHING = '~'   -- in a message: nothing is known. It sorts behind a message that knows more
 local UNPLANNED = '0' -- in a message, as `next`: no worker has worked out the next match yet
 local GROUPS_MAX = 16 -- in arrives_from; workers refuse a record with a field of over 150 bytes
+local REMOVED_MS = 7 * DAY -- for which a removed schedule can go on
 local WORD_MAX = 230  -- bytes; clients deliver no message with a much longer word
 
 -- The fields of the old record that the message "moved" carries, with semicolons between them.
@@ -196,6 +199,8 @@ end
 function owners.leave(w, id, r, task, now)
     if r.leaves_for ~= NOWHERE then
         owners.post_moved(w, id, r.leaves_for, r.move_generation, r, task, now)
+    elseif not r.arrives_from then
+        redis.call('SET', w.base .. keys.REMOVED_OF .. id, word_of(r, task), 'PX', num(REMOVED_MS))
     end
     moves.leave(w, id, r, task)
     if r.limits and not ENDED[r.status] then
@@ -308,6 +313,30 @@ function owners.arrive(w, id, from, word, now)
     else
         moves.requeue(w, id, r, due, task)
     end
+end
+
+-- Lets a schedule that has just been created go on where it was when a synchronization removed it.
+-- One that arrives from another group gets its state from there.
+function owners.come_back(w, id, now)
+    local key = w.base .. keys.REMOVED_OF .. id
+    local old = read_word(redis.call('GET', key) or '')
+    if not old then
+        return
+    end
+    local r, task = reads.look_up(w.base, id)
+    writer.put(w, 'UNLINK', key)
+    if r and r.status == 'QUEUED' and not r.arrives_from and recent.is_schedule(r) then
+        moves.leave(w, id, r, task)
+        local status, due = take_over(r, task, old, now)
+        r.disabled = (old.disabled or r.declared_disabled) and '1' or nil
+        if status then
+            r.next = tonumber(old.next)
+            moves.finish(w, id, r, status, now)
+        else
+            moves.requeue(w, id, r, due, task)
+        end
+    end
+    writer.flush(w, now)
 end
 
 return owners

@@ -97,6 +97,9 @@ local function begin(p, heads)
                                    request[FLAGS], places, request[WORKER])
     if reply.err then
         return reply
+    elseif reply[2] == 'EMPTY' then
+        tell_kept(p, is_wanted)
+        return procedure.done(p)
     end
     s.is_superseded, s.token = reply[2] == 'SUPERSEDED', reply[3]
     for i = 4, #reply do

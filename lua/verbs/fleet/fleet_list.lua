@@ -34,7 +34,8 @@
 --                   first.
 --   first_seen      When the first worker of that release started, in ms since the epoch.
 --   owner           After `declared`, the name of an owner of schedules.
---   places          `ID/GROUP` of each schedule that the owner declares, separated by spaces.
+--   places          `ID/GROUP` of each schedule that the owner declares, separated by spaces. The
+--                   word `emptied` comes first if its workers declare none any more.
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
@@ -101,9 +102,10 @@ local function add_declared(reply, base, cursor, now_us)
         local owner = string.match(fields[i], '^(%S+) places$')
         local stop = owner and string.find(fields[i + 1], '\n', 1, true)
         local begun = stop and string.match(redis.call('HGET', key, owner) or '', '^%d+')
-        if begun and math.abs(now_us - begun) >= SYNC_US then
+        local is_emptied = begun and redis.call('HGET', key, string.format('%s emptied', owner))
+        if begun and (is_emptied or math.abs(now_us - begun) >= SYNC_US) then
             reply[#reply + 1] = owner
-            reply[#reply + 1] = string.sub(fields[i + 1], 1, stop - 1)
+            reply[#reply + 1] = (is_emptied and 'emptied ' or '') .. string.sub(fields[i + 1], 1, stop - 1)
         end
     end
     return page[1] ~= '0' and page[1] or ''

@@ -30,6 +30,7 @@
 --   NAME places  "ID/GROUP ...". A line feed follows the places that the owner declares, unless an
 --                older version has written the field
 --   NAME sources which kinds of workers have declared which places
+--   NAME emptied exists if the last worker to begin has declared no schedule, and so has kept them all
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -50,9 +51,10 @@
 --                    workers of a set are gone, older sets apply again, and the workers of those
 --                    get the command `declare`.
 --   ARGV[5] token    Identifies the synchronization.
--- Reply: <now_us> <verdict:OK|SUPERSEDED> [<token> [<place>]...]
+-- Reply: <now_us> <verdict:OK|SUPERSEDED|EMPTY> [<token> [<place>]...]
 --   verdict  SUPERSEDED means that a later set of schedules has replaced this one, and that
---            nothing has changed.
+--            nothing has changed. EMPTY means that a worker declares no schedule without the flag
+--            `empty`, so that all schedules stay.
 --   place    `ID/GROUP` of a schedule that the owner has had, and does not want there any more.
 -- Refuses: INVALID, NOTFOUND, STATE
 -- end generated: call
@@ -182,6 +184,13 @@ function steps.begin(owner, argv, now_us, now)
         owner.sources = lines
     end
     others = without(concat(others, ' '), head)
+    if worker ~= '' and argv[8] == '' and others[1] and not flags.empty and not flags.dry then
+        redis.call('HSET', owner.key, owner.name .. ' emptied', '1')
+        if are_alive then -- It declares again when those workers have gone.
+            declarers.note(owner.base, owner.name, worker, digest .. identity, false, now)
+        end
+        return {num(now_us), 'EMPTY'}
+    end
     local refusal = refusal_of(owner, words_of(argv[8]), words_of(kept), others, flags)
     if refusal then
         return redis.error_reply(refusal)
@@ -193,6 +202,7 @@ function steps.begin(owner, argv, now_us, now)
         local seen = is_known and owner.seen
             or with_first(identity, with_first(identity_of(digest, ''), owner.seen))
         write_owner(owner, token, seen, head .. tail .. concat(others, ' '))
+        redis.call('HDEL', owner.key, owner.name .. ' emptied')
         if not stays then
             declarers.clear(owner.base, owner.name)
         end
@@ -227,7 +237,8 @@ function steps.forget(owner, _, now_us, now)
         write_owner(owner, num(math.max(owner.generation + 1, now_us)) .. '.' .. owner.digest,
                     with_first(newest, identity_of(owner.digest, '')), owner.places)
     else
-        redis.call('HDEL', owner.key, owner.name, owner.name .. ' places', owner.name .. ' sources')
+        redis.call('HDEL', owner.key, owner.name, owner.name .. ' places', owner.name .. ' sources',
+                   owner.name .. ' emptied')
         declarers.clear(owner.base, owner.name)
     end
     return {num(now_us), 'OK'}

@@ -158,6 +158,7 @@ return function(KEYS, ARGV)
         watch.post(base, waiter, q.ids[1])
     elseif q.declaration then
         owners.note_declaration(base, q.declaration)
+        owners.come_back(hooks.writer(base, 'queue_task'), q.ids[1], now)
     end
     return request.success(q)
 end

@@ -101,4 +101,10 @@ async function syncAgain() {
             `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
 }
 
-module.exports = {OF_THE_SCHEDULE, notOfOneRun, syncAgain, syncLoaded, syncSchedules};
+/** Returns the setting `schedule` of the frame hello, or undefined.
+ * @param {import('../tasks/settings.js').Definition} definition */
+function unsynchronized({name, defaults: {cronline, id, group}}) {
+    return cronline && requests.size === 0 ? `${id ?? name.replaceAll('/', '.')}/${group ?? 'main'}` : undefined;
+}
+
+module.exports = {OF_THE_SCHEDULE, notOfOneRun, syncAgain, syncLoaded, syncSchedules, unsynchronized};

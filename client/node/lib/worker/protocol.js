@@ -6,6 +6,7 @@
 const fs = require('node:fs');
 
 const {ChurnMap} = require('../base/churn_map.js');
+const {unsynchronized} = require('../client/declared_schedules.js');
 const {loading} = require('../connection/open.js');
 const {moduleName, sourceChecksum} = require('../functions/origin.js');
 const {registry} = require('../functions/registry.js');
@@ -63,10 +64,11 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
 /** @param {boolean} isGuest a guest has told its worker which Redis to serve */
 function helloFrame(isGuest) {
     const modules = new Map();
-    const settings = [...registry.tasks.values()].map(({name, file, settings: own}) => {
+    const settings = [...registry.tasks.values()].map((definition) => {
+        const {name, file, settings: own} = definition;
         if (!modules.has(file))
             modules.set(file, {module: moduleName(file), source: sourceChecksum(file)});
-        return [name, {...modules.get(file), ...own}];
+        return [name, {...modules.get(file), ...own, schedule: unsynchronized(definition)}];
     });
     const functions = [...registry.tasks.keys()];
     const concurrent = functions.filter((name) => registry.tasks.get(name).concurrent);

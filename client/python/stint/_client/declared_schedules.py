@@ -63,6 +63,16 @@ def _schedule_of(handler: Handler) -> dict[str, Any] | None:
             **options}
 
 
+def unsynchronized(handler: Handler) -> dict[str, str]:
+    """Returns the setting `schedule` of the frame hello, if it applies."""
+    options = handler.defaults
+    if _requests or not options.get("cronline"):
+        return {}
+    return {"schedule": "%s/%s" % (
+        options.get("id") or handler.name.replace("/", "."),
+        options.get("group_name") or "main")}
+
+
 def not_of_one_run(handler: Handler, given: Collection[str]) -> frozenset[str]:
     """Returns the function's options that a task of `delay` does not get, so
     that it is one run and no copy of the function's schedule. `given` names the

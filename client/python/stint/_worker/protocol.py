@@ -32,6 +32,7 @@ from .._base import json as _json
 from .._base.generated import JSON_DEPTH_MAX
 from .._base.own_threads import to_own_thread
 from .._client.client import Client
+from .._client.declared_schedules import unsynchronized
 from .._connection.open import before_import
 from .._functions.registry import Handler, handlers, registry
 from .._outbox.duty import Duty
@@ -644,7 +645,7 @@ class Session:
                          if not handlers[name].is_async],
             **({"url": url} if url else {}),
             **({"limits": registry.limits} if registry.limits else {}),
-            "settings": {name: dict(h.reported(),
+            "settings": {name: dict(h.reported(), **unsynchronized(h),
                                     source=_checksum(h.origin.file))
                          for name, h in handlers.items()}}))
 
