@@ -13,7 +13,8 @@ int sim_counts_as_failed(const struct task_state *rec, const char *text)
     return strcmp(rec->status, "FAILED") == 0 ||
            strcmp(rec->status, "TIMEOUT") == 0 ||
            (strcmp(rec->status, "EXPIRED") == 0 &&
-            (rec->times_failed > 0 || rec->apart ||
+            (rec->times_failed > 0 || rec->apart || rec->lost > 0 ||
+             rec->away > 0 || rec->was_cut_off ||
              strstr(text, " spared=") != NULL ||
              strstr(text, " retryat=") != NULL));
 }
