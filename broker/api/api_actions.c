@@ -9,6 +9,7 @@
 #include "api.h"
 #include "api_filter.h"
 #include "api_json.h"
+#include "change/change_named.h"
 #include "task/changes.h"
 #include "task/public_json.h"
 #include "task/settings_json.h"
@@ -180,8 +181,8 @@ static int named_run(stint *s, struct http_call *c,
     unsigned flags = (o->reset ? STINT_REQUEUE_RESET : 0u) |
                      (o->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
     int rc = strcmp(o->action, "requeue")
-                 ? stint_change_tasks(s, o->action, o->priority, NULL, ids, n,
-                                      changed_hear, &named, err)
+                 ? stint_private_change_tasks(s, o, NULL, ids, n, changed_hear,
+                                              &named, err)
                  : stint_requeue_tasks(s, NULL, ids, n, flags, named_hear,
                                        &named, err);
     free(ids);
@@ -237,16 +238,19 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     const json_t *filter = json_object_get(call_body(c), "filter");
     bool has_ids = json_object_get(call_body(c), "ids") != NULL;
     struct step st;
-    int dependents;
+    int dependents, now;
     step_init(&st);
-    if ((has_ids && !object_allows(c, call_body(c),
-                                   "action ids priority reset dependents")) ||
+    if ((has_ids &&
+         !object_allows(c, call_body(c),
+                        "action ids priority reset dependents now")) ||
+        !member_flag(c, call_body(c), "now", &now) ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||
         !action_read(c, &st) || !priority_read(c, &st) ||
         !member_flag(c, call_body(c), "reset", &st.o.reset) ||
         !api_filter_body(c, filter, &st.filter) || !step_read(c, &st))
         return 0;
     st.o.dependents = dependents;
+    st.o.now = now;
     if (has_ids)
         return named_run(s, c, &st.o, err);
     if (!json_is_object(filter)) {

@@ -193,6 +193,17 @@ static void schedule_runs_show(struct metric_writer *e,
     }
 }
 
+static void undos_show(struct metric_writer *e, const struct snapshot *s)
+{
+    metric_family(e, "stint_workflows_undoing", METRIC_COUNTER,
+                  "Workflows that have begun to undo their work.");
+    for (size_t k = 0; k < s->n_groups; k++) {
+        const struct metric_label group = {"group", s->groups[k].name};
+        if (!s->groups[k].is_brief)
+            metric_count(e, &group, 1, s->groups[k].in_all.undone);
+    }
+}
+
 static void breakers_show(struct metric_writer *e, const struct snapshot *s)
 {
     static const struct {
@@ -367,6 +378,7 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         outboxes_show(&e, &snap);
         runs_ended_show(&e, &snap);
         schedule_runs_show(&e, &snap);
+        undos_show(&e, &snap);
         breakers_show(&e, &snap);
         times_show(&e, &snap, 0);
         times_show(&e, &snap, 1);

@@ -76,6 +76,7 @@ static void measure_copy(struct snapshot_measure *to,
     to->of_schedules[0] = m->schedule_completed;
     to->of_schedules[1] = m->schedule_failed;
     to->of_schedules[2] = m->schedule_timeout;
+    to->undone = m->undone;
     to->queue_sum_s = m->queue_time.sum_s;
     to->run_sum_s = m->run_time.sum_s;
     memcpy(to->queue, m->queue_buckets, n * sizeof(*to->queue));

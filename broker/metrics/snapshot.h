@@ -16,6 +16,7 @@ struct snapshot_measure {
     size_t group;                      /* the index of its group */
     int64_t ended[5];        /* completed, failed, timeout, stopped, lost */
     int64_t of_schedules[3]; /* completed, failed, timeout */
+    int64_t undone;
     double queue_sum_s, run_sum_s;
     int64_t queue[SNAPSHOT_BUCKETS], run[SNAPSHOT_BUCKETS];
 };

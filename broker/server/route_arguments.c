@@ -48,7 +48,7 @@ const struct route_arguments route_arguments[] = {
     {"POST", "/api/v1/tasks/{id}/requeue", "group_name dependents dry_run", "reset from_step"},
     {"POST", "/api/v1/tasks/{id}/priority", "group_name", "priority"},
     {"POST", "/api/v1/tasks/{id}/signal", "group_name", "data name key"},
-    {"POST", "/api/v1/tasks/actions", "", "action filter priority reset dependents dry_run ids cursor"},
+    {"POST", "/api/v1/tasks/actions", "", "action filter priority reset dependents dry_run now ids cursor"},
     {"POST", "/api/v1/tasks/{id}/stop-run", "group_name", ""},
     {"POST", "/api/v1/tasks/{id}/resume", "group_name", ""},
     {"DELETE", "/api/v1/tasks/{id}", "group_name", NULL},

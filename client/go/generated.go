@@ -258,7 +258,8 @@ func WithCosts(costs map[string]int) Option {
 }
 
 // Stop stops a task. A task that is QUEUED or ASSIGNED is STOPPED at once. If it is RUNNING, its
-// worker ends all its processes, and then it is STOPPED. It is not retried or repeated.
+// worker ends all its processes, and then it is STOPPED. It is not retried or repeated. A workflow
+// first waits for its children and runs its undos.
 var Stop = Action{Name: "stop"}
 
 // StopRun stops the current run of a schedule, but not the schedule. The worker ends all processes

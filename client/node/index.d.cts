@@ -101,11 +101,21 @@ export interface Run {
     call(name: string, task: string | TaskOptions & {function: string},
         ...args: unknown[]): Promise<any>;
     /** Does what call() does for each item, all at once. Resolves to the results in the
-     * order of the items. */
+     * order of the items. When the signal `until` or the `timeout` comes, it stops the children,
+     * waits for them, and throws ChildFailed with the results so far. */
     map<Item, Result>(name: string, task: {delay: (item: Item) => Promise<Job<Result>>},
-        items: Iterable<Item>): Promise<Result[]>;
+        items: Iterable<Item>, options?: {until?: string; timeout?: number | string | Date}): Promise<Result[]>;
     map(name: string, task: string | TaskOptions & {function: string},
-        items: Iterable<unknown>): Promise<any[]>;
+        items: Iterable<unknown>, options?: {until?: string; timeout?: number | string | Date}): Promise<any[]>;
+    /** Stores the task that undoes the step with this name. Call it before that step. If the
+     * workflow is stopped, expires, or ends with StepFailed or NoRetry, its undos run, the newest
+     * first. Each is a step with the timeout and the retries of its task. */
+    undo<Args extends unknown[]>(name: string, task: Queueable<Args, unknown>, ...args: Args): void;
+    undo(name: string, task: string, ...args: unknown[]): void;
+    /** Within an undo: the value of the step with its name, unless that step did not complete. */
+    readonly undoneValue?: any;
+    /** Within an undo: how that step has ended, unless it has not begun or was cut off. */
+    readonly undoneStatus?: 'COMPLETED' | 'FAILED';
     /** Reports how far the run is, for the dashboard and taskStatus(). It does nothing while
      * a workflow replays. */
     progress(percent?: number | null, text?: string | null): void;
@@ -1325,7 +1335,7 @@ export class Client {
      * fails because another was changed first. An id without a task then counts as failed. */
     act(action: Action, filter: Spelled<Filter> | OfGroup & {ids: Id[]},
         options?: Spelled<{priority?: number; reset?: boolean; dependents?: boolean;
-                           dry_run?: boolean}>):
+                           dry_run?: boolean; now?: boolean}>):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> &
                 Partial<Record<'needed' | 'skipped' | 'lone_children' | 'kept_failures' |
                                'others_ended', number>>>;
@@ -1373,9 +1383,10 @@ export class Client {
     resumeLimit(limit: string, options?: OfGroup): Promise<void>;
     /** Returns the named limit, or all that have settings. */
     limits(options?: OfGroup & {limit?: string}): Promise<Limit[]>;
-    /** Stops a task. Returns true if it is STOPPED now, and false if it is running and
-     * its worker has yet to end the run. */
-    stopTask(id: Id, options?: OfGroup): Promise<boolean>;
+    /** Stops a task. Returns true if it is STOPPED now, and false if it has yet to end: it is
+     * running, or it is a workflow that first waits for its children and runs its undos. With `now`,
+     * a workflow does neither. */
+    stopTask(id: Id, options?: OfGroup & {now?: boolean}): Promise<boolean>;
     /** Queues a finished task again, due at once. `reset` sets its counters to 0.
      * `dependents` also requeues the tasks that failed because of it. Returns true if its
      * stop_time has passed, so that it runs once and does not repeat. A workflow goes on

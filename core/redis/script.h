@@ -194,6 +194,7 @@ enum {
     PRUNE_REPLY_HANDLED = 1,
     PRUNE_REPLY_MORE = 2,
     PRUNE_REPLY_FAILED = 3,
+    PRUNE_REPLY_DROPPED = 4,
 };
 
 /* The positions in the reply of trim. */

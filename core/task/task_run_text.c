@@ -109,7 +109,8 @@ char *task_run_text(const char *id, const char *group, const char *task,
         return NULL;
     /* Only task_run_json adds these. */
     int64_t timeout_ms = task_usual_timeout_ms(st);
-    if (task_scheduled_ms(st) != 0 || st->unscheduled || timeout_ms % 1000 != 0)
+    if (task_scheduled_ms(st) != 0 || st->unscheduled || st->is_ending ||
+        timeout_ms % 1000 != 0)
         return NULL;
     size_t len = task_len - name_len - 1;
     if (!json_plain_object(json, len, &queued) || has_key_of_run(&queued))

@@ -136,6 +136,8 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("stepkey", NUMBER, step_key),
     STATE_FIELD("waking", FLAG, is_waking),
     STATE_FIELD("joins", FLAG, joins),
+    STATE_FIELD("ending", TEXT, is_ending),
+    STATE_FIELD("undos", NUMBER, undos),
     STATE_FIELD("kept", NUMBER, named_kept),
     STATE_FIELD("again", NUMBER, again),
     STATE_FIELD("born", NUMBER, born_us),
@@ -275,10 +277,12 @@ static int workflow_add(json_t *o, const char *id, const struct task_state *st)
         return -1;
     return (st->steps != 0 || st->generation != 0 || st->unscheduled) &&
            json_object_set_new(o, "workflow",
-                               json_pack("{s:I, s:I, s:o*}", "generation",
+                               json_pack("{s:I, s:I, s:o*, s:o*}", "generation",
                                          (json_int_t)st->generation, "steps",
                                          (json_int_t)st->steps, "unscheduled",
-                                         st->unscheduled ? json_true() : NULL));
+                                         st->unscheduled ? json_true() : NULL,
+                                         "undoing",
+                                         st->is_ending ? json_true() : NULL));
 }
 
 static json_t *timeout_make(const struct task_state *st)

@@ -154,6 +154,11 @@ struct task_state {
     int is_waking;
     /* The tasks that the workflow waits for are those that it has called. */
     int joins;
+    /* 1 if the record has the field `ending`. */
+    int is_ending;
+    /* How many undos the workflow has stored, until it has completed or has run
+     * them all. */
+    int64_t undos;
     /* How many of these signals no step has taken yet. */
     int64_t named_kept;
     /* The mark of the call that last requeued the task. A repeated call with

@@ -32,7 +32,7 @@ local format, match = string.format, string.match
 
 local OPTIONS = {action = true, token = true, mark = true, parts = true, away = true, ids = true, tell = true,
                  most = true, priority = true, reset = true, from_step = true, dependents = true,
-                 dry_run = true, purge = true, children = true}
+                 dry_run = true, purge = true, children = true, now = true}
 local MAY_VARY = {parts = true, away = true, tell = true, most = true}
 local ONLY_FOR = {{'priority', 'priority'}, {'reset', 'requeue'}, {'from_step', 'requeue'},
                   {'dependents', 'requeue'}, {'purge', 'delete'}}
@@ -65,6 +65,8 @@ local function fault_of(f, row)
     local priority = tonumber(match(f.priority or '', '^-?%d+$') or nil)
     return f.action == 'priority' and not (priority and math.abs(priority) <= 100)
             and 'priority: must be a whole number from -100 to 100'
+        or f.now and f.action ~= 'stop' and f.action ~= 'delete'
+            and 'now: applies only to the actions stop and delete'
         or f.from_step and (f.reset or f.from_step == '')
             and 'from_step: must be the name of a step, and does not go with reset'
         or not (records.is_mark(f.token or '') and records.is_mark(f.mark or f.token)) and 'token: must be a number'

@@ -87,14 +87,14 @@ function applying.change(c, e, row, r)
         if c.name == 'requeue' and r.kept_failure and r.status ~= 'COMPLETED' and not f.reset then
             applying.count(c, 'kept_failures')
         end
-    elseif applying.spares(c, e, r) then
+    elseif applying.spares(c, e, r) and not (f.now and r.undos) then
         reply = applying.call(c, c.action.verb, e.id, 'unneeded', c.by_kind and 'queued' or nil)
         if not reply.err and reply[2] ~= 'OK' then
             return reply[2]
         end
     else
         reply = applying.call(c, c.action.verb, e.id, f.priority and num(f.priority + 0)
-                              or c.action.takes_mark and c.mark or nil)
+                              or c.action.takes_mark and c.mark or f.now and 'now' or nil)
     end
     applying.conclude(c, e, r, reply)
 end

@@ -38,7 +38,9 @@ end
 -- Returns a true value if the action's narrow meaning leaves the task out. A purge that took a
 -- workflow's children would fail the workflow that it leaves.
 local function is_skipped(c, id, r)
-    if c.f.purge then
+    if c.name == 'delete' and records.owes_undos(r) and not c.f.now then
+        return true
+    elseif c.f.purge then
         return r.status == 'QUEUED' and not c.f.kind
             and (recent.is_schedule(r) or r.awaits or r.step_count or r.has_state or r.caller and not r.detached)
     elseif c.name == 'stop' or c.name == 'delete' then -- Of a schedule, only one run waits.
@@ -55,7 +57,8 @@ end
 local function doom(c, id, r)
     local may_wait = r.open_parents and c.action.postpones == 'doom'
         or not r.open_parents and r.limits and not r.slot and not r.disabled
-    if may_wait and r.status == 'QUEUED' and not (c.by_kind and needs.must_stay(c.base, id, r, c.now)) then
+    if may_wait and r.status == 'QUEUED' and not (r.undos and c.name == 'delete')
+        and not (c.by_kind and needs.must_stay(c.base, id, r, c.now)) then
         local w = hooks.writer(c.base, 'change_tasks')
         r.doomed_until, c.spent = c.mark, c.spent + DOOM_US
         moves.save(w, id, r)

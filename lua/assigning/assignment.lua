@@ -145,7 +145,7 @@ local function next_record(a, status, id, r, tally)
     if status == 'RUNNING' then
         measures.tally(tally, r.next, a.now)
         r.start, r.stop = a.now, 0
-        if r.stop_time then
+        if r.stop_time or r.call_deadline then
             writer.put(a.w, 'ZREM', a.base .. keys.EXPIRY, id)
         end
     end

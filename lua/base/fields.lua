@@ -17,14 +17,15 @@ fields.KEYS = {
     'sent', 'heard', 'woken', 'awaits', 'steps', 'gen', 'unsched', 'bytes', 'stepkey',
     'at', 'until', 'broke', 'retryat', 'hurried', 'replay', 'waking', 'unmet', 'met',
     'round', 'reround', 'redone', 'joins', 'forks', 'listens', 'life', 'cuts', 'cut',
-    'named', 'kept', 'caller', 'callrest', 'detached', 'called', 'freed', 'disowned',
-    'gone', 'blame', 'match', 'of', 'acted', 'sigkey', 'again', 'born', 'onward',
-    'past', 'late', 'latestop', 'errors', 'brief', 'limits', 'costs', 'rank', 'for',
-    'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood',
-    'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module', 'recent', 'good',
-    'owed', 'continued', 'skip', 'dropped', 'spent', 'owner', 'arrives', 'move',
-    'leaves', 'pending', 'began', 'failing', 'trials', 'woke', 'wasat', 'held',
-    'unbooked', 'unsent', 'refused', 'emitted'
+    'calldue', 'clears', 'ending', 'undos', 'undone', 'waived', 'gentle', 'undoer',
+    'lacks', 'unclean', 'named', 'kept', 'caller', 'callrest', 'detached', 'called',
+    'freed', 'disowned', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey', 'again',
+    'born', 'onward', 'past', 'late', 'latestop', 'errors', 'brief', 'limits', 'costs',
+    'rank', 'for', 'slot', 'keeps', 'unique', 'hold', 'since', 'sought', 'spared',
+    'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module',
+    'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'spent', 'owner',
+    'arrives', 'move', 'leaves', 'pending', 'began', 'failing', 'trials', 'woke',
+    'wasat', 'held', 'unbooked', 'unsent', 'refused', 'emitted'
 }
 
 -- The names, in the same order.
@@ -47,9 +48,11 @@ fields.NAMES = {
     'journal_bytes', 'journal_key', 'waits_at', 'wait_until', 'failed_step', 'retry_at',
     'hurried', 'must_replay', 'is_waking', 'open_failure', 'kept_failure', 'round',
     'requeued_round', 'requeues', 'joins', 'has_branches', 'listens', 'life', 'cuts',
-    'cut_index', 'named_sent', 'named_kept', 'caller', 'caller_rest', 'detached',
-    'called_at', 'is_released', 'is_dropped', 'copies_lost', 'blame', 'next_match',
-    'copy_of', 'action_mark', 'signal_key', 'requeue_mark', 'waiting_since',
+    'cut_index', 'call_deadline', 'clears', 'ending', 'undos', 'has_undone',
+    'is_waived', 'lets_step_end', 'undo_fence', 'undo_lacks', 'unclean_child',
+    'named_sent', 'named_kept', 'caller', 'caller_rest', 'detached', 'called_at',
+    'is_released', 'is_dropped', 'copies_lost', 'blame', 'next_match', 'copy_of',
+    'action_mark', 'signal_key', 'requeue_mark', 'waiting_since',
     'continue_after_failure', 'earlier_failures', 'late', 'late_stop', 'whole_errors',
     'is_cut', 'limits', 'costs', 'line_priority', 'line_function', 'slot',
     'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',

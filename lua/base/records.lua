@@ -171,18 +171,33 @@ end
 
 -- Returns the last time at which a run of the task may begin, or a false value if any
 -- time will do. A task that was requeued after its stop_time has none until its first run is over.
+-- Neither has a workflow that undoes its work.
 function records.deadline(r)
     local at = r.stop_time
     if r.late then
         at = r.late_stop
     end
-    return at and tonumber(at)
+    return at and not r.ending and tonumber(at)
 end
 
 -- Returns true if the task can no longer start, and only waits for the verb expire.
 function records.is_overdue(r, now)
     return (r.status == 'QUEUED' or r.status == 'ASSIGNED') and (records.deadline(r) or now) < now
 end
+
+-- Returns the score in keys.EXPIRY of a QUEUED or ASSIGNED task, or a false value if it has none.
+function records.expiry(r)
+    local at = records.deadline(r)
+    return r.call_deadline and math.min(r.call_deadline - 1, at or math.huge) or at
+end
+
+-- Returns a true value if the task is a workflow whose undos would be lost with its steps.
+function records.owes_undos(r)
+    return r.undos and not r.is_waived
+end
+
+-- The reason with which verbs refuse to delete or replace such a workflow.
+records.OWES_UNDOS = 'it owes undos: stop it to run them, or stop it with --now to drop them'
 
 -- Returns a true value if `text` may be stored as r.action_mark.
 function records.is_mark(text)

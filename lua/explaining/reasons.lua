@@ -57,9 +57,9 @@ end
 -- ---- What keeps a QUEUED task from being due ---------------------------------------------
 
 local function explain_parents(e)
-    local step = e.r.joins and e.step and e.step.kind == 'call' and e.step.name
+    local step = e.r.joins and not e.r.clears and e.step and e.step.kind == 'call' and e.step.name
     local named, bytes = {}, step and #step or 0
-    for _, ref in ipairs(facts.parents(e.t, step and CHILDREN_NAMED or PARENTS_NAMED)) do
+    for _, ref in ipairs(facts.parents(e.t, (step or e.r.clears) and CHILDREN_NAMED or PARENTS_NAMED)) do
         -- Leave room for what text.lua adds to each name: a task's status or a batch's counts.
         bytes = bytes + #ref + (string.find(ref, '/@', 1, true) and 64 or 12)
         if bytes < PARENTS_BYTES then
@@ -67,7 +67,10 @@ local function explain_parents(e)
         end
     end
     local parents, more = table.concat(named, ' '), count(e.r.open_parents) - #named
-    if #named == 0 then
+    if e.r.clears then
+        say(e, #named == 0 and 'stops_children' or more > 0 and 'waits_for_more_stopped_children'
+            or 'waits_for_stopped_children', {parents = #named > 0 and parents or nil})
+    elseif #named == 0 then
         say(e, 'waits_for_unnamed_parents', {count = more})
     elseif step and more > 0 then
         say(e, 'waits_for_more_children', {step = name_step(e), parents = parents})
@@ -142,7 +145,10 @@ local function explain_holds(e, group)
     if e.r.open_parents then
         explain_parents(e)
     end
-    if e.r.next > e.t.now then
+    if e.r.undo_lacks and e.r.next > e.t.now then
+        say(e, e.r.undo_lacks == '-' and 'undo_needs_release' or 'undo_needs_function',
+            {fn = e.r.undo_lacks})
+    elseif e.r.next > e.t.now then
         explain_due_time(e)
     elseif e.step and e.r.awaits == steps.SIGNAL and not (e.r.has_branches or e.r.retry_at)
         and (e.step.deadline == 0 or e.step.deadline > e.t.now) then
@@ -316,7 +322,7 @@ local function explain_running(e)
         end
     end
     if r.stopping then
-        say(e, 'stopping')
+        say(e, r.lets_step_end and 'stopping_after_step' or 'stopping')
     end
     if r.disabled then
         say(e, 'last_run')
@@ -400,6 +406,28 @@ local function explain_retry(e, step)
     end
 end
 
+-- Says what a workflow has made of its undos. Returns true if that says where it stands.
+local function explain_undos(e)
+    local r, has_ended = e.r, records.ENDED[e.r.status]
+    local failed = r.ending and journal.at(e.t.base, e.t.id, r, r.failed_step)
+    if r.unclean_child then
+        say(e, 'child_is_unclean', {child = r.unclean_child})
+    end
+    if r.has_undone then
+        say(e, 'has_undone')
+    elseif r.undos and r.is_waived then
+        say(e, 'undos_waived')
+    elseif r.undos and has_ended then
+        say(e, r.ending and 'undo_has_failed' or 'owes_undos')
+    elseif r.undos and r.ending then
+        say(e, 'undoing', {status = r.ending})
+    end
+    if failed and string.find(failed.name, '#undo$') then
+        explain_failure(e, failed)
+    end
+    return r.has_undone or r.ending
+end
+
 -- Says where a workflow stands, unless an earlier reason has done so.
 local function explain_step(e)
     local base, id, r = e.t.base, e.t.id, e.r
@@ -421,7 +449,8 @@ local function explain_step(e)
             and last.index ~= failed.index then
             say(e, 'failure_waits')
         end
-    elseif last and not r.open_step and not string.find(last.name, '#defaults') then
+    elseif last and not r.open_step and not string.find(last.name, '#defaults')
+        and not string.find(last.name, '#owed$') then
         local name = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name
         say(e, 'last_step', {step = name})
     end
@@ -497,7 +526,8 @@ function reasons.choose(t, fleet)
     if r.caller and not r.detached then
         explain_child(e)
     end
-    if r.step_count then
+    local is_undoing = r.step_count and explain_undos(e)
+    if r.step_count and not is_undoing then
         explain_step(e)
     end
     if r.has_branches and r.status == 'QUEUED' then
@@ -510,7 +540,7 @@ function reasons.choose(t, fleet)
     if unset then
         say(e, 'limit_unset', {limit = unset})
     end
-    if r.step_count and not e.has_named_failure then
+    if r.step_count and not is_undoing and not e.has_named_failure then
         explain_caught(e)
     end
     return {status = r.status, reasons = e.reasons, ahead = e.ahead, ended = e.ended}

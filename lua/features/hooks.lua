@@ -37,6 +37,7 @@ local slot_taking = require 'features.limits.slot_taking'
 local steps = require 'features.workflows.steps'
 local stopping = require 'features.ending.stopping'
 local streams = require 'features.observing.streams'
+local undo = require 'features.workflows.undo'
 local unique = require 'features.limits.unique'
 local watch = require 'features.observing.watch'
 
@@ -99,7 +100,8 @@ end
 -- Called when a new or an existing task becomes QUEUED. `r` still has the status that it had
 -- before. Returns when the task is due, and its turn. A feature may have changed both.
 function hooks.on_requeue(w, id, r, due, task, turn)
-    if w.events ~= false then
+    -- A waiting workflow that is stopped may still end in this call.
+    if w.events ~= false and not (r.clears and r.status == 'QUEUED') then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
         local ids = events.id_list(w, 'QUEUED', has_worker and r.worker or '-', r.fence,
                                 task and payloads.function_of(task))
@@ -167,6 +169,10 @@ function hooks.instead_of_end(w, id, r, status, now, outcome, next_match)
     if r.copy_of then -- A copy becomes one run of its broadcast, and is erased.
         broadcasts.gather(w, id, r, status, now, outcome, next_match)
         return true
+    elseif (r.step_count or r.clears) and undo.puts_off(w, id, r, status, now, outcome) then
+        return true
+    elseif r.undos and status ~= 'COMPLETED' and not r.is_waived then -- Another run would drop them.
+        r.stops_run, r.restart_at = nil, nil
     elseif r.stops_run and stopping.go_on(w, id, r, status, now, outcome, next_match) then
         return true -- Only this run of the schedule has ended.
     elseif r.restart_at then -- The task was changed during its run, and starts over.
@@ -195,8 +201,8 @@ function hooks.before_end(w, id, r, status)
     if r.batch then
         batches.end_member(w, r, status)
     end
-    if r.life and callers.STOPPING[status] then
-        callers.abandon(w, id, r)
+    if r.life or r.undos or r.clears then
+        undo.before_end(w, id, r, status)
     end
     if r.renew_at or r.has_outdated_state then
         -- The task was replaced or got other arguments during its run, so its saved state is
@@ -222,7 +228,7 @@ end
 function hooks.after_end(w, id, r)
     events.tell(w, id, r)
     if r.has_children then -- hooks.settle() will tell the children when the call flushes.
-        w.ended[#w.ended + 1] = {id, r.status}
+        w.ended[#w.ended + 1] = {id, dependencies.end_word(r)}
         w.must_settle = true
     end
     if r.emitted then
@@ -234,8 +240,17 @@ function hooks.after_end(w, id, r)
     end
 end
 
+-- Called when the children have ended for which a workflow with r.clears waits.
+function hooks.after_children(w, id, r, now)
+    call_stops.go_on(w, id, r, now)
+end
+
 -- Called when a task is deleted. The caller deletes the keys that the task owns.
 function hooks.on_erase(w, id, r)
+    if r.undos and not r.is_waived then
+        w.owing = w.owing or {}
+        table.insert(w.owing, id)
+    end
     if r.life then
         callers.abandon(w, id, r)
     end

@@ -84,7 +84,7 @@ local function check_worker(f, id, r)
             put(w, 'ZADD', workers, num(f.now + faults.LEASE_GRACE), r.worker)
         end
     end
-    if r.stopping and not r.broadcast then
+    if r.stopping and not r.broadcast and not r.lets_step_end then
         local stops = base .. keys.STOPS_OF .. r.worker
         if not faults.score_in(f, stops, id) then
             faults.report(f, id .. ': is to be stopped, but not in ' .. stops)
@@ -116,13 +116,13 @@ local function check_task(f, id, text, r, task)
     if text then
         check_placement(f, id, r, task)
     end
-    if records.deadline(r) and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
+    if records.expiry(r) and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
         local at = faults.score_in(f, base .. keys.EXPIRY, id)
-        if not at or tonumber(at) ~= records.deadline(r) then
+        if not at or tonumber(at) ~= records.expiry(r) then
             faults.report(f, id .. ': has a stop_time, but is not in ' .. base
                           .. keys.EXPIRY)
             if w then
-                put(w, 'ZADD', base .. keys.EXPIRY, num(records.deadline(r)), id)
+                put(w, 'ZADD', base .. keys.EXPIRY, num(records.expiry(r)), id)
             end
         end
     end
@@ -205,7 +205,7 @@ end
 local function check_member(f, id, name, key, r, task)
     local belongs
     if name == keys.EXPIRY then
-        belongs = records.deadline(r) and (r.status == 'QUEUED' or r.status == 'ASSIGNED')
+        belongs = records.expiry(r) and (r.status == 'QUEUED' or r.status == 'ASSIGNED')
         if not belongs then
             faults.report(f, id .. ': is ' .. r.status .. ', but still in ' .. key)
         end

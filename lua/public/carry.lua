@@ -85,7 +85,7 @@ function carry.run(here, order, words)
     local job = text and procedure.unpack(text) or not refusal and {
         token = place.mark(here.now_us), parts = place.parts(here), part = here.name, state = '', answers = {},
         unrecorded = 0, ref = order.ref, since = order.since or nil}
-    for _, name in ipairs({'priority', 'reset', 'from_step', 'dependents', 'dry_run'}) do
+    for _, name in ipairs({'priority', 'reset', 'from_step', 'dependents', 'dry_run', 'now'}) do
         if order[name] then
             words[#words + 1], words[#words + 2] = name, order[name] == true and '1' or order[name]
         end

@@ -73,7 +73,7 @@ function change_one.run(KEYS, order)
         return signal(here, id, order)
     end
     local since = order.name_of_action == 'resume' and skips_runs_since(reads.look_up(here.base, id) or false, here.now)
-    local reply = place.call(here, order.action.verb, id, order.priority)
+    local reply = place.call(here, order.action.verb, id, order.priority or order.now and 'now' or nil)
     if reply.err then
         return reply
     end

@@ -56,7 +56,9 @@ end
 
 -- Returns JSON. `failure` is the JSON of the last run's error, if there is one.
 function status.reason(r, fn, failure, now)
-    if records.is_overdue(r, now) then
+    if r.ending and r.undos and not records.ENDED[r.status] then
+        return '"undoing"'
+    elseif records.is_overdue(r, now) then
         return '"its stop_time has passed, so it will not run; it becomes EXPIRED when a worker or '
             .. 'broker starts"'
     elseif r.status == 'QUEUED' then

@@ -35,7 +35,7 @@ function moves.leave(w, id, r, task)
     local key, kind = placement.set_of(w.base, r, task)
     put(w, kind .. 'REM', key, id)
     failures.unindex(w, id, r)
-    if r.stop_time and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
+    if (r.stop_time or r.call_deadline) and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
         put(w, 'ZREM', w.base .. keys.EXPIRY, id)
     end
     if r.times_failed and r.status == 'QUEUED' then
@@ -116,7 +116,7 @@ end
 local function end_stopping(w, id, r)
     if r.stopping then
         put(w, 'ZREM', w.base .. keys.STOPS_OF .. r.worker, id)
-        r.stopping = nil
+        r.stopping, r.lets_step_end = nil, nil
     end
 end
 
@@ -126,6 +126,17 @@ local function time_allowed(id, r)
     local since = math.max(tonumber(r.start_time or 0),
                            tonumber(r.queued_time or queued.time_in_id(id) or 0))
     return math.max(tonumber(r.stop_time) - since, 0)
+end
+
+-- Updates keys.EXPIRY for a QUEUED or ASSIGNED workflow whose call_deadline may have changed.
+function moves.follow_expiry(w, id, r)
+    local at = records.expiry(r)
+    if at then
+        put(w, 'ZADD', w.base .. keys.EXPIRY, num(at), id)
+        writer.wake(w, at + 1)
+    else
+        put(w, 'ZREM', w.base .. keys.EXPIRY, id)
+    end
 end
 
 -- Makes a task QUEUED and due at `due`. `turn` orders it among the tasks that are due in the
@@ -159,7 +170,9 @@ function moves.requeue(w, id, r, due, task, turn)
     if level then
         put(w, 'ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
     end
-    if records.deadline(r) then
+    if r.call_deadline then
+        moves.follow_expiry(w, id, r)
+    elseif records.deadline(r) then
         put(w, 'ZADD', w.base .. keys.EXPIRY, num(records.deadline(r)), id)
     end
     if r.times_failed ~= r.earlier_failures then

@@ -166,7 +166,8 @@ local function judge_failure(r, status, now, next_match, advice)
     -- No retry is left. With on_failure=next, the series goes on with its next run. For a task
     -- with a cronline, that needs the next matching time, which only a worker can work out. That
     -- time is missing if no worker has run the task, as can happen to a broadcast.
-    local due = r.continue_after_failure and (next_match or r.moved_due or not r.has_cronline)
+    local due = r.continue_after_failure and not r.undos
+        and (next_match or r.moved_due or not r.has_cronline)
         and series.next_run(r, now, next_match)
     if due and due <= tonumber(r.stop_time or due) then
         r.earlier_failures, r.planned, r.free_failures = r.times_failed, false, nil

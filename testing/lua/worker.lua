@@ -70,7 +70,7 @@ function commands.END(name, status, payload, why, after, signal, state, limit)
         advice = ' !' .. signal .. ms_of(tonumber(after) or signal == 'signal' and NO_DEADLINE_S or 0)
         payload = #state .. ':' .. state .. payload
     elseif (status == 'FAILED' or status == 'TIMEOUT') and after ~= '' then
-        advice = ' !' .. (after == 'never' and after or ms_of(tonumber(after) or 0))
+        advice = ' !' .. ((after == 'never' or after == 'final') and after or ms_of(tonumber(after) or 0))
     end
     if status == 'FAILED' or status == 'TIMEOUT' then
         advice = advice .. ' #' .. digest_of(why)

@@ -86,7 +86,14 @@ TEST(test_the_longest_caller_leaves_a_record_that_workers_can_read)
 static void by_stop(void)
 {
     sleep_long();
-    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT_START("STOPP", "stop_task", "a");
+}
+
+/* This does not wait for the children. */
+static void by_stop_at_once(void)
+{
+    sleep_long();
+    EXPECT("STOPPED", "stop_task", "a", "now");
 }
 
 static void by_stop_of_its_run(void)
@@ -146,7 +153,8 @@ TEST(test_they_are_stopped_with_their_caller)
         by_stop,        by_stop_of_its_run,
         by_expiry,      by_deletion,
         by_reset,       by_pruning,
-        by_replacement, by_replacement_of_its_run};
+        by_replacement, by_replacement_of_its_run,
+        by_stop_at_once};
     for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++)
         IN_EACH_GROUP(group)
         {
@@ -171,14 +179,14 @@ TEST(test_they_are_stopped_with_their_caller)
         }
 }
 
-TEST(test_they_go_on_after_a_failure_or_a_success_of_their_caller)
+TEST(test_they_go_on_after_a_bug_but_not_after_a_success_of_their_caller)
 {
     for (int i = 0; i < 2; i++) {
         rules_clean(NULL);
         flow_start("");
         flow_queue("main", "k", flow_call("c"));
         ENDS(i ? "COMPLETED" : "FAILED");
-        STATUS_IS("k", "QUEUED");
+        STATUS_IS("k", i ? "STOPPED" : "QUEUED");
     }
 }
 
@@ -189,6 +197,7 @@ TEST(test_one_that_is_queued_after_the_success_does_not_run)
         flow_start("");
         const char *rule = flow_call("c");
         flow_queue(group, "before", rule);
+        STEP_OK("complete_step", "c", "0", "v");
         ENDS("COMPLETED");
         rules_now++;
         flow_queue(group, "after", rule);
@@ -207,11 +216,12 @@ TEST(test_a_running_one_is_stopped_and_then_its_own)
     const char *word =
         strrchr(ASK("open_call", "k", rules_ticket("k"), "c", "", ""), ' ') + 1;
     flow_queue("main", "grandchild", rules_text("caller=%s limit=one", word));
-    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT("STOPPING", "stop_task", "a");
     assert_string_equal(rules_field("k", "stopping"), "1");
     STATUS_IS("grandchild", "QUEUED");
     EXPECT("OK", "report", "w1", "k", rules_ticket("k"), "STOPPED", "");
     STATUS_IS("grandchild", "STOPPED");
+    STATUS_IS("a", "STOPPED");
 }
 
 static void queue_many(const char *rule)
@@ -227,19 +237,19 @@ static void queue_many(const char *rule)
     assert_string_equal(rules_call("queue_task", 1 + 6 * N, args), "");
 }
 
-static void stop_with_many(void)
+static void sleep_with_many(void)
 {
     flow_start("");
     rules_is_quick = 1;
     queue_many(flow_call("c"));
     sleep_long();
     rules_is_quick = 0;
-    EXPECT("STOPPED", "stop_task", "a");
 }
 
 TEST(test_many_are_stopped_in_steps)
 {
-    stop_with_many();
+    sleep_with_many();
+    EXPECT("STOPPING", "stop_task", "a");
     REDIS("90", "ZCARD {stint:main}:queued");
     EXPECT("1 1", "settle", "9");
     EXPECT("1 0", "settle", "9");
@@ -248,11 +258,12 @@ TEST(test_many_are_stopped_in_steps)
 
 TEST(test_a_requeue_spares_those_that_are_not_stopped_yet)
 {
-    stop_with_many();
+    sleep_with_many();
+    EXPECT("STOPPED", "stop_task", "a", "now");
     EXPECT("OK", "requeue_task", "a", "0");
     EXPECT("1 0", "settle", "9");
     REDIS("91", "ZCARD {stint:main}:queued");
-    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT("STOPPED", "stop_task", "a", "now");
     EXPECT("1 0", "settle", "9");
     REDIS("0", "ZCARD {stint:main}:queued");
 }
@@ -328,9 +339,10 @@ TEST(test_a_requeued_one_belongs_to_its_caller_again)
             flow_deliver_all();
             CHILD_IS(group, "k", "QUEUED");
         }
-        EXPECT("STOPPED", "stop_task", "a");
+        EXPECT_START("STOPP", "stop_task", "a");
         flow_deliver_all();
         CHILD_IS(group, "k", "STOPPED");
+        STATUS_IS("a", "STOPPED");
     }
 }
 
@@ -339,7 +351,7 @@ TEST(test_late_messages)
     flow_start("");
     flow_queue("other", "k", flow_call("c"));
     flow_deliver_all();
-    by_stop();
+    by_stop_at_once();
     EXPECT("OK", "requeue_task", "a", "0");
     rules_group = "other";
     EXPECT("STOPPED", "stop_task", "k");
@@ -347,7 +359,7 @@ TEST(test_late_messages)
     flow_deliver("main"); /* This stop is meant for the time before. */
     CHILD_IS("other", "k", "QUEUED");
     rules_now += 5;
-    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT("STOPPED", "stop_task", "a", "now");
     flow_deliver_all(); /* The announcement dates from before this stop. */
     CHILD_IS("other", "k", "STOPPED");
 }
@@ -459,6 +471,7 @@ TEST(test_they_outlast_the_retention_of_their_caller)
 {
     flow_start("");
     flow_queue("main", "k", flow_call("c"));
+    STEP_OK("complete_step", "c", "0", "v");
     ENDS("COMPLETED");
     prune_in("main", "0");
     assert_false(is_there("main", "a"));

@@ -959,7 +959,7 @@ TEST(test_keys_that_belong_to_no_workflow)
     rules_redis("HSET " JOURNAL " 0 x");
     rules_redis("ZADD {stint:main}:called:a@7 1 %s", "main/k 1");
     assert_non_null(
-        strstr(raw("fsck_keys", ":journal:a"), "belong to no task"));
+        strstr(raw("fsck_keys", ":journal:a"), "a task that does not exist"));
     assert_non_null(
         strstr(raw("fsck_keys", ":called:a@7"), "never be stopped"));
     raw("repair_keys", ":journal:a");

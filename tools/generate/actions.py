@@ -29,6 +29,7 @@ class Action:
     returns: bool = False
     operand: str = ''
     options: dict[str, str] = dataclasses.field(default_factory=dict)
+    flags: dict[str, str] = dataclasses.field(default_factory=dict)
 
     def __post_init__(self) -> None:
         wrong = (set(self.states) - {*LIVE, *ENDED} or

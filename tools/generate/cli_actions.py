@@ -21,7 +21,7 @@ def usage(action: actions.Action) -> list[str]:
              f'       stint {action.command} --matching {operand}[options]', '',
              *(f'  --{name:<16}{text}' if len(name) < 15
                else f'  --{name}\n{"":20}{text}'
-               for name, text in action.options.items()),
+               for name, text in (action.options | action.flags).items()),
              '  --group-name G    The group of the tasks. Default: any.']
     back = ['', *prose.wrap(about(action), WIDTH).splitlines()]
     return [*(string(line + '\n') for line in front), 'MATCHING_USAGE',

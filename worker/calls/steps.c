@@ -116,6 +116,9 @@ static void step_heard(struct worker *w, struct step_call *call,
     int is_awaited = step_call_is_awaited(call);
     if (call->ask.op == STEP_OP_FAIL)
         failure_log(w, call, reply);
+    if (is_awaited && call->journal == NULL &&
+        strcmp(reply_str(reply, 6, &len), "LEAVE") == 0)
+        held_leave(h); /* It has been stopped, and owes undos. */
     if (is_awaited && strcmp(reply_str(reply, 1, &len), "STALE") == 0)
         held_drop(w, h);
     else if (is_awaited && call->ask.is_brief && is_stored(reply))

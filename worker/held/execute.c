@@ -120,6 +120,10 @@ void held_run(struct worker *w, struct held *h)
         held_end(w, h, RUN_FAILED, h->locked);
         return;
     }
+    if (h->record.is_ending)
+        log_info(w->log, log_event("undo"), log_text("id", h->run.id),
+                 log_text("function", h->run.function),
+                 log_text("group", h->group->shown));
     if (w->log_runs)
         log_debug(w->log, log_event("start"), log_text("id", h->run.id),
                   log_text("function", h->run.function),

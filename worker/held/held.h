@@ -161,6 +161,9 @@ void step_call_make_due(struct worker *w, struct step_call *call);
 void held_count_doubted_steps(struct worker *w, struct held *h);
 /* Tells all runs to begin no new step, because the worker shuts down. */
 void held_leave_steps(struct worker *w);
+
+/* Does the same for one task, if it is RUNNING. */
+void held_leave(struct held *h);
 /* Returns 1 if its report must wait until Redis has its steps. */
 static inline int held_has_step_calls(const struct held *h)
 {

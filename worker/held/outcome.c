@@ -127,7 +127,8 @@ static void status_write(struct held *h, const struct run_result *r)
     memcpy(h->status, word, len + 1);
     if ((r->outcome == RUN_FAILED && r->retry == RETRY_NEVER) ||
         (r->outcome == RUN_TIMEOUT && r->is_step_timeout))
-        len += (size_t)snprintf(h->status + len, cap - len, " !never");
+        len += (size_t)snprintf(h->status + len, cap - len, " !%s",
+                                r->gives_up ? "final" : "never");
     else if (r->outcome == RUN_FAILED && r->retry == RETRY_AFTER)
         len += (size_t)snprintf(h->status + len, cap - len, " !%" PRId64,
                                 r->retry_ms);

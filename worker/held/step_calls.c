@@ -248,14 +248,20 @@ void held_on_step(struct run *run, const struct step_ask *ask, void *arg)
     step_clock_hear(w, h, ask);
 }
 
+void held_leave(struct held *h)
+{
+    struct executor *e = h->config->executors[h->type->runs_on];
+    if (h->state != HELD_RUNNING)
+        return;
+    h->run.must_leave = 1;
+    if (e->ops->leave != NULL && h->gathered.in == NULL)
+        e->ops->leave(e, &h->run);
+}
+
 void held_leave_steps(struct worker *w)
 {
-    for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = h->next) {
-        struct executor *e = h->config->executors[h->type->runs_on];
-        h->run.must_leave = 1;
-        if (e->ops->leave != NULL && h->gathered.in == NULL)
-            e->ops->leave(e, &h->run);
-    }
+    for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = h->next)
+        held_leave(h);
 }
 
 void held_close_steps(struct worker *w)

@@ -74,6 +74,8 @@ struct run_result {
     enum retry_advice retry;
     /* The timeout of a step has failed it, so the task ends as TIMEOUT. */
     int is_step_timeout;
+    /* The function of a workflow has given up, so its undos are due. */
+    int gives_up;
     /* With RETRY_AFTER, how long after the end of the run. */
     int64_t retry_ms;
     /* With RETRY_AFTER, a limit that is to be held for that long, or NULL. */

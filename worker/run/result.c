@@ -85,6 +85,7 @@ struct run_result result_of_failed(const struct json_t *frame,
     retry_read(json_object_get(frame, "retry"), &result);
     result.held_limit = json_string_value(json_object_get(frame, "limit"));
     result.is_step_timeout = json_is_true(json_object_get(frame, "timeout"));
+    result.gives_up = json_is_true(json_object_get(frame, "gives_up"));
     result.is_unrun = json_is_true(json_object_get(frame, "unrun"));
     if (json_is_true(json_object_get(frame, "skipped"))) {
         result.outcome = RUN_STOPPED;

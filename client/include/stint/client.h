@@ -983,9 +983,28 @@ struct stint_act_options {
     /* For "delete": with 1, QUEUED schedules and workflows that have begun stay,
      * unless the filter has a `kind`. */
     int64_t purge;
+    /* For "stop": with 1, a workflow is interrupted, runs no undo, and waits for
+     * no child. For "delete": with 1, workflows that owe undos are deleted,
+     * too. */
+    int64_t now;
 };
 #define STINT_ACT_OPTIONS_INIT                                                 \
-    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+    {sizeof(struct stint_act_options),                                         \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0,                                                                        \
+     0}
 
 /* The counts of one call of stint_act. Initialize it with STINT_ACTED_INIT. */
 struct stint_acted {

@@ -62,6 +62,9 @@ struct stint_measure {
      * failures. A step of a workflow counts only if it fails again and is still
      * retried, or ends the workflow. Both are 0 in the row for a whole group. */
     int64_t recent_failed, recent_completed;
+    /* The workflows that have begun to undo their work. Only the row for a whole
+     * group has it. */
+    int64_t undone;
 };
 
 /* Receives the measures of one function or group. Return non-zero to stop. */

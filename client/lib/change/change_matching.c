@@ -148,6 +148,7 @@ static int act_open(stint *s, struct acting *a, const struct group_list *groups,
         {"dependents", flag(o->dependents)},
         {"dry_run", flag(o->dry_run)},
         {"purge", flag(o->purge)},
+        {"now", flag(o->now)},
         {"most", "500"},
     };
     a->t.p = (struct procedure){.s = s,

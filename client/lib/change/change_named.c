@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "change_named.h"
 #include "err.h"
 #include "names/task_name.h"
 #include "task/journal.h"
@@ -97,10 +98,12 @@ static int named_change(stint *s, struct acting a, struct named n,
     return rc;
 }
 
-int stint_change_tasks(stint *s, const char *action, int priority,
-                       const char *group, const char *const *ids, size_t n,
-                       stint_changed_fn fn, void *arg, struct stint_err *err)
+int stint_private_change_tasks(stint *s, const struct stint_act_options *o,
+                               const char *group, const char *const *ids,
+                               size_t n, stint_changed_fn fn, void *arg,
+                               struct stint_err *err)
 {
+    const char *action = o->action;
     ERR_OWN(err);
     if (s == NULL || action == NULL || ids == NULL || fn == NULL)
         return err_null(err, "s, action, ids, fn");
@@ -110,8 +113,18 @@ int stint_change_tasks(stint *s, const char *action, int priority,
         return err_set(err, STINT_INVALID,
                        "action: to requeue tasks, call stint_requeue_tasks");
     return named_change(
-        s, (struct acting){.o = {.action = action, .priority = priority}},
+        s,
+        (struct acting){
+            .o = {.action = action, .priority = o->priority, .now = o->now}},
         (struct named){.on_changed = fn, .arg = arg}, group, ids, n, err);
+}
+
+int stint_change_tasks(stint *s, const char *action, int priority,
+                       const char *group, const char *const *ids, size_t n,
+                       stint_changed_fn fn, void *arg, struct stint_err *err)
+{
+    const struct stint_act_options o = {.action = action, .priority = priority};
+    return stint_private_change_tasks(s, &o, group, ids, n, fn, arg, err);
 }
 
 static struct acting requeue_of(unsigned flags, const char *from_step)

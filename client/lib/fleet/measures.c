@@ -141,7 +141,7 @@ enum end_kind { END_COMPLETED, END_FAILED, END_TIMEOUT, END_STOPPED, END_N };
 struct function_measure {
     char name[STINT_NAME_LEN + 1]; /* "" for the whole group */
     struct durations queue, run;
-    int64_t ended[END_N], went_on[END_N], recent[END_N], lost;
+    int64_t ended[END_N], went_on[END_N], recent[END_N], lost, undone;
 };
 
 struct measures {
@@ -195,6 +195,8 @@ static void row_add(struct function_measure *f, const char *kind, size_t len,
     int i = measure_index(kind + 1, len - 1);
     if (len == 1 && kind[0] == 'L') {
         f->lost += n;
+    } else if (len == 1 && kind[0] == 'U') {
+        f->undone += n;
     } else if (len == 2 && (kind[0] == 'g' || kind[0] == 'w')) {
         end = memchr(ends, kind[1], END_N);
         if (end != NULL)
@@ -352,6 +354,7 @@ static int measures_tell(const struct measures *m, const char *group,
         one.schedule_completed = f->went_on[END_COMPLETED];
         one.schedule_failed = f->went_on[END_FAILED];
         one.schedule_timeout = f->went_on[END_TIMEOUT];
+        one.undone = f->name[0] == '\0' ? f->undone : 0;
         one.recent_failed = f->recent[END_FAILED];
         one.recent_completed = f->recent[END_COMPLETED];
         durations_tell(&f->queue, &one.queue_time);

@@ -420,6 +420,11 @@ static int is_overdue(const struct task_state *st, int64_t now_ms)
 const char *status_reason(struct status_box *b, const struct task_state *st,
                           int64_t now_ms)
 {
+    if (st->is_ending && st->undos > 0 &&
+        (strcmp(st->status, "QUEUED") == 0 ||
+         strcmp(st->status, "ASSIGNED") == 0 ||
+         strcmp(st->status, "RUNNING") == 0))
+        return "undoing";
     if (is_overdue(st, now_ms))
         return "its stop_time has passed, so it will not run; it becomes "
                "EXPIRED when a worker or broker starts";

@@ -294,7 +294,7 @@ scenario('a failure beside an open child warns', async () => {
     const job = await queue((run) => Promise.all([
         run.call('book', double, 1), run.step('pay', () => { throw new Error(); })]));
     await failureOf(job);
-    assert.match(await outputOf(job), /while the children of step book go on/);
+    assert.match(await outputOf(job), /while step book is open/);
 });
 
 scenario('a return or an error beside an open child warns', async () => {
@@ -302,13 +302,13 @@ scenario('a return or an error beside an open child warns', async () => {
         const job = await queue((run) => Promise.race(
             [run.call('book', 'nobody'), run.waitFor('cancel', {timeout: 1})]).then(end));
         await t.advance(5);
-        assert.match(await outputOf(job), /^.*children of step book go on.*startOver/m);
+        assert.match(await outputOf(job), /^.*step book is open.*detached/m);
     }
 });
 
-scenario('a map refuses options, which it does not have', async () => {
+scenario('a map refuses the options of a task', async () => {
     await assert.rejects(resultOf((run) => run.map('m', double, [1], {concurrency: 1})),
-                         /run.map takes no fourth argument/);
+                         /run.map takes only {until, timeout}/);
 });
 
 scenario('a workflow may ignore the result of a child that JSON drops, but cannot use it', async () => {

@@ -4,19 +4,18 @@ import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 import test from 'node:test';
 
-import {currentRun, NoRetry, StepFailed, task, testing} from '../index.js';
+import {ChildFailed, currentRun, NoRetry, task, testing} from '../index.js';
 
 const DAY = 86400;
-const OWN = ['book', 'cancel', 'send', 'exportUrl', 'bill', 'askModel', 'createMachine',
-             'deleteMachine']; // the functions that the recipes leave to their reader
+const OWN = ['book', 'cancel', 'send', 'exportUrl', 'bill', 'askModel']; // The recipes leave these to their reader.
 const page = readFileSync(
     new URL('../../../docs/reference/node-workflow-recipes.md', import.meta.url), 'utf8');
 const source = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code).join('');
 const names = [...source.matchAll(/^const (\w+)/gm)].map(([, name]) => name);
 
 let t, own, calls; // what those functions do, and the last argument of each call
-const recipes = new Function('task', 'NoRetry', 'StepFailed', ...OWN, `${source}return {${names}};`)(
-    task, NoRetry, StepFailed, ...OWN.map((name) => (...args) => {
+const recipes = new Function('task', 'NoRetry', 'ChildFailed', ...OWN, `${source}return {${names}};`)(
+    task, NoRetry, ChildFailed, ...OWN.map((name) => (...args) => {
         (calls[name] ??= []).push(args.at(-1));
         return own[name]?.(...args);
     }));
@@ -50,8 +49,7 @@ scenario('an approval with a reminder', async () => {
 scenario('a fan-out with a cancel and a deadline', async () => {
     // The ids of children sort between '0' and 'z'.
     for (const [id, address, n, result, nSent] of [
-        ['all', 'a', 3, 3, 3], ['0', 'cancel', 9, 'a cancel', 1], ['z', 'cancel', 9, 'a cancel', 1],
-        ['late', 'a', 90, 'the deadline', 72]]) {
+        ['all', 'a', 3, 3, 3], ['0', 'cancel', 9, 0, 1], ['z', 'cancel', 9, 0, 1], ['late', 'a', 90, 72, 72]]) {
         const job = await recipes.campaign.options({id}).delay(Array(n).fill(address));
         calls.send = [];
         own.send = async () => {
@@ -113,24 +111,4 @@ scenario('an agent', async () => {
     assert.deepEqual([progress.text, state], ['waiting for your answer', ['help', 'which?']]);
     await signal(job, 'answer', 'this');
     assert.equal(await job.result(), 'done');
-});
-
-scenario('cleaning up after a stop', async () => {
-    const job = await recipes.render.delay('m1');
-    await t.run();
-    assert.deepEqual(calls, {createMachine: ['m1']});
-    await t.client.stopTask(job.id);
-    await t.run();
-    assert.deepEqual(calls.deleteMachine, ['m1']);
-    await t.client.requeueTask(job.id);
-    await assert.rejects(job.result({timeout: 301}), /--reset/);
-    await t.run();
-    await t.client.requeueTask(job.id, {reset: true});
-    calls = {};
-    await t.run();
-    assert.deepEqual(calls, {createMachine: ['m1']});
-    await t.client.signalTask(job.id, true, {name: 'rendered'});
-    await job.result();
-    await t.run();
-    assert.deepEqual(calls.deleteMachine, ['m1']);
 });

@@ -491,5 +491,5 @@ test('a worker inside the application queues in its own Redis', async (context) 
     process.on('warning', note);
     context.after(() => process.off('warning', note));
     await client.queueAndWait('leaves', [], {group: 'guest'}, {timeout: 100});
-    assert.match(warned.join(), /leaves: the function has ended while the children of step c go on/);
+    assert.match(warned.join(), /leaves: the function has ended while step c is open/);
 });

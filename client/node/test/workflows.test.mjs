@@ -585,7 +585,7 @@ scenario('a requeue waits for a child that is being stopped', async () => {
         if (run.args.length === 0)
             return run.call('c', flow, true);
         if (done.push('run') === 1) {
-            await job.stop();
+            await t.client.stopTask(job.id, {now: true});
             await t.client.requeueTask(job.id);
             await t.run(); // the workflow runs while this run goes on
         }
@@ -608,7 +608,7 @@ scenario('a call waits for the owner of a key that is being stopped', async () =
         if (run.args.length === 0)
             return run.call('c', flow.options({unique: 'k'}), true);
         if (done.push('run') === 1) {
-            await job.stop();
+            await t.client.stopTask(job.id, {now: true});
             await t.client.requeueTask(job.id, {fromStep: 'c'});
             await t.run(); // the workflow runs while this run goes on
         }

@@ -117,7 +117,7 @@ class Children(Case):
                 return run.call("c", flow, True)
             if len(done) == 0:
                 note("stopped")
-                self.client.stop_task(job.id)
+                self.client.stop_task(job.id, now=True)
                 self.client.requeue_task(job.id)
                 self.t.run()  # the workflow runs while this run goes on
             return len(done)
@@ -172,7 +172,7 @@ class Children(Case):
                 return run.call("c", flow.options(unique="k"), True)
             if len(done) == 0:
                 note("stopped")
-                self.client.stop_task(job.id)
+                self.client.stop_task(job.id, now=True)
                 self.client.requeue_task(job.id, from_step="c")
                 self.t.run()  # the workflow runs while this run goes on
             return "anew"

@@ -243,7 +243,7 @@ class LostRaces(Case):
         self.assertIn("step first has failed, and was cancelled while",
                       self.output(job))
 
-    def test_cancelling_a_call_warns_that_its_child_goes_on(self):
+    def test_cancelling_a_call_warns_that_it_does_not_wait(self):
         async def undoes(run):
             child = asyncio.ensure_future(run.call(
                 "hotel", double.options(start_time="+1d"), 1))
@@ -255,7 +255,7 @@ class LostRaces(Case):
 
         job = self.begin(undoes)
         job.get()
-        self.assertIn("asyncio has cancelled step hotel, but its children",
+        self.assertIn("asyncio has cancelled step hotel. That stops its",
                       self.output(job))
 
 

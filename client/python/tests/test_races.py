@@ -319,7 +319,7 @@ class Races(Case):
 
         job = self.queue(gives_up)
         job.get()
-        self.assertRegex(self.output(job), "step book go on.*start_over")
+        self.assertRegex(self.output(job), "step book is open.*detached")
 
     def test_waits_that_overlap_warn_of_nothing_if_each_signal_is_read(self):
         async def gathers(run):

@@ -206,7 +206,7 @@ class Warnings(Case):
                 run.call("book", double, 1),
                 run.step("pay", int, "no number"))
 
-        self.assertIn("while the children of step book go on",
+        self.assertIn("while step book is open",
                       self.failure(self.queue(saga)).task["output"])
 
     def test_a_finally_at_a_pause_reports_no_progress_and_warns_of_a_save(self):

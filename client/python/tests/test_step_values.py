@@ -234,18 +234,18 @@ class Values(Case):
 
     def test_a_stand_in_prints_as_its_value_unless_that_has_credentials(self):
         def logs(run):
-            for fields in {"id": 7}, {"id": 7, "password": "SECRET"}:
-                row = run.step("row", SimpleNamespace, **fields)
-                self.assertIsInstance(row, SimpleNamespace)
-                with self.assertLogs("shop") as logs:
-                    logging.getLogger("shop").info("%s", row)
-                self.assertEqual(logs.records[0].message, note(f"{row}"))
+            row = run.step("row", SimpleNamespace, id=7)
+            self.assertIsInstance(row, SimpleNamespace)
+            with self.assertLogs("shop") as logs:
+                logging.getLogger("shop").info("%s", row)
+            self.assertEqual(logs.records[0].message, note(f"{row}"))
+            secret = run.step("user", SimpleNamespace, id=7, password="SECRET")
+            note(repr(secret))
             run.sleep("s", 1)
+            return str(secret)
 
-        with self.assertLogs("stint", "WARNING") as warned:
-            self.queue(logs).get()
-        self.assertIn("a string now contains <SimpleNamespace>",
-                      warned.output[0])
+        self.assertIn("the value of step user was not stored",
+                      str(self.failure(self.queue(logs))))
         self.assertEqual(done, ["namespace(id=7)", "<SimpleNamespace>"] * 2)
 
     def test_a_later_step_may_return_a_stand_in(self):

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Runs docs/reference/python-workflow-recipes.md, as it stands there."""
-import asyncio
 import re
 import unittest
 from datetime import datetime, timedelta
@@ -12,11 +11,10 @@ import stint
 PAGE = (Path(__file__).resolve().parents[3]
         / "docs/reference/python-workflow-recipes.md")
 DAY = 86400
-OWN = ("book", "cancel", "send", "export_url", "bill", "ask_model",
-       "create_machine", "delete_machine")
+OWN = ("book", "cancel", "send", "export_url", "bill", "ask_model")
 own = mock.Mock()  # the functions that the recipes leave to their reader
 recipes = {"__name__": __name__, "stint": stint, "task": stint.task,
-           "timedelta": timedelta, "datetime": datetime, "asyncio": asyncio,
+           "timedelta": timedelta, "datetime": datetime,
            **{name: lambda *args, name=name: getattr(own, name)(*args)
               for name in OWN}}
 exec("\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.S)),
@@ -60,9 +58,8 @@ class Recipes(unittest.TestCase):
         own.send.side_effect = sends
         # The ids of children sort between "0" and "z".
         for id, addresses, result, n_sent in (
-                ("all", ["a"] * 3, 3, 3), ("0", ["cancel"] * 9, "a cancel", 1),
-                ("z", ["cancel"] * 9, "a cancel", 1),
-                ("late", ["a"] * 90, "the deadline", 72)):
+                ("all", ["a"] * 3, 3, 3), ("0", ["cancel"] * 9, 0, 1),
+                ("z", ["cancel"] * 9, 0, 1), ("late", ["a"] * 90, 72, 72)):
             own.send.reset_mock()
             job = recipes["campaign"].options(id=id).delay(addresses)
             self.t.advance(7200)
@@ -116,36 +113,6 @@ class Recipes(unittest.TestCase):
                          ("waiting for your answer", ["help", "which?"]))
         self.signal(job.id, "this", name="answer")
         self.assertEqual(job.get(), "done")
-
-    def test_cleaning_up_after_a_stop(self):
-        job = recipes["render"].delay("m1")
-        self.t.run()
-        own.delete_machine.assert_not_called()
-        self.t.client.stop_task(job.id)
-        self.t.run()
-        own.delete_machine.assert_called_once_with("m1")
-        self.t.client.requeue_task(job.id)
-        self.assertRaisesRegex(stint.TaskFailed, "--reset", job.get, 301)
-        self.t.run()
-        self.t.client.requeue_task(job.id, reset=True)
-        self.t.run()
-        self.assertEqual(own.create_machine.call_count, 2)
-        own.delete_machine.reset_mock()
-        self.t.client.signal_task(job.id, name="rendered")
-        self.t.run()
-        own.delete_machine.assert_called_once_with("m1")
-        self.assertEqual(self.t.client.task_status(job.id)["status"],
-                         "COMPLETED")
-
-    def test_a_schedule_cleans_up_after_each_child(self):
-        @stint.task
-        def nightly():
-            stint.current_run().call("render", recipes["render"], "m1")
-
-        nightly.options(repeats=0, period=DAY, on_failure="next").delay()
-        self.t.advance(1.5 * DAY)
-        self.assertEqual(own.create_machine.call_count, 2)
-        self.assertEqual(own.delete_machine.call_count, 2)
 
 
 if __name__ == "__main__":

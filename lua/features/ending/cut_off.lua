@@ -21,7 +21,7 @@ end
 
 -- Returns true if the schedule has a next run.
 function cut_off.goes_on(r, now)
-    return r.continue_after_failure and recent.is_schedule(r)
+    return r.continue_after_failure and not r.undos and recent.is_schedule(r)
         and (r.has_cronline and now or series.next_run(r, now)) <= tonumber(r.stop_time or math.huge)
 end
 

@@ -1,12 +1,14 @@
 -- Deletes a task because a user asks for it. The tasks that a workflow has called are deleted with
 -- it, unless they are detached or shared (features/workflows/callers.lua). Those that have not
--- ended are stopped first, and have the field `is_dropped` until they end.
+-- ended are stopped first, and have the field `is_dropped` until they end. One that has failed
+-- and owes undos stays.
 --
 -- What is left to do stands in :endings (callers.deletion_entry), where the verb settle finds it.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local put = require('base.writer').put
@@ -59,7 +61,7 @@ end
 local function drop(c, id, is_meant)
     local r, task = reads.look_up(c.base, id)
     c.budget = c.budget - 1 - math.floor(#(task or '') / BYTES_PER_UNIT)
-    if not r or not is_meant(r) then
+    if not r or not is_meant(r) or ENDED[r.status] and records.owes_undos(r) then
         return
     end
     local w = hooks.writer(c.base, 'delete_task')

@@ -1,5 +1,6 @@
 -- Ends the tasks that have not started by their stop_time. The set :expiry has the stop_time
--- of each QUEUED or ASSIGNED task that has one. task/moves.lua keeps that set up to date.
+-- of each QUEUED or ASSIGNED task that has one. task/moves.lua keeps that set up to date. It also
+-- has the workflows whose calls have a deadline (features/workflows/open_calls.lua).
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -9,8 +10,20 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local events = require 'features.observing.events'
 local limit_work = require 'features.limits.limit_work'
+local open_calls = require 'features.workflows.open_calls'
+local workflows = require 'features.workflows.workflows'
 
 local expiry = {}
+
+-- Stops the children of the calls whose deadline has come. The workflow stays where it is.
+local function end_calls(w, id, r, now)
+    workflows.stop_calls(w, id, r, open_calls.STOPPED, function(call)
+        return call.deadline > 0 and call.deadline <= now
+    end)
+    r.call_deadline = tonumber(r.call_deadline or 0) > now and r.call_deadline or nil
+    moves.save(w, id, r)
+    moves.follow_expiry(w, id, r)
+end
 
 -- Makes at most `limit` overdue tasks EXPIRED. Returns their ids as a set, and a count of
 -- the overdue entries. If the count equals `limit`, or if the call has used up its budget of work
@@ -42,8 +55,10 @@ function expiry.expire_due(w, now, limit)
                 break -- The next call expires the others.
             end
         end
-        if r and tasks[i]
-            and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
+        local waits = r and tasks[i] and (r.status == 'QUEUED' or r.status == 'ASSIGNED')
+        if waits and r.call_deadline and (records.deadline(r) or now) >= now then
+            end_calls(w, id, r, now)
+        elseif waits and not r.ending then
             moves.leave(w, id, r, tasks[i])
             r.token, r.worker = '-', '-'
             moves.finish(w, id, r, 'EXPIRED', now)

@@ -3,10 +3,15 @@
 -- A RUNNING task gets the field `stopping`, and its worker ends the run. If only that run is to be
 -- stopped, the task also gets stops_run. It is then queued for its next run where it would have
 -- become STOPPED.
+--
+-- The run of a workflow with undos is not cancelled, because a request under way could then land
+-- after its undo. It gets lets_step_end, and leaves before its next step. A workflow may end only
+-- some time after its stop: see features/workflows/undo.lua.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
@@ -15,27 +20,33 @@ local events = require 'features.observing.events'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
+local undo = require 'features.workflows.undo'
 
 local stopping = {}
 
 -- Marks a RUNNING task as stopping, and tells its worker. A broadcast has no worker of its own.
 local function stop_running(w, id, r, task, now, only_run)
-    if r.stopping and (only_run or not r.restart_at and not r.stops_run) then
+    local is_gentle = records.owes_undos(r) and (r.lets_step_end or not r.stopping) and '1' or nil
+    if r.stopping and is_gentle == r.lets_step_end
+        and (only_run or not r.restart_at and not r.stops_run) then
         return
     end
-    r.stopping, r.stops_run = '1', only_run and '1' or nil
+    r.stopping, r.stops_run, r.lets_step_end = '1', only_run and '1' or nil, is_gentle
     r.restart_at = only_run and r.restart_at or nil
     moves.save(w, id, r)
     events.tell(w, id, r, payloads.function_of(task))
-    if not r.broadcast then
+    if not r.broadcast and not is_gentle then
         put(w, 'ZADD', w.base .. keys.STOPS_OF .. r.worker, num(now), id)
         writer.signal(w, r.worker)
     end
 end
 
--- Stops a task or the copy of a broadcast. Returns true if it is still RUNNING.
+-- Stops a task or the copy of a broadcast. Returns true if it has yet to end.
 local function stop_one(w, id, r, task, now, only_run)
-    if r.status == 'RUNNING' then
+    if r.ending and not r.is_waived then
+        undo.stop_again(w, id, r, only_run)
+        return true
+    elseif r.status == 'RUNNING' then
         stop_running(w, id, r, task, now, only_run)
         return true
     end
@@ -44,12 +55,13 @@ local function stop_one(w, id, r, task, now, only_run)
     if not r.copy_of then
         r.worker = '-'
     end
+    r.stops_run = nil
     moves.finish(w, id, r, 'STOPPED', now)
-    return false
+    return r.status == 'QUEUED' and r.ending ~= nil
 end
 
 -- Stops a task that has not ended, and all its copies. With `only_run`, a RUNNING task goes on with
--- its next run. Returns true if a run has still to end.
+-- its next run. Returns true if the task has still to end.
 function stopping.stop(w, id, r, task, now, only_run)
     local is_running = false
     for i = 1, tonumber(r.copies or 0) do

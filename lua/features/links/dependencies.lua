@@ -49,6 +49,9 @@ local EARLY_WAKINGS_MAX = 50
 -- How many parents a call tells directly about their new child. Each costs 8 us.
 dependencies.LINKS_MAX = 250
 
+-- A workflow waits for at most so many called tasks at a time, and then for the others.
+dependencies.AWAITED_MAX = 1000
+
 local CHILDREN_STEP = 150 -- how many children a call tells; each costs 20 us
 
 -- The scores in :children of a child that has been told, and of one that does not need its parent
@@ -77,6 +80,24 @@ function dependencies.describe_end(ref, status)
         return dependencies.shown(ref) .. ', of which nothing is left'
     end
     return dependencies.shown(ref) .. ', which ended ' .. status
+end
+
+-- Returns a true value if the ended task is a workflow that has failed to undo its work, or has
+-- stopped such a one.
+function dependencies.is_unclean(r)
+    return r.unclean_child or r.ending and not r.is_waived
+end
+
+-- Returns the word that tells the children of an ended task how it has ended.
+function dependencies.end_word(r)
+    return r.step_count and dependencies.is_unclean(r) and format('%s~0', r.status) or r.status
+end
+
+-- Notes in the record of a workflow if such a word says that its called task `ref` is unclean.
+function dependencies.note_unclean(r, ref, word)
+    if find(word, '~', 1, true) then
+        r.unclean_child = r.unclean_child or sub(dependencies.shown(ref), -140)
+    end
 end
 
 -- Sends a message to the task with the ref `to`. verbs/duties/deliver.lua lists each `kind` of
@@ -156,7 +177,7 @@ end
 -- Returns a true value if the end of any called task wakes the workflow, because a branch may
 -- then go on. Each waking costs a replay, so with many tasks it waits until few are left.
 function dependencies.wakes_early(r)
-    return r.joins and r.has_branches and tonumber(r.open_parents) <= EARLY_WAKINGS_MAX
+    return r.joins and r.has_branches and not r.clears and tonumber(r.open_parents) <= EARLY_WAKINGS_MAX
 end
 
 -- Returns when a workflow is due whose called task `from` has ended a run. If its own sleep or wait
@@ -191,8 +212,8 @@ end
 -- other parents, or enters its queue. If the task has heard this before, nothing changes.
 --
 -- `word` is "STATUS[~REQUEUE][@MARK]". MARK is the child's waiting_since, and says for which
--- life of the child the news is meant. Only a batch adds ~REQUEUE: see decide in
--- features/links/batch_home.lua. `cache` holds the records that this call has read, by id.
+-- life of the child the news is meant. A batch adds ~REQUEUE (see decide in
+-- features/links/batch_home.lua), and so does end_word(). `cache` holds the records that this call has read, by id.
 function dependencies.parent_ended(w, id, from, word, now, cache)
     local r = cache[id]
     if w.gone[id] then
@@ -234,7 +255,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         -- requeued. The user has requeued the task knowing that, so let it run.
         status = 'COMPLETED'
     end
-    local is_doomed = r.status == 'QUEUED' and dooms.ends_at(w.base, r, now)
+    local is_doomed = r.status == 'QUEUED' and not r.ending and dooms.ends_at(w.base, r, now)
     if is_doomed or status ~= 'COMPLETED' and not r.run_if_parent_failed and not r.joins then
         moves.leave(w, id, r)
         if is_doomed then
@@ -247,7 +268,9 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     end
     put(w, 'SREM', key, from)
     local left = tonumber(r.open_parents) - 1
-    if r.joins and r.waits_at and r.status == 'RUNNING' then
+    if r.clears then
+        dependencies.note_unclean(r, from, word)
+    elseif r.joins and r.waits_at and r.status == 'RUNNING' then
         r.wait_until = '0' -- Its pause must not wait for other steps.
     elseif r.status == 'QUEUED' and dependencies.wakes_early(r) then
         put(w, 'UNLINK', key)
@@ -256,6 +279,9 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     if left > 0 then
         r.open_parents = num(left)
         moves.save(w, id, r)
+        return
+    elseif r.clears then
+        w.hooks.after_children(w, id, r, now)
         return
     end
     local old_set, since_us = placement.set_of(w.base, r), tonumber(r.waiting_since or 0)

@@ -8,6 +8,7 @@
 --   HI           completed runs that were handed over (features/fleet/offers.lua). Each counts as
 --                both q1 and CI, which saves a command
 --   L            runs that were lost with their worker, and have no known duration
+--   U            workflows that have begun to undo their work, whatever their function
 --   gC gF gT     runs of schedules that were COMPLETED, FAILED or TIMEOUT, and after which the
 --                schedule went on to its next run. No count of ended tasks has these
 --   aF aT        runs that were FAILED or TIMEOUT, and are tried again
@@ -103,6 +104,11 @@ end
 -- Counts a run that was lost with its worker.
 function measures.tally_lost(w, fn)
     tally_untimed(w, 'L', fn)
+end
+
+-- Counts a workflow that begins to undo its work.
+function measures.tally_undo(w)
+    tally_untimed(w, 'U', measures.OTHER)
 end
 
 -- Counts a run after which its task is queued again. No count of ended tasks has such a run.

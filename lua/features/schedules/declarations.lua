@@ -7,6 +7,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local moves = require 'task.moves'
@@ -181,6 +182,12 @@ function declarations.replace(w, id, task, new, now, now_us)
         and (has_same_rules(r, new) or has_same_rules(functions.own(r), functions.own(new)))
     local waits_already = described and described.is_comparable and described.fingerprint == r.pending
     local restarts = is_same and declarations.restarts(r.status, new, now)
+    if records.owes_undos(r) and (new.has_other_work or ENDED[r.status]) then
+        if not is_same then -- The change would drop the steps.
+            return {num(now_us), '0', 'STATE', 'id', format('belongs to a workflow, and %s', records.OWES_UNDOS)}
+        end
+        restarts = false
+    end
     local is_kept = is_same and not restarts
     -- No declaration starts a schedule that an operator has stopped.
     new.keeps_stop = (new.owner or recent.is_schedule(r)) and declared.is_stopped(r)

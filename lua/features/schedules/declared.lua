@@ -208,7 +208,7 @@ function declared.change_waiting(w, id, r, task, new, now)
     if new.has_other_work then
         steps.restart(w, id, r)
     end
-    local due = declared.next_due(r, task, new, now) or old_due
+    local due = not r.ending and declared.next_due(r, task, new, now) or old_due
     if r.limits and (r.limits ~= new.limits or (r.slot or r.keeps_place) and due ~= r.next) then
         slot_return.free_slots(w, id, r)
     end
@@ -234,7 +234,8 @@ end
 
 -- Returns a true value if the task is STOPPED, or will be when its run has ended.
 function declared.is_stopped(r)
-    return r.status == 'STOPPED' or r.stopping and not r.stops_run and not r.restart_at
+    return r.status == 'STOPPED'
+        or (r.stopping or r.ending == 'STOPPED') and not r.stops_run and not r.restart_at
 end
 
 -- Changes a RUNNING task. The current run goes on with the old definition. If that run is the
@@ -297,7 +298,7 @@ function declared.change_ended(w, id, r, new, now, now_us)
     series.reopen(w, id, r)
     steps.drop(w, id, r)
     declared.take_over(w, id, r, new)
-    r.times_run, r.late = r.repeats == '0' and r.times_run or nil, nil
+    r.times_run, r.late, r.is_waived = r.repeats == '0' and r.times_run or nil, nil, nil
     moves.requeue(w, id, r, declared.first_due(new), new.task)
     if r.has_children then
         dependencies.end_life(w, id, ended, now, now_us)

@@ -174,7 +174,7 @@ end
 -- Returns true if the schedule cannot leave yet. The run of a workflow is under way also while it
 -- has paused. A saved state does not move, so a move also waits for the last step of any other run.
 function owners.is_busy(r)
-    return r.status == 'RUNNING'
+    return r.status == 'RUNNING' or r.undos and not r.is_waived
         or (r.step_count or r.awaits and r.leaves_for ~= NOWHERE) and not ENDED[r.status]
 end
 

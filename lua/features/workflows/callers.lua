@@ -7,7 +7,8 @@
 -- - A called task is stopped with its caller, or when a requeue cuts its call out of the journal,
 --   unless it is detached. For that it *announces* itself whenever it is queued. The caller then adds
 --   "PART/ID TIME" to the set :called:ID@LIFE, with the time of the announcement. The score is CALL,
---   SETTLED or LATE.
+--   SETTLED, AWAITED or LATE. It is also stopped when its call ends early or stays open at the
+--   caller's end (features/workflows/open_calls.lua).
 -- - A user's deletion of the caller deletes the tasks in that set (features/ending/deleting.lua).
 -- So the set
 --   stays for as long as that life lasts.
@@ -23,6 +24,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local dependencies = require 'features.links.dependencies'
+local open_calls = require 'features.workflows.open_calls'
 
 local format, match, sub = string.format, string.match, string.sub
 
@@ -31,13 +33,13 @@ local CUTS_MAX = 999  -- CALL has at most seven digits.
 
 local callers = {}
 
--- A workflow that ends in one of these states stops its called tasks. After a failure they go on,
--- so that a requeue finds their results.
+-- A workflow that ends in one of these states stops its called tasks. After a bug they go on, so
+-- that a requeue finds their results.
 callers.STOPPING = {STOPPED = true, EXPIRED = true}
 
--- The score of a task that its caller has stopped already, and that of one which was announced after
--- its caller had completed.
-callers.SETTLED, callers.LATE = '-1', '100000000'
+-- The scores of a task that its caller has stopped already, of one for whose end it also waits or
+-- has waited, and of one that was announced after its caller had completed.
+callers.SETTLED, callers.AWAITED, callers.LATE = '-1', '-2', '100000000'
 
 -- Returns the number of the call at `index` of a journal that has been cut so many times. A call
 -- that takes the index of a forgotten one gets another number.
@@ -97,7 +99,7 @@ end
 
 -- Takes what find() has returned. Returns true if that workflow wants no called task to run.
 function callers.is_over(r)
-    return not r or r.status == 'COMPLETED' or callers.STOPPING[r.status]
+    return not r or r.status == 'COMPLETED' or callers.STOPPING[r.status] or r.ending or r.has_undone
 end
 
 -- For such a workflow, returns the lowest score of the tasks that it still has to stop.
@@ -119,7 +121,7 @@ end
 
 -- Has the flush stop those called tasks of one life that the workflow does not want any more. The
 -- verb settle stops those for which this call has no time.
-local function stop_all(w, id, life)
+function callers.stop_all(w, id, life)
     put(w, 'ZADD', w.base .. keys.ENDINGS, '0', callers.entry(id, life))
     callers.go_on_stopping(w, id, life)
 end
@@ -134,7 +136,7 @@ end
 -- Called when a workflow is stopped, is deleted or starts over.
 function callers.abandon(w, id, r)
     if r.life and r.status ~= 'COMPLETED' then
-        stop_all(w, id, r.life)
+        callers.stop_all(w, id, r.life)
     elseif r.life then
         callers.forget(w, id, r)
     end
@@ -145,7 +147,7 @@ end
 function callers.cut(w, id, r, index)
     if r.life then
         r.cuts, r.cut_index = num(math.min((r.cuts or 0) + 1, CUTS_MAX)), num(index)
-        stop_all(w, id, r.life)
+        callers.stop_all(w, id, r.life)
     end
 end
 
@@ -156,10 +158,20 @@ function callers.is_forgotten(r, call)
 end
 
 -- Called when a life of the workflow is over whose run has completed. The tasks that it has called
--- go on.
+-- go on, unless a call is still open.
 function callers.forget(w, id, r)
-    if r.life and not w.deletes_called then
+    if r.life and open_calls.read(w.base, id, r)[1] then
+        callers.stop_all(w, id, r.life)
+    elseif r.life and not w.deletes_called then
         put(w, 'UNLINK', callers.key(w.base, id, r.life))
+    end
+end
+
+local function has_stopped_call(base, id, r, call)
+    for _, index in ipairs(open_calls.stopped(base, id, r)) do
+        if index == call % bounds.STEPS_MAX then
+            return true
+        end
     end
 end
 
@@ -179,7 +191,8 @@ end
 function callers.note(w, id, life, call, refs, at, is_new)
     local r = callers.find(w.base, id, life)
     local is_over = callers.is_over(r)
-    if is_over and not stops_latecomer(r, tonumber(at), is_new) then
+    local is_unwanted = is_new and r and has_stopped_call(w.base, id, r, call)
+    if is_over and not is_unwanted and not stops_latecomer(r, tonumber(at), is_new) then
         return
     end
     local key = callers.key(w.base, id, life)
@@ -187,8 +200,8 @@ function callers.note(w, id, life, call, refs, at, is_new)
     for _, ref in ipairs(refs) do
         put(w, 'ZADD', key, score, format('%s %s', ref, at))
     end
-    if is_over or is_new and callers.is_forgotten(r, call) then
-        stop_all(w, id, life)
+    if is_over or is_unwanted or is_new and callers.is_forgotten(r, call) then
+        callers.stop_all(w, id, life)
     end
 end
 

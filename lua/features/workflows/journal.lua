@@ -7,7 +7,7 @@
 --   cINDEX  its children, if it is a part that names any
 -- The fields are short and many, because Redis packs a hash whose values have at most 64 bytes.
 -- The fields `last` and `spans` are explained at set_stop() and note_span(), and `reopened` at
--- reopen().
+-- reopen(). The fields `calls` and `ending` belong to open_calls.lua and undo.lua.
 --
 -- The record's step_count says how many steps there are. cut() only lowers that count, so that
 -- its work is bounded. The steps beyond the count are *leftovers*. Nobody sees them, and each is
@@ -297,7 +297,7 @@ end
 -- Ends the wait of a workflow with r.joins for its called tasks.
 function journal.unjoin(w, id, r)
     put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
-    r.joins, r.open_parents, r.waiting_since = nil, nil, nil
+    r.joins, r.open_parents, r.waiting_since, r.clears = nil, nil, nil, nil
 end
 
 -- Ends the delays of all steps that wait for their retries. Returns true if there are any.
@@ -324,6 +324,7 @@ function journal.clear(w, id, r)
     r.waits_at, r.wait_until, r.failed_step, r.requeues = nil, nil, nil, nil
     r.open_failure, r.kept_failure, r.round, r.requeued_round = nil, nil, nil, nil
     r.has_branches, r.listens, r.is_waking, r.hurried = nil, nil, nil, nil
+    r.undos, r.has_undone, r.ending, r.unclean_child, r.call_deadline = nil, nil, nil, nil, nil
 end
 
 -- Deletes all steps, because the workflow starts over. This stops the tasks that it has called.

@@ -25,6 +25,7 @@ local series = require 'task.series'
 local callers = require 'features.workflows.callers'
 local hooks = require 'features.hooks'
 local journal = require 'features.workflows.journal'
+local open_calls = require 'features.workflows.open_calls'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
 local streams = require 'features.observing.streams'
@@ -78,6 +79,11 @@ function step_verbs.finish(c, status, value)
     end
     journal.set_value(c.w, c.id, c.r, step, value)
     journal.save(c.w, c.id, step)
+    local call = step.kind == 'call' and open_calls.close(c.w, c.id, r, step.index)
+    if call and call.state == open_calls.SIGNALLED and status == 'FAILED' then
+        -- A signal that has stopped no child stays for a later wait.
+        signals.take(c.w, c.id, r, {name = call.signal, deadline = 0})
+    end
     series.note_progress(c.r)
     r.runs_unshared = nil
 end
@@ -87,6 +93,8 @@ function step_verbs.is_name(name, kind)
     local chosen, rest = match(name, '^([^#]*)(.*)$')
     if kind == 'part' then
         rest = match(rest, '^(.*)#%a%w*$')
+    elseif kind == 'step' then
+        rest = match(rest, '^(.*)#undo$') or rest
     end
     return signals.is_name(chosen) and #name <= NAME_MAX
         and (rest == '' or rest and find(rest, '^#%d+$'))
@@ -116,6 +124,9 @@ local function check_step(c, verb)
     local is, kind = c.step and c.step.kind, verb.kind
     if c.r.copy_of then
         return redis.error_reply('INVALID a broadcast cannot have steps')
+    elseif (c.r.ending ~= nil) ~= (find(c.name, '#undo$') ~= nil) then
+        return redis.error_reply('INVALID a workflow has the steps NAME#undo only while it undoes, '
+            .. 'and then no others')
     elseif is and is ~= kind and not (is == 'call' and verb.ends) then
         return redis.error_reply('INVALID this name is stored as a ' .. is .. ', and cannot be '
             .. 'used for a ' .. kind)
@@ -123,7 +134,9 @@ local function check_step(c, verb)
 end
 
 local function check_size(r)
-    if tonumber(r.step_count) > bounds.STEPS_MAX then
+    if r.ending then -- Each undo has reserved room for its step.
+        return nil
+    elseif r.step_count + (r.undos or 0) > bounds.STEPS_MAX then
         return redis.error_reply('TOOBIG a workflow can have at most ' .. num(bounds.STEPS_MAX)
             .. ' steps, so a plain requeue fails again. Let a long loop call start_over')
     elseif tonumber(r.journal_bytes) > bounds.JOURNAL_MAX then
@@ -169,14 +182,19 @@ function step_verbs.run(verb, base, argv, now, now_us)
     if not c.r then
         return {num(now_us), 'STALE'}
     end
-    c.step, c.leftover = journal.find(base, c.id, c.r, c.name)
+    if not (c.r.ending and verb.kind == 'part') then -- See verbs/workflows/store_part.lua.
+        c.step, c.leftover = journal.find(base, c.id, c.r, c.name)
+    end
     local has_ended = c.step and journal.ENDED[c.step.status] and c.step.kind ~= 'part'
         and not (verb.revisits and verb.revisits(c))
     refusal = check_step(c, verb) or not has_ended and change(base, c, verb)
     local step = c.step
+    -- A task that was replaced during this run is about to lose its undos.
+    local leaves = c.r.undos and (c.r.stopping or c.r.renew_at or c.r.has_outdated_state)
     return refusal or {num(now_us), 'OK', journal.head(step),
                        step.value ~= c.value and step.value or '', step.children or '',
-                       callers.word(base, c.id, c.r, c.call_index or step.kind == 'call' and step.index)}
+                       callers.word(base, c.id, c.r, c.call_index or step.kind == 'call' and step.index),
+                       leaves and 'LEAVE' or nil}
 end
 
 return step_verbs

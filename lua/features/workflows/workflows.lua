@@ -43,9 +43,11 @@ local callers = require 'features.workflows.callers'
 local declared = require 'features.schedules.declared'
 local dependencies = require 'features.links.dependencies'
 local journal = require 'features.workflows.journal'
+local open_calls = require 'features.workflows.open_calls'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
+local undo = require 'features.workflows.undo'
 
 local workflows = {}
 
@@ -121,16 +123,20 @@ end
 -- Lets the workflow begin again without steps, and with `json` as its payload. Its unread signals
 -- stay, and people still see its state and its progress. The worker has made that payload from the
 -- one with which the run began. So if the task has been changed since, the workflow first replays
--- with the change.
+-- with the change. A stop that has come meanwhile still finds the undos of this round.
 local function start_over(w, id, r, result, now, json)
     if string.sub(json, 1, 1) ~= '{' then
         error({err = 'INVALID report: a workflow that starts over needs a payload'})
     end
-    if r.restart_at then
+    if r.restart_at or r.lets_step_end then
         return workflows.go_on(w, id, r, result, now)
     end
+    local life = r.life
     r.is_starting_over = true
     steps.restart(w, id, r)
+    if life then
+        undo.wait_for_round(w, id, r, life, now)
+    end
     local fn = payloads.function_of(redis.call('HGET', w.base .. keys.TASK, id))
     declared.store_task(w, id, r, string.format('%s %s', fn, json))
     return now
@@ -145,6 +151,16 @@ end
 -- The ways in which a workflow's run can be CONTINUED, by their words in a report.
 workflows.ENDINGS = {flow = workflows.pause, next = workflows.go_on, left = leave,
                      over = start_over}
+
+-- Stops the children of the open calls that `fits` accepts, which get `state`. Returns true if
+-- there were any. For a task that waits, call moves.follow_expiry afterwards.
+function workflows.stop_calls(w, id, r, state, fits)
+    local has_any = open_calls.mark(w, id, r, state, fits)
+    if has_any then
+        callers.stop_all(w, id, r.life)
+    end
+    return has_any
+end
 
 -- Returns a true value if the workflow has paused for called tasks, alone or beside other waits. Its
 -- r.next may still lie ahead, because a change of many tasks postpones it.
@@ -230,6 +246,10 @@ end
 
 -- Deletes the step with this name, and all later ones. Returns an error reply or nil.
 function workflows.repeat_from(w, id, r, name)
+    if r.has_undone or r.ending then
+        return redis.error_reply('STATE from_step: it has undone earlier steps, so requeue it '
+            .. 'without that option')
+    end
     local step = journal.find(w.base, id, r, name)
     if not step or step.kind == 'part' then
         return redis.error_reply('INVALID from_step: the task has no step with this name')

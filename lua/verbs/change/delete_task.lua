@@ -5,16 +5,17 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <id> [<how:unneeded|dry> [queued]]
+-- Arguments: <id> [<how:unneeded|dry|now> [queued]]
 --   ARGV[3] id   The id of a task.
---   ARGV[4] how  With `unneeded`, the call leaves a finished task that something still needs.
---                With `dry`, it changes nothing, and only answers NEEDED, LEFT or OK. A deletion
---                by kind adds `queued`. The call then deletes only a QUEUED task that nothing
---                needs. A due task that has waited for its start time or its parents counts as
---                needed.
+--   ARGV[4] how  With `now`, the call also deletes a workflow that owes undos. With `unneeded`,
+--                the call leaves a finished task that something still needs. With `dry`, it
+--                changes nothing, and only answers NEEDED, LEFT or OK. A deletion by kind adds
+--                `queued`. The call then deletes only a QUEUED task that nothing needs. A due
+--                task that has waited for its start time or its parents counts as needed.
 -- Reply: <now_us> <verdict:OK|NEEDED|ASKED|MORE|LEFT>
 --   verdict  OK means that the task is deleted. With `how`, the other words say why it is not:
---            - NEEDED: a dependent task, a workflow, a batch or a waiting client needs it.
+--            - NEEDED: a dependent task, a workflow, a batch or a waiting client needs it, or it
+--              owes undos.
 --            - ASKED: another part has to say whether it needs the task. Deliver the `messages`
 --              and their answers, and call again.
 --            - MORE: the task has too many dependent tasks for one call. Call again.
@@ -24,6 +25,7 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local callers = require 'features.workflows.callers'
@@ -43,10 +45,13 @@ return function(KEYS, ARGV)
     end
     if r.status == 'ASSIGNED' or r.status == 'RUNNING' then
         return redis.error_reply('STATE stop it first: it is ' .. r.status)
+    elseif records.owes_undos(r) and ARGV[4] ~= 'now' then
+        return ARGV[4] and {num(now_us), 'NEEDED'}
+            or redis.error_reply(string.format('STATE %s', records.OWES_UNDOS))
     end
 
     local w = hooks.writer(base, 'delete_task')
-    local need = ARGV[4] and ENDED[r.status] and needs.of(w, id, r, now)
+    local need = ARGV[4] and ARGV[4] ~= 'now' and ENDED[r.status] and needs.of(w, id, r, now)
         or is_by_kind and needs.must_stay(base, id, r, now) and 'NEEDED'
     if ARGV[4] == 'dry' then
         return {num(now_us), need == 'NEEDED' and need or 'OK'}

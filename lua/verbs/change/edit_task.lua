@@ -101,6 +101,10 @@ return function(KEYS, ARGV)
     functions.note_edit(r, new)
     if changes_nothing(r, task, new) then
         return {num(now_us), 'UNCHANGED'}
+    elseif r.ending then
+        return redis.error_reply('STATE it is being stopped')
+    elseif new.has_other_work and records.owes_undos(r) then
+        return redis.error_reply(format('STATE %s', records.OWES_UNDOS))
     end
 
     -- If the edit changes the start or the stop time, forget what was declared for that time. The

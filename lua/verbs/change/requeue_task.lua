@@ -77,6 +77,7 @@ local dependencies = require 'features.links.dependencies'
 local dooms = require 'features.ending.dooms'
 local hooks = require 'features.hooks'
 local journal = require 'features.workflows.journal'
+local open_calls = require 'features.workflows.open_calls'
 local steps = require 'features.workflows.steps'
 local unique = require 'features.limits.unique'
 local workflows = require 'features.workflows.workflows'
@@ -183,13 +184,14 @@ local function reopen(w, id, r, mark, reset, now)
     local resets_runs = reset == '1'
     local planned = r.planned or (r.has_cronline or r.repeats) and num(r.next)
     local has_completed = r.status == 'COMPLETED'
-    local starts_over = resets_runs or has_completed and not find(reset, '^=')
+    local starts_over = resets_runs or r.has_undone or has_completed and not find(reset, '^=')
     if r.awaits and r.stop > now then -- The clock has gone back, and rewind skips ended tasks.
         workflows.rewind(w, id, r, r.stop - now)
         r.next = math.max(r.next - (r.stop - now), 0)
     end
     series.reopen(w, id, r)
-    r.requeue_mark, r.doomed_until = mark, nil
+    r.requeue_mark, r.doomed_until, r.is_waived = mark, nil, nil
+    r.unclean_child = r.ending and r.unclean_child
     if r.batch then
         batches.requeue_member(w, r, now)
     end
@@ -203,6 +205,7 @@ local function reopen(w, id, r, mark, reset, now)
     end
     if r.step_count then
         workflows.reopen(r)
+        open_calls.reopen(w, id, r)
         -- The keys of the steps contain the time for which the run was planned.
         r.planned = planned
     end
@@ -215,11 +218,11 @@ end
 -- Returns the reply for a task that has been requeued. `was_kept` is the step that r.kept_failure
 -- named before the requeue.
 local function reply_for(base, id, r, note, now_us, was_kept)
-    local kept = journal.at(base, id, r, r.kept_failure)
+    local kept = not r.ending and journal.at(base, id, r, r.kept_failure)
     local reply = {num(now_us), r.late and 'ONCE' or 'OK', note or nil}
     if kept then
         reply[3], reply[4] = note or '', kept.name
-    elseif was_kept and r.step_count then
+    elseif was_kept and r.step_count and not r.ending then
         reply[3], reply[4], reply[5] = note or '', '', was_kept.name
     end
     return reply
@@ -232,7 +235,7 @@ return function(KEYS, ARGV)
     if not r then
         return redis.error_reply('NOTFOUND no such task')
     end
-    local mark, batch = ARGV[5], batches.awaited_by(task)
+    local mark, batch = ARGV[5], not r.ending and batches.awaited_by(task) or nil
     local rule, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
     local w, old_status = hooks.writer(base, 'requeue_task'), r.status
 
@@ -264,6 +267,7 @@ return function(KEYS, ARGV)
     local refusal = check_arguments(ARGV)
         or is_barred and redis.error_reply('STATE it is ' .. r.status)
         or check_parents_read(ARGV, r)
+        or ARGV[4] == '1' and records.owes_undos(r) and redis.error_reply(format('STATE %s', records.OWES_UNDOS))
         or find(ARGV[4], '^=') and workflows.repeat_from(w, id, r, sub(ARGV[4], 2))
         or r.unique and unique.take_again(w, id, r, now)
     if refusal then
@@ -272,7 +276,7 @@ return function(KEYS, ARGV)
 
     reopen(w, id, r, mark, ARGV[4], now)
     r.batch_requeue_mark = batch and (mark or '0')
-    local failed_parent = (ARGV[FIRST_PARENT] or batch)
+    local failed_parent = (ARGV[FIRST_PARENT] or batch) and not r.ending
         and wait_for_parents(w, id, r, ARGV, batch, rule == 'all' and 'all' or mark, now, now_us)
     if batch and mark and rule == 'all' then -- The batch's old failure counts as that of this requeue.
         batches.send(w, now, 'again', batches.HOME, match(batch, '@(.*)$'), mark)

@@ -13,6 +13,7 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
@@ -23,7 +24,7 @@ local hooks = require 'features.hooks'
 local steps = require 'features.workflows.steps'
 
 local function refusal_of(r, task, now)
-    if r.stopping and not r.stops_run then
+    if (r.stopping or r.ending and not ENDED[r.status]) and not r.stops_run then
         return 'STATE it is still stopping: try again when its run has ended'
     elseif r.status ~= 'STOPPED' then
         return 'STATE it is ' .. r.status
@@ -57,7 +58,7 @@ return function(KEYS, ARGV)
     local w, due = hooks.writer(base, 'resume_task'), next_due(r, now)
     series.reopen(w, id, r)
     steps.drop(w, id, r)
-    r.doomed_until, r.late, r.dropped_due = nil, nil, not due and num(now) or nil
+    r.doomed_until, r.is_waived, r.late, r.dropped_due = nil, nil, nil, not due and num(now) or nil
     moves.requeue(w, id, r, due or now, task)
     if r.has_children then
         dependencies.end_life(w, id, 'STOPPED', now, now_us)

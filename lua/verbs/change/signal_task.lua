@@ -30,6 +30,7 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
+local open_calls = require 'features.workflows.open_calls'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
 local workflows = require 'features.workflows.workflows'
@@ -51,6 +52,8 @@ end
 local function check_receiver(r, task, data, name)
     if ENDED[r.status] or r.status == 'BROKEN' then
         return redis.error_reply('STATE it is ' .. r.status)
+    elseif r.ending or r.lets_step_end then
+        return redis.error_reply('STATE it is being stopped')
     elseif r.broadcast then
         return redis.error_reply('STATE a broadcast takes no signals')
     elseif name and signals.is_between_rounds(r) then
@@ -103,11 +106,17 @@ return function(KEYS, ARGV)
         or name and step and r.has_branches and workflows.has_branch_for(base, id, r, name)
     -- A deployment may have added the name to the wait. Only a replay can tell.
     local wakes = is_awaited or name and step
-    if not has_room(base, id, r, name, is_awaited) then
+    local w, had_deadline = hooks.writer(base, 'signal_task'), r.call_deadline
+    local ends_call = name and workflows.stop_calls(w, id, r, open_calls.SIGNALLED, function(call)
+        return call.signal == name
+    end)
+    if not has_room(base, id, r, name, is_awaited or ends_call) then
         return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
     end
 
-    local w = hooks.writer(base, 'signal_task')
+    if had_deadline and r.status ~= 'RUNNING' then
+        moves.follow_expiry(w, id, r)
+    end
     steps.note_signal_key(r, data)
     put(w, 'HSET', hash, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
     if name then
@@ -135,6 +144,7 @@ return function(KEYS, ARGV)
         events.tell(w, id, r, payloads.function_of(task))
     end
     writer.flush(w, now)
+    is_expected = is_expected or ends_call
     return {num(now_us), is_expected and 'WOKEN' or 'KEPT',
             not is_expected and step and signals.name_for(step) or nil}
 end

@@ -1,31 +1,81 @@
 -- stop_task: stops a task. A QUEUED or ASSIGNED task is STOPPED at once. For a RUNNING task, the
 -- call tells the worker, which ends the run and reports STOPPED. The task does not run again.
--- Stopping a broadcast stops all its copies.
+-- Stopping a broadcast stops all its copies. A workflow first waits for its children and runs its
+-- undos (features/workflows/undo.lua). That is also how a user undoes one that has failed.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <id>
+-- Arguments: <id> [now]
 --   ARGV[3] id  The id of a task.
 -- Reply: <now_us> <status:STOPPED|STOPPING>
---   status  STOPPING means that the task is running, and that its worker has been told.
+--   status  STOPPING means that the task has yet to end. It is running, or it is a workflow that
+--           first waits for its children or runs its undos. With `now`, a workflow does neither.
 -- Refuses: NOTFOUND, STATE
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local writer = require 'base.writer'
+local moves = require 'task.moves'
+local series = require 'task.series'
+local batches = require 'features.links.batches'
+local callers = require 'features.workflows.callers'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
 local stopping = require 'features.ending.stopping'
+local undo = require 'features.workflows.undo'
+local unique = require 'features.limits.unique'
+local workflows = require 'features.workflows.workflows'
+
+-- Queues a workflow that has failed, so that it runs the undos that it still owes.
+local function undo_failed(w, id, r, now, now_us)
+    local status = r.status
+    series.reopen(w, id, r)
+    workflows.reopen(r)
+    if r.unique then -- If another task has its key by now, it undoes without the key.
+        unique.take_again(w, id, r, now)
+    end
+    if r.batch then
+        batches.requeue_member(w, r, now)
+    end
+    if r.caller then
+        callers.announce_again(w, id, r, now)
+    end
+    if r.ending then
+        undo.go_on(w, id, r, now)
+    else
+        undo.begin(w, id, r, 'STOPPED', now)
+    end
+    if r.has_children then
+        dependencies.end_life(w, id, status, now, now_us)
+    end
+end
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
-    local r, task, refusal = reads.live_task(base, id)
-    if refusal then
-        return refusal
+    local r, task = reads.look_up(base, id)
+    if not r or r.copy_of then
+        return redis.error_reply('NOTFOUND no such task')
+    elseif records.ENDED[r.status] and not records.owes_undos(r) then
+        return redis.error_reply('STATE it is ' .. r.status)
     end
-    local w = hooks.writer(base, 'stop_task')
-    local is_running = stopping.stop(w, id, r, task, now)
+    local w, is_running = hooks.writer(base, 'stop_task'), true
+    if ARGV[4] == 'now' and (r.step_count or r.clears or r.status == 'RUNNING') then
+        r.is_waived = '1'
+        moves.save(w, id, r)
+    end
+    if not records.ENDED[r.status] then
+        is_running = stopping.stop(w, id, r, task, now)
+    elseif r.is_waived then
+        is_running = false
+    else
+        undo_failed(w, id, r, now, now_us)
+    end
     writer.flush(w, now)
+    if is_running and r.clears then -- The flush may have stopped its children, and ended it.
+        is_running = not records.ENDED[reads.read_record(base, id).status]
+    end
     return {num(now_us), is_running and 'STOPPING' or 'STOPPED'}
 end

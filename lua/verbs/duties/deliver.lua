@@ -30,8 +30,9 @@
 --                   with that mark (see `requeue_task`).
 --                 - For `needed` and `freed`, it is the workflow's LIFE. For `stop`, it is
 --                   `LIFE@MS`, with the time of the announcement, or `LIFE@delete` if a user has
---                   deleted the workflow. For `called`, it is `LIFE.CALL@MS`, with the number of
---                   the call. `@again` follows if a requeued task announces itself.
+--                   deleted the workflow. `@BORN` follows MS if the workflow waits for the task's
+--                   end. For `called`, it is `LIFE.CALL@MS`, with the number of the call.
+--                   `@again` follows if a requeued task announces itself.
 -- Reply: <now_us> <handled>
 --   handled  How many messages the call has applied.
 -- end generated: call
@@ -73,7 +74,7 @@ local function status_for_child(r, born, counts)
     if born and counts ~= '' and not (r and (counts == 'all' or counts == r.requeue_mark)) then
         return 'COMPLETED'
     end
-    return r and r.status or 'GONE'
+    return r and dependencies.end_word(r) or 'GONE'
 end
 
 local function add_child(w, id, r, child, score)
@@ -114,11 +115,15 @@ local function note_called(w, id, from, word)
 end
 
 local function stop_called(w, id, from, word, now, now_us)
-    local life, at = match(word, '^(%d+)@(%w+)$')
+    local life, at, mark = match(word, '^(%d+)@(%w+)@?(%d*)$')
     if at == 'delete' then
         deleting.follow_caller(w.base, id, from, life, now, now_us)
     elseif tonumber(at or '') then
-        call_stops.stop(w, id, from, life, at, now)
+        local _, ended = call_stops.stop(w, id, from, life, at, now, mark ~= '' and mark or nil)
+        if ended and mark ~= '' then
+            dependencies.post(w, now, 'ended', from, dependencies.own_group(w.base) .. '/' .. id,
+                              string.format('%s@%s', ended, mark))
+        end
     end
 end
 

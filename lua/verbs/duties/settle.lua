@@ -21,6 +21,7 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local callers = require 'features.workflows.callers'
 local deleting = require 'features.ending.deleting'
+local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
 
 local match = string.match
@@ -46,7 +47,7 @@ return function(KEYS, ARGV)
             w.demands[base .. keys.ENDING_OF .. entry] = 'zset'
             w.must_settle = true
         elseif r and ENDED[r.status] then
-            w.ended[#w.ended + 1] = {entry, r.status}
+            w.ended[#w.ended + 1] = {entry, dependencies.end_word(r)}
             w.must_settle = true
         else
             put(w, 'ZREM', base .. keys.ENDINGS, entry)

@@ -127,7 +127,10 @@ return function(KEYS, ARGV)
 
     local w, verdict = hooks.writer(base, 'repair_parents'), 'WAITS'
     put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
-    if found.failure then
+    if r.clears then
+        verdict = 'RELEASED'
+        hooks.after_children(w, id, r, now)
+    elseif found.failure then
         verdict = 'FAILED'
         moves.leave(w, id, r, redis.call('HGET', base .. keys.TASK, id))
         moves.finish(w, id, r, 'FAILED', now, '{"error":"it depends on ' .. found.failure .. '"}')

@@ -52,6 +52,7 @@ local MEMBERS = {
     dry_run = {read_flag, 'true or false', with = 'filter'},
     priority = {read_priority, 'a whole number from -100 to 100', action = 'priority'},
     reset = {read_flag, 'true or false', action = 'requeue'},
+    now = {read_flag, 'true or false'},
     from_step = {read_name, 'the name of a step', action = 'requeue', with = 'id'},
     dependents = {read_flag, 'true or false', action = 'requeue'},
     name = {syntax.text_of, 'a string', action = 'signal'},
@@ -98,6 +99,7 @@ local function read_order(text)
     local fault = not order.id == not order.filter and 'pass either id or filter'
         or name == 'signal' and order.filter and 'filter: a signal goes to one task'
         or name == 'priority' and not order.priority and 'priority: is required'
+        or order.now and name ~= 'stop' and name ~= 'delete' and 'now: applies only to stop and delete'
         or order.reset and order.from_step and 'from_step: does not go with reset'
     return not fault and order or nil, fault
 end

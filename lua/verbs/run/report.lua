@@ -15,8 +15,9 @@
 --                      has a next step.
 --                    - MATCH is the next time that matches the task's cronline, in ms.
 --                    - ADVICE says when to run the task again. After a failure it is MS until the
---                      retry, or `never`. With STOPPED it may be `missed`, for a run of a
---                      cronline that was skipped as too late, or `skipped`, for a run of a
+--                      retry, or `never`. It is `final` if the function of a workflow has given
+--                      up, so that its undos are due. With STOPPED it may be `missed`, for a run
+--                      of a cronline that was skipped as too late, or `skipped`, for a run of a
 --                      schedule that had nothing to do. With CONTINUED it is MS until the next
 --                      step, or `signalMS` to wait at most so long for a signal, `flow0` if a
 --                      workflow pauses for what its steps wait for, `next0` if it goes on at
@@ -71,6 +72,7 @@ local offers = require 'features.fleet.offers'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
+local undo = require 'features.workflows.undo'
 local unique = require 'features.limits.unique'
 local workflows = require 'features.workflows.workflows'
 local lone = require 'fast.lone'
@@ -102,7 +104,7 @@ local function new_call(base, worker, argv, now, now_us)
 end
 
 local function is_advice(advice, status)
-    return advice == '' or advice == '!never'
+    return advice == '' or advice == '!never' or advice == '!final'
         or status == 'STOPPED' and (advice == '!missed' or advice == '!skipped')
         or #advice <= 13 and match(advice, '^!%d+$')
 end
@@ -161,6 +163,9 @@ local function read_result(w, text, i)
     local result = measures.new_tally(w, measures.ENDS[status], fn or '')
     result.status, result.next_match, result.advice = status, words.next_match, words.advice
     result.late, result.digest = words.late, words.digest
+    if words.advice == '!final' then
+        result.advice, result.gives_up = '!never', true
+    end
     result.has_failed = status == 'FAILED' or status == 'TIMEOUT'
     result.is_watched = result.has_failed and breaker.is_set(w)
     result.spent, result.held = words.spent, words.held
@@ -218,9 +223,32 @@ local function hold_limit(c, id, r, result, outcome)
     return true
 end
 
+-- Returns the result and the outcome that count for a workflow whose last undo has run. The result
+-- is nil if the task has ended.
+local function after_undos(c, id, r, result)
+    local status, outcome = undo.complete(c.w, id, r)
+    if status == 'EXPIRED' then
+        moves.finish(c.w, id, r, status, c.now, outcome)
+        return nil
+    end
+    local own = measures.new_tally(c.w, measures.ENDS[status], result.fn)
+    own.status, own.next_match, own.has_failed = status, result.next_match, status ~= 'STOPPED'
+    own.advice = '!never'
+    return own, outcome
+end
+
 -- Ends one run, whatever rules its task has.
 local function end_run(c, id, r, result, outcome)
-    local w, now, status = c.w, c.now, result.status
+    local w, now = c.w, c.now
+    if r.ending and undo.sends_back(w, id, r, now) then
+        return
+    elseif r.ending and result.status == 'COMPLETED' then
+        result, outcome = after_undos(c, id, r, result)
+        if not result then
+            return
+        end
+    end
+    local status = result.status
     if result.digest and result.has_failed then
         outcomes.cut_alike(w, id, r, result.digest, outcome)
     end
@@ -236,6 +264,13 @@ local function end_run(c, id, r, result, outcome)
         return
     elseif r.must_replay and result.has_failed and not r.stopping and not r.renew_at then
         replay(c, id, r, result, outcome)
+        return
+    end
+    if result.gives_up and not r.retry_at then
+        r.gives_up = true -- a note for features/workflows/undo.lua
+    end
+    if (r.stopping or r.gives_up) and records.owes_undos(r) and not r.ending then
+        undo.begin(w, id, r, r.stopping and 'STOPPED' or status, now, status ~= 'COMPLETED' and outcome)
         return
     end
     if result.has_failed and recent.is_schedule(r) then

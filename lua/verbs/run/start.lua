@@ -48,7 +48,7 @@ end
 local function start(w, id, r, tally, now, paused_turn)
     local base, worker = w.base, r.worker
     put(w, 'SREM', base .. keys.ASSIGNED_OF .. worker, id)
-    if r.stop_time then
+    if r.stop_time or r.call_deadline then
         put(w, 'ZREM', base .. keys.EXPIRY, id)
     end
     if (records.deadline(r) or now) < now then

@@ -9,11 +9,12 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of a call.
---   ARGV[6] detail  It is ignored.
+--   ARGV[6] detail  With `cancel`, the call stops its children instead, and the workflow does not
+--                   wait for them.
 --   ARGV[7] value   Empty.
 --   ARGV[8] child   `PART/ID` of a task. A call may name up to 250. With none, no sleep or wait
 --                   for a signal delays the next run.
--- Reply: <now_us> OK <head> <stored> <children> <caller>
+-- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,
@@ -32,15 +33,17 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local put = require('base.writer').put
 local dependencies = require 'features.links.dependencies'
+local open_calls = require 'features.workflows.open_calls'
 local step_verbs = require 'features.workflows.step_verbs'
 local workflows = require 'features.workflows.workflows'
 
 local find = string.find
 
--- A workflow waits for at most so many tasks at a time. It asks for the others when it next runs.
-local AWAITED_MAX = 1000
+local verb = {name = 'await_children', kind = 'call'}
 
-local verb = {name = 'await_children', kind = 'call', read = step_verbs.no_detail}
+function verb.read(detail)
+    return detail
+end
 
 -- Returns the children for which the workflow does not wait yet: the ids of those in this part, and
 -- PART/ID of the others.
@@ -48,7 +51,7 @@ local function new_children(c)
     local own, key = dependencies.own_group(c.w.base) .. '/', c.w.base .. keys.PARENTS_OF .. c.id
     local near, far, seen = {}, {}, {[own .. c.id] = true}
     for _, ref in ipairs(c.children) do
-        if not seen[ref] and #near + #far + (c.r.open_parents or 0) < AWAITED_MAX
+        if not seen[ref] and #near + #far + (c.r.open_parents or 0) < dependencies.AWAITED_MAX
             and not (c.r.open_parents and redis.call('SISMEMBER', key, ref) == 1) then
             if find(ref, own, 1, true) == 1 then
                 near[#near + 1] = string.sub(ref, #own + 1)
@@ -78,6 +81,11 @@ function verb.apply(c)
     local w, r = c.w, c.r
     if not c.step then
         return redis.error_reply('INVALID a workflow waits only for the children of an open call')
+    elseif c.detail == 'cancel' then
+        workflows.stop_calls(w, c.id, r, open_calls.STOPPED, function(call)
+            return call.index == c.step.index
+        end)
+        return
     end
     local near, open = new_children(c)
     r.waiting_since = r.waiting_since or num(math.max(c.now_us, tonumber(r.fence)))

@@ -18,7 +18,7 @@
 --                   is due at once. With `unread any=NAME#`, a COMPLETED step is WAITING again,
 --                   and the value becomes the oldest kept signal, with that name.
 --   ARGV[7] value   Empty, or with `unread` the signal, as for `signal_task`.
--- Reply: <now_us> OK <head> <stored> <children> <caller>
+-- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,

@@ -9,7 +9,7 @@
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
 --   ARGV[6] detail  How many ms the step took.
 --   ARGV[7] value   The value, as a JSON object that may be encrypted.
--- Reply: <now_us> OK <head> <stored> <children> <caller>
+-- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,

@@ -27,7 +27,7 @@
 --                     also pauses for its other waits. Without `retry=`, the step shares the
 --                     count of failures and the delay of its task.
 --   ARGV[7] value   The error, as a JSON object that may be encrypted.
--- Reply: <now_us> OK <head> <stored> <children> <caller>
+-- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,

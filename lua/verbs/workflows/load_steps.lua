@@ -43,6 +43,8 @@ return function(KEYS, ARGV)
     local r = ticket == '-' and reads.read_record(base, id) or steps.held_with(base, id, ticket)
     if not r then
         return {num(now_us), 'STALE'}
+    elseif r.ending and ticket ~= '-' and r.undo_fence ~= r.fence then
+        return redis.error_reply('STATE it undoes its work, which needs a worker and a package of 0.5')
     end
     local reply, first, version = {num(now_us), 'OK', ''}, tonumber(from) or 0, ARGV[6]
     local cache = cached_steps.read(base, id, r, version)

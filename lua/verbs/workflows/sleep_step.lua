@@ -12,7 +12,7 @@
 --                   `retry`, the name is that of a RETRYING step, and the workflow waits for its
 --                   retry.
 --   ARGV[7] value   Empty.
--- Reply: <now_us> OK <head> <stored> <children> <caller>
+-- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,

@@ -1,5 +1,6 @@
 -- store_part: stores some of the ids or results of a workflow's call. One step has no room for
--- those of thousands of tasks. A part can also hold the defaults of the workflow's values.
+-- those of thousands of tasks. A part can also hold the defaults of the workflow's values, or an
+-- undo (features/workflows/undo.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -8,10 +9,10 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the call, `#`, and a word that begins with a letter.
---   ARGV[6] detail  Empty.
+--   ARGV[6] detail  Empty, or for `run#undo` perhaps `lacks=FUNCTION`.
 --   ARGV[7] value   The value of the part, which may be empty.
 --   ARGV[8] child   `GROUP/ID` of a task. A part may name up to 250.
--- Reply: <now_us> OK <head> <stored> <children> <caller>
+-- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,
@@ -23,16 +24,33 @@
 --             workflow has opened a call.
 -- Refuses: INVALID, TOOBIG
 -- end generated: call
+local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local journal = require 'features.workflows.journal'
 local step_verbs = require 'features.workflows.step_verbs'
 
-local verb = {name = 'store_part', kind = 'part', read = step_verbs.no_detail}
+local verb = {name = 'store_part', kind = 'part'}
+
+function verb.read(detail)
+    return detail
+end
+
+-- The part run#undo says that this run undoes, or names the function that it lacks for that. It is
+-- not stored.
+local function note_undoing(c)
+    local lacked = string.match(c.detail, '^lacks=([%w_.:/-]+)$')
+    c.r.undo_fence, c.r.undo_lacks = not lacked and c.r.fence or nil, lacked and string.sub(lacked, 1, 128)
+    c.step = {name = c.name, text = '0 part COMPLETED 1 0 0 0'}
+end
 
 function verb.apply(c)
+    local is_undo = string.find(c.name, '#owed$')
     local call = journal.find(c.w.base, c.id, c.r, string.match(c.name, '^(.*)#'))
-    if string.find(c.name, '^values#defaults%d+$') then
+    if c.r.ending then
+        return note_undoing(c)
+    elseif is_undo or string.find(c.name, '^values#defaults%d+$') then
         if not c.step then
+            c.r.undos = is_undo and num((c.r.undos or 0) + 1) or c.r.undos
             step_verbs.step_of(c, 'part', c.now).attempts = 1
             step_verbs.finish(c, 'COMPLETED', c.value)
         end

@@ -59,6 +59,8 @@ def options_declared():
         for command in words.get(word, [word]):
             own = names if command == "requeue-task" or call.name != "act" \
                 else names - {"reset", "dependents"}
+            if command not in ("stop-task", "delete-task"):
+                own = own - {"now"}
             declared.setdefault(command, set()).update(own - {"filter"})
     return declared
 

@@ -136,7 +136,7 @@ exits "a lost state fails the run" 1 "$STINT" wait last
 contains "says why" "state or signal is gone" "$(field reason last)"
 exits "fsck" 1 "$STINT" fsck
 contains "misses the state" "last: its state" "$out"
-contains "finds that of nobody" "belong to no task" "$out"
+contains "finds that of nobody" "a task that does not exist" "$out"
 "$STINT" fsck --repair >repair.log 2>&1
 fsck_clean
 

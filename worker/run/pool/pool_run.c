@@ -134,8 +134,9 @@ static int run_write(const struct pool_run *e, struct buf *frame)
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
     if (rc == 0 && run->collection == NULL)
-        rc = buf_add_str(frame, ",\"emits\":true,\"step_clock\":true,"
-                                "\"steps\":true,\"workflows\":true");
+        rc = buf_add_str(frame,
+                         ",\"emits\":true,\"step_clock\":true,"
+                         "\"steps\":true,\"undos\":true,\"workflows\":true");
     if (rc == 0 && e->is_concurrent)
         rc = buf_add_str(frame, ",\"drafts\":true,\"concurrent\":true");
     if (rc == 0 && run->must_leave)

@@ -9,13 +9,15 @@ const char cmd_stop_task_usage[] =
     "usage: stint stop-task ID... [options]\n"
     "       stint stop-task --matching [options]\n"
     "\n"
+    "  --now             Interrupt a workflow, run no undo, and wait for no child.\n"
     "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Stops a task. A task that is QUEUED or ASSIGNED is STOPPED at once. If it is\n"
     "RUNNING, its worker ends all its processes, and then it is STOPPED. It is\n"
-    "not retried or repeated. The exit status is 1 if any task could not be\n"
-    "changed; the others are changed all the same.\n";
+    "not retried or repeated. A workflow first waits for its children and runs\n"
+    "its undos. The exit status is 1 if any task could not be changed; the others\n"
+    "are changed all the same.\n";
 
 const char cmd_stop_run_usage[] =
     "usage: stint stop-run ID... [options]\n"
@@ -63,6 +65,7 @@ const char cmd_delete_task_usage[] =
     "usage: stint delete-task ID... [options]\n"
     "       stint delete-task --matching [options]\n"
     "\n"
+    "  --now             Also delete a workflow that owes undos.\n"
     "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"

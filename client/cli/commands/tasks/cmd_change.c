@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "change/change_named.h"
 #include "commands/record.h"
 #include "time/clock.h"
 
@@ -174,9 +175,11 @@ static int change_named(stint *s, const struct common *common,
     struct stint_err err = {0};
     struct changed c = {.json = common->json, .word = p->m.change->word};
     struct record record = ids_record(s, &common->words, p);
-    int rc = stint_change_tasks(s, p->m.change->name, p->m.act.priority,
-                                p->group, (const char *const *)common->words.at,
-                                common->words.n, changed_print, &c, &err);
+    struct stint_act_options o = p->m.act;
+    o.action = p->m.change->name;
+    int rc = stint_private_change_tasks(
+        s, &o, p->group, (const char *const *)common->words.at, common->words.n,
+        changed_print, &c, &err);
     record.n_tasks = c.n_done;
     record_end(s, record, c.n_done > 0);
     return rc ? error_print(&err) : c.status;
@@ -271,7 +274,7 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
     struct plan p = {.m = {.change = &changes[c->change],
                            .act = STINT_ACT_OPTIONS_INIT,
                            .filter = STINT_SEARCH_OPTIONS_INIT}};
-    int matches = 0;
+    int matches = 0, now = 0;
     struct option_row rows[8 + FILTER_ROWS] = {
         {"group-name", OPTION_FILTER, &p.group},
         {"matching", OPTION_FLAG, &matches},
@@ -286,8 +289,11 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
         rows[n++] = (struct option_row){"reset", OPTION_FLAG, &p.m.act.reset};
         rows[n++] = (struct option_row){"from-step", OPTION_TEXT, &p.from_step};
     }
+    if (c->change == CHANGE_STOP || c->change == CHANGE_DELETE)
+        rows[n++] = (struct option_row){"now", OPTION_FLAG, &now};
     n += filter_rows(rows + n, &p.m.filter);
     int status = options_parse(c, rows, n, &common, argc, argv);
+    p.m.act.now = now;
     if (status < 0 && p.from_step && (matches || common.words.n != 1))
         status = usage_fail(c, "--from-step needs one ID");
     if (status < 0)

@@ -832,9 +832,9 @@ class Client {
             this.#changeOnce(groups, verb, id, options.group, args, done));
     }
 
-    // Returns false while the task's worker kills it.
+    // Returns false if the task has yet to end.
     async stopTask(id, options = {}) {
-        return await this.#change('stop_task', id, options, [],
+        return await this.#change('stop_task', id, options, options.now ? ['now'] : [],
                                   ACTIONS.stop.doneIn) !== 'STOPPING';
     }
 

@@ -145,6 +145,8 @@ function queuedReason({rules, next}, fn, nowMs) {
 
 function reasonOf(st, fn, error, nowMs) {
     const {stopping, cast, parts, open, late, latestop, expire, lost, away, released} = st.rules;
+    if ('ending' in st.rules && st.rules.undos && !hasEnded(st.status))
+        return 'undoing';
     if (['QUEUED', 'ASSIGNED'].includes(st.status) && (late ? latestop : expire) < nowMs)
         return 'its stop_time has passed, so it will not run; it becomes EXPIRED when a ' +
                'worker or broker starts';

@@ -55,6 +55,14 @@ function isFinal(thrown, retryOn) {
         (retryOn !== undefined && !retryOn.some(fits));
 }
 
+/** Tells whether a workflow that ends so has its undos run. Any other error may be a bug, also one
+ * that Stint throws in a replay.
+ * @param {any} thrown */
+function givesUp(thrown) {
+    return thrown instanceof StepFailed || thrown?.[ADVICE] === 'never' ||
+        (thrown instanceof AggregateError && thrown.errors.length > 0 && thrown.errors.every(givesUp));
+}
+
 // To capture and format a stack takes longer than all else that a failed run does.
 function errorWithoutStack() {
     const {stackTraceLimit} = Error;
@@ -181,5 +189,5 @@ function resultText(value, warn, remedy = '') {
     return text;
 }
 
-module.exports = {childCause, failureFrame, isFinal, markFinal, markUnrun, resultText, whyNoTry,
-                  traceback};
+module.exports = {childCause, failureFrame, givesUp, isFinal, markFinal, markUnrun, resultText,
+                  whyNoTry, traceback};

@@ -19,7 +19,7 @@ function directRun(name, args, {group = 'main', vars = {}}) {
         args, vars, context: {}, parents: {}, runs: [], timeout: Infinity, deadline: Infinity,
         task: {function: name, args, vars}, state: null, signalData: null, scheduledTime: null,
         signal: new AbortController().signal, isCancelled: false,
-        progress() {}, emit() {}, log() {}, answer() {}, save: async () => true,
+        undo() {}, progress() {}, emit() {}, log() {}, answer() {}, save: async () => true,
         again() {
             throw new Error('again: a direct call has no next step');
         }};

@@ -69,6 +69,8 @@ class Held {
             task.workflow = {generation: rules.gen ?? 0, steps: rules.steps ?? 0};
         if (rules.unsched)
             task.workflow.unscheduled = true;
+        if ('ending' in rules)
+            task.workflow.undoing = true;
         if (task.depends_on)
             task.parents = this.#parents(task.depends_on);
         if (state || signal)
@@ -76,8 +78,8 @@ class Held {
         this.#payload = objectRead(text, fn);
         [this.#timeout, this.#deadline] = [task.timeout, start + task.timeout * 1000];
         this.run = new Run(
-            {run: task.run_id, task, steps, workflows: steps, step_clock: steps, emits: steps,
-             timeout: task.timeout, deadline: this.#deadline},
+            {run: task.run_id, task, steps, workflows: steps, step_clock: steps, emits: steps, undos: steps,
+             check: replays, timeout: task.timeout, deadline: this.#deadline},
             (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
             (run, value) => this.end(jsonRead(answerFrame(run, value))));
         // The run would move its deadline by the real clock.
@@ -150,6 +152,8 @@ class Held {
         } catch (err) {
             return {code: err.message.split(' ', 1)[0], error: err.message.replace(/^\S+ /, '')};
         }
+        if (op !== 'load' && reply[6] === 'LEAVE')
+            Run.leave(this.run);
         const read = (at) => stepRead(reply.slice(at, at + 3));
         return op !== 'load' ? {step: read(2), caller: reply[5]}
             : {steps: Array.from({length: reply.length / 3 - 1}, (_, i) => read(3 + 3 * i)),
@@ -223,11 +227,13 @@ class Held {
             frame = {type: 'again', left: true};
         this.hasLeft = this.#mustLeave && 'left' in frame;
         const reason = this.run.signal.reason?.reason;
+        if (frame.gives_up)
+            frame = {...frame, retry: 'final'};
         if (reason !== undefined)
             frame = {type: reason, error: reason === 'stopped' ? reason
                 : `timeout after ${this.#timeout} s`};
         else if (frame.timeout)
-            frame = {type: 'timeout', error: frame.error, retry: 'never'};
+            frame = {type: 'timeout', error: frame.error, retry: frame.retry ?? 'never'};
         else if ('after' in frame && !(typeof frame.after === 'number' && frame.after >= 0))
             frame = {type: 'failed', error: 'again: after must be a number of seconds'};
         const {type, result, retry, after, signal, state, start_over: given} = frame;

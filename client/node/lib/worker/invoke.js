@@ -12,7 +12,7 @@ const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled} = require('../functions/typed_values.js');
 const {declaredWrite, refusedLoss, resultStored} = require('../runs/held_objects.js');
 const {hooksAround} = require('../runs/hooks.js');
-const {childCause, failureFrame, isFinal, markFinal, whyNoTry,
+const {childCause, failureFrame, givesUp, isFinal, markFinal, whyNoTry,
        resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches/outside_awaits.js');
@@ -83,6 +83,8 @@ function failureOf(run, thrown) {
  * @param {Run} run @param {unknown} thrown */
 function failedFrame(run, thrown) {
     const frame = failureOf(run, thrown);
+    if ((Run.isWorkflow(run) || run.task.workflow) && givesUp(thrown))
+        Object.assign(frame, {retry: 'never', gives_up: true});
     if (run.task.caller !== undefined)
         frame.cause = JSON.stringify({node: childCause(thrown)});
     return JSON.stringify(frame);
@@ -137,6 +139,8 @@ async function answerEach(definition, all) {
 /** @param {Definition} definition @param {Run} run */
 function answerOne({handler, schemas}, run) {
     handlerNote(run);
+    if (run.task.workflow?.undoing)
+        return Run.undo(run);
     if (schemas)
         return Run.withArgs(
             run, schemas, (args) => handler(run, ...(run.args = args)),
@@ -202,6 +206,8 @@ async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
     try {
         const inner = registry.hooks.around.length > 0 ? forHooks(run, body) : body;
         const value = await traceRun(runs, () => hooksAround(run, inner));
+        if (frame === undefined && run.task.workflow?.undoing) // It must not count as undone.
+            throw new Error('a hook has kept the workflow from undoing its work');
         return frame !== undefined && value === result ? frame : await frameOf(value);
     } catch (err) {
         return failedFrame(run, err);

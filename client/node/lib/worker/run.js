@@ -18,6 +18,7 @@ const {Journal, Trouble} = require('../workflows/journal/journal.js');
 const {OVERLAPS} = require('../workflows/branches/racing_waits.js');
 const {Replay} = require('../workflows/journal/replay.js');
 const {Steps} = require('../workflows/methods.js');
+const {undoAll} = require('../workflows/undo.js');
 const {ARGUMENTS, Defaults} = require('../workflows/values/stored_defaults.js');
 const {Workflow} = require('../workflows/workflow.js');
 const {warn} = require('../workflows/warn.js');
@@ -77,6 +78,8 @@ class Run {
     /** @type {number | undefined} Redis's clock less ours, if the worker moves the timeout */
     #clockOffsetMs;
     #mustLeave;
+    #mayUndo;
+    #isStrict;
     /** @type {Replay | undefined} if earlier runs have stored steps */
     #replay;
     /** @type {(() => boolean) | undefined} */
@@ -107,11 +110,14 @@ class Run {
         this.vars = task.vars ?? {};
         this.context = task.context ?? {};
         this.error = undefined; // what its answer() has failed it with
+        this.undoneStatus = this.undoneValue = undefined; // within an undo, those of its step
         this.#hasSteps = frame.steps === true;
         this.#mayEmit = frame.emits === true;
         if (frame.step_clock === true)
             this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
         this.#mustLeave = frame.leave === true;
+        this.#mayUndo = frame.undos === true;
+        this.#isStrict = frame.check === true;
         this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
         if (task.workflow?.steps > 0) {
@@ -266,6 +272,10 @@ class Run {
         return Run.#stepsOf(this).step(name, fn, options);
     }
 
+    undo(name, task, ...args) {
+        return Run.#stepsOf(this).undo(name, task, ...args);
+    }
+
     sleep(name, until) {
         return Run.#stepsOf(this).sleep(name, until);
     }
@@ -313,6 +323,8 @@ class Run {
         flow.defaults = this.#defaults;
         flow.isSaving = () => this.#saves.length > 0;
         journal.mustLeave = this.#mustLeave;
+        journal.mayUndo = this.#mayUndo;
+        journal.isStrict = this.#isStrict;
         journal.clockOffsetMs = this.#clockOffsetMs ?? 0;
         if (this.#clockOffsetMs !== undefined)
             journal.restartClock = (ms = this.timeout * 1000) => {
@@ -354,6 +366,14 @@ class Run {
         working.then(
             (value) => run.#steps ? run.#steps.flow.handlerEnded({value}) : run.#end({value}),
             (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
+    }
+
+    /** For this package: takes the place of the handler in a run that undoes. The run ends without
+     * that promise.
+     * @param {Run} run @returns {Promise<never>} */
+    static undo(run) {
+        undoAll(run.#stepsGet().flow).then((outcome) => run.#end(outcome));
+        return new Promise(() => {});
     }
 
     /** For this package.

@@ -5,14 +5,16 @@
 const {isGeneratorFunction} = require('node:util').types;
 
 const {MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
-const {QUEUES, inSnakeCase, namesCheck} = require('../base/option_names.js');
+const {CALLEE, QUEUES, inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {TIME_MS_MAX, dateRead} = require('../base/time.js');
 const {warnOfMilliseconds} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {calleeRead, Children} = require('./children/children.js');
+const {isMock} = require('./children/mocked_tasks.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./steps/retries.js');
 const {refusal} = require('./warn.js');
+const {nameError} = require('./workflow.js');
 
 /** Returns +MS. A span that is over already counts as none.
  * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
@@ -143,20 +145,22 @@ class Steps {
     }
 
     /** @param {string} name @param {import('./children/children.js').Callee} callee
-     * @param {unknown[][]} calls @param {boolean} isMap */
-    childrenDo(name, callee, calls, isMap) {
-        return new Children(this.flow, name, callee, calls, isMap).do(this.clientGet);
+     * @param {unknown[][]} calls @param {boolean} isMap @param {string} end */
+    childrenDo(name, callee, calls, isMap, end) {
+        return new Children(this.flow, name, callee, calls, isMap, end).do(this.clientGet);
     }
 
     /** @param {string} name @param {unknown} task @param {unknown[][]} calls
-     * @param {boolean} isMap */
-    #children(name, task, calls, isMap) {
+     * @param {boolean} isMap @param {string} [end] the detail of the frame "call" */
+    #children(name, task, calls, isMap, end = '') {
         const callee = calleeRead(task);
+        if (end && callee.options.detached)
+            throw new TypeError('until and timeout cannot stop children that are detached');
         if (calls.length > MAP_CHILDREN_MAX)
             throw new RangeError(
                 `a map has at most ${MAP_CHILDREN_MAX} items, not ${calls.length}`);
         return Object.assign(
-            this.flow.begin('call', name, (counted) => this.childrenDo(counted, callee, calls, isMap)),
+            this.flow.begin('call', name, (counted) => this.childrenDo(counted, callee, calls, isMap, end)),
             {hasChildren: !callee.options.detached});
     }
 
@@ -166,14 +170,30 @@ class Steps {
     }
 
     /** @param {string} name @param {unknown} task @param {Iterable<unknown>} items
-     * @param {unknown} [options] which there are not */
-    map(name, task, items, options) {
+     * @param {{until?: string, timeout?: number | string | Date}} [options] */
+    map(name, task, items, options = {}) {
         return this.#checked(() => {
-            if (options !== undefined)
-                throw new TypeError('run.map takes no fourth argument. Give the options to the task, as in ' +
+            const {until, timeout, ...rest} = Object(options);
+            if (typeof options !== 'object' || Object.keys(rest).length > 0)
+                throw new TypeError('run.map takes only {until, timeout}. Give other options to the task, as in ' +
                                     'run.map(name, task.options({…}), items), and bound a fan-out with limits');
-            return this.#children(name, task, [...items].map((one) => [one]), true);
+            if (until != null && nameError(until))
+                throw nameError(until);
+            return this.#children(name, task, [...items].map((one) => [one]), true,
+                                  deadlineWrite({timeout}) + (until == null ? '' : ` until=${until}#`));
         });
+    }
+
+    /** It throws at once, because the handler need not await it.
+     * @param {string} name @param {any} task @param {unknown[]} args */
+    undo(name, task, ...args) {
+        try {
+            if (typeof task !== 'string' && !(typeof task === 'function' && (task[CALLEE] || isMock(task))))
+                throw new TypeError('an undo is what task() returns, or the name of a function, and takes no options()');
+            this.flow.undoAdd(name, calleeRead(task), args);
+        } catch (err) {
+            throw refusal(this.flow.run, err);
+        }
     }
 }
 

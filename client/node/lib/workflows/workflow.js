@@ -12,7 +12,7 @@ const {nextTick, setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
-const {failureFrame, isFinal, markFinal, whyNoTry} = require('../runs/outcome.js');
+const {failureFrame, givesUp, isFinal, markFinal, whyNoTry} = require('../runs/outcome.js');
 const {traceStep} = require('../runs/tracing.js');
 const {followed} = require('./branches/cut_off_steps.js');
 const {restEnd} = require('./branches/failed_alls.js');
@@ -28,6 +28,7 @@ const {StepNames} = require('./steps/names.js');
 const {StepPromise} = require('./steps/promise.js');
 const {detailOf, raisedOption} = require('./steps/retries.js');
 const {StepRounds} = require('./steps/rounds.js');
+const {Undos} = require('./undo.js');
 const {decoded, plainText, responseNote, typedText} = require('./values/step_values.js');
 const {Wait} = require('./waits/signals.js');
 const {Waits} = require('./waits/waits.js');
@@ -107,6 +108,8 @@ class Workflow {
     #loading;
     /** @type {import('./values/stored_defaults.js').Defaults | undefined} once a schema has read a value */
     defaults;
+    /** @type {Undos | undefined} once the handler has given one */
+    #undos;
     #hasNotedPass = false;
     #hasNotedOldState = false;
     /** @type {string | undefined} the step that has saved the state last */
@@ -187,6 +190,11 @@ class Workflow {
         return this.#retrying !== undefined;
     }
 
+    // The first error of this run after which a step is tried again.
+    get retryFailure() {
+        return [...this.#retrying?.values() ?? []].find(Boolean);
+    }
+
     get overlaps() {
         return this.#overlaps;
     }
@@ -201,6 +209,15 @@ class Workflow {
         if (outer?.flow === this)
             throw markFinal(new Error(`step ${name} is inside step ${outer.name}: a replay ` +
                 'would skip it. Move it out, or make the outer one a task for run.call'));
+    }
+
+    /** @param {string} name @param {import('./children/children.js').Callee} callee @param {unknown[]} args */
+    undoAdd(name, callee, args) {
+        const wrong = nameError(name);
+        if (wrong)
+            throw wrong;
+        this.#outsideCheck(name);
+        (this.#undos ??= new Undos(this)).add(name, callee, args);
     }
 
     /** What ends the run, so that no more steps begin.
@@ -404,7 +421,7 @@ class Workflow {
      * @param {() => Promise<string>} [rename] for a wait that a replay does not find */
     #do(kind, name, work, timers, rename) {
         return this.replay === undefined && kind === 'step' && this.defaults?.isReady(kind) !== false &&
-            this.names.racing.size === 0
+            this.names.racing.size === 0 && !this.#undos?.hasUnstored
             ? work(name, timers) : this.#doChecked(kind, name, work, timers, rename);
     }
 
@@ -423,6 +440,8 @@ class Workflow {
         this.names.raceCheck(name, stored !== undefined);
         if (hasWork && this.#waits?.stored?.isUnproven)
             await this.#waits.prove();
+        if (hasWork && this.#undos?.hasUnstored)
+            await inside.run({flow: this, name}, () => this.#undos.store());
         if (hasWork && this.defaults?.isReady(kind) === false)
             await inside.run({flow: this, name}, () => this.defaults.store(this.journal, kind));
         this.journal.check();
@@ -523,8 +542,25 @@ class Workflow {
         this.#outcome = outcome;
         this.#overlaps.actionNote();
         this.#pause.lateNote();
-        if (this.#nBusy === 0)
+        if (this.#undos?.hasUnstored && !this.#isOver && this.#stop === undefined &&
+            ('value' in outcome || givesUp(outcome.error)))
+            this.#undosEnd();
+        else if (this.#nBusy === 0)
             this.#endNow();
+    }
+
+    // Stores the undos that no step has followed.
+    async #undosEnd() {
+        this.#nBusy++;
+        try {
+            if (this.replay !== undefined)
+                await this.load();
+            await this.#undos.store();
+        } catch (trouble) {
+            this.#trouble ??= trouble;
+        }
+        this.#nBusy--;
+        this.#endSoon();
     }
 
     #endSoon() {
@@ -544,7 +580,7 @@ class Workflow {
             warn(this.run, `the function has returned while step ${name} waits for its retry. The ` +
                 'step is still tried again, even if it has lost a race, and the workflow ends ' +
                 'after it.');
-        const failure = [...this.#retrying.values()].find(Boolean);
+        const failure = this.retryFailure;
         this.#trouble ??= failure && new Trouble(failure.error);
         this.#ending = this.#outcome = undefined;
         this.#pause.wait ??= name;
@@ -627,10 +663,10 @@ class Workflow {
         const [missed] = [...this.#unawaited ?? []].find(([, one]) => !one.isAwaited) ?? [];
         if (missed !== undefined && this.#seen === 0 && 'value' in (outcome ?? {}))
             warn(this.run, `nothing has awaited step ${missed}. Is an await missing?`);
-        if (this.#openCall && this.#outcome && !this.#stop && !this.run.isCancelled)
-            warn(this.run, `the function has ended while the children of step ${this.#openCall} ` +
-                'go on, and nothing undoes their work, or that of any other open call. To stop them, ' +
-                'call startOver, as the recipe for a fan-out does.');
+        if (this.#openCall && this.#outcome && !this.#stop && !this.run.isCancelled &&
+            ('value' in outcome || givesUp(outcome.error)))
+            warn(this.run, `the function has ended while step ${this.#openCall} is open. Its children ` +
+                'are stopped, and so are those of any other open call, unless they are detached.');
         if (!this.#trouble && 'error' in (outcome ?? {}) && !(outcome.error instanceof StepFailed) &&
             this.#seen === 0 && this.replay?.last && !this.journal.isChanged &&
             this.run.task.times_failed > 0 && !this.run.isCancelled)
@@ -817,4 +853,4 @@ class Workflow {
     }
 }
 
-module.exports = {Workflow};
+module.exports = {Workflow, nameError};

@@ -807,10 +807,13 @@ class Client:
             record(self._link, "signal", f"/tasks/{id}", part, 1)
         return word
 
-    def stop_task(self, id: TaskId, *, group: str | None = None) -> str:
-        """Stops a task. Returns "STOPPED", or "STOPPING" if it is running and
-        its worker has yet to end the run."""
-        word = self._change("stop_task", group, id, ACTIONS["stop"].done_in)
+    def stop_task(self, id: TaskId, *, now: bool = False,
+                  group: str | None = None) -> str:
+        """Stops a task. Returns "STOPPED", or "STOPPING" if it has yet to end:
+        it is running, or it is a workflow that first waits for its children and
+        runs its undos. With `now`, a workflow does neither."""
+        word = self._change("stop_task", group, id, ACTIONS["stop"].done_in,
+                            *(("now",) if now else ()))
         return "STOPPING" if word == "STOPPING" else "STOPPED"
 
     def requeue_task(self, id: TaskId, *, reset: bool = False,
@@ -878,14 +881,15 @@ class Client:
 
     def act(self, action: str, filter: Mapping[str, Any] | None = None, *,
             priority: int | None = None, reset: bool = False,
-            dependents: bool = False, dry_run: bool = False,
+            dependents: bool = False, dry_run: bool = False, now: bool = False,
             ids: Iterable[TaskId] | None = None,
             **named: Unpack[_search.Filter]) -> dict[str, int]:
         """Changes all tasks that fit the filters, as --matching does. `action`
         names an action, such as "stop", "requeue" or "run-now". Without a
         status, a requeue takes only failed tasks. Returns the counts matched,
         done and failed, and those of needed, skipped, lone_children,
-        kept_failures and others_ended that are not 0.
+        kept_failures and others_ended that are not 0. With `now`, "stop" and
+        "delete" drop the undos of workflows.
 
         Pass the filters as named arguments, or as the dict `filter`. An empty
         filter, and one without a value, are refused. `since=0` fits every task.
@@ -899,7 +903,7 @@ class Client:
         ids = filter.pop("ids", ids)
         options = {"priority": None if priority is None else repr(priority),
                    "reset": bool(reset), "dependents": bool(dependents),
-                   "dry_run": bool(dry_run)}
+                   "dry_run": bool(dry_run), "now": bool(now)}
         if ids is None:
             return change_matching.act(self._link, action, filter, options)
         if isinstance(ids, str):

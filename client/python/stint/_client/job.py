@@ -190,8 +190,8 @@ class Job(Generic[R]):
         return self._follow(self._client, after, timeout)
 
     def stop(self) -> str:
-        """Stops the task. Returns "STOPPED", or "STOPPING" if it is running and
-        its worker has yet to end the run."""
+        """Stops the task. Returns "STOPPED", or "STOPPING" if it has yet to
+        end."""
         return self._client.stop_task(self.id, group=self.group)
 
     async def astatus(self) -> dict[str, Any]:

@@ -157,6 +157,8 @@ def _runs(id: str, st: State, lines: list[str],
 
 def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
     waits, parts = st.rule("wait"), st.rule("parts")
+    if "ending" in st.rules and st.rule("undos") and not st.has_ended():
+        return "undoing"
     deadline_ms = st.rule("latestop" if st.rule("late") else "expire")
     if st.status in ("QUEUED", "ASSIGNED") and 0 < deadline_ms < now_ms:
         return ("its stop_time has passed, so it will not run; it becomes EXPIRED "

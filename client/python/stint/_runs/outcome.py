@@ -90,6 +90,12 @@ def _unwrapped(e: BaseException) -> BaseException:
                             for one in leaves) else e
 
 
+def gives_up(e: BaseException) -> bool:
+    """Tells whether a workflow that ends so has its undos run. Any other error
+    may be a bug, also one that Stint raises in a replay."""
+    return isinstance(_unwrapped(e), (StepFailed, NoRetry))
+
+
 def cause_of(e: BaseException) -> dict[str, Any] | None:
     """Returns the copy of a child's error that its workflow gets."""
     e = _unwrapped(e)
@@ -101,6 +107,8 @@ def cause_of(e: BaseException) -> dict[str, Any] | None:
 def _run_failed(e: BaseException, run: Run, handler: Handler,
                 why_last: str = "") -> Frame:
     out = failed(e, handler.retry_on, why_last)
+    if (run._flow is not None or "workflow" in run.task) and gives_up(e):
+        out["gives_up"] = True
     if "caller" in run.task and (cause := cause_of(e)):
         out["cause"] = json.dumps({"python": cause}, separators=(",", ":"))
     return out

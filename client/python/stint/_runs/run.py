@@ -12,7 +12,7 @@ import sys
 import threading
 import time
 import weakref
-from collections.abc import Callable, Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from contextvars import ContextVar
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, NoReturn, SupportsFloat, overload
@@ -122,6 +122,12 @@ class Run:
     _outer: Run | None = None  # for a plain call, the run that makes it
     _n_unawaited = 0  # saves that _workflows/journal/replay.py has sent
     _has_read_state = _is_state_old = False
+    _may_undo = True  # Its worker knows undos.
+    _is_strict = False  # It only tests a replay, which must not differ.
+    _undone: Callable[[], Any] | None = None  # returns undone_value
+    #: Within an undo: "COMPLETED" or "FAILED", as the step with its name has
+    #: ended. It is None if that step has not begun, or was cut off.
+    undone_status: str | None = None
     _knows_cancel = False  # Any of the task's code may have learnt of it.
     _interrupted: int | None = None  # the thread that the cancel has reached
     # The asyncio task that awaits its function.
@@ -168,6 +174,8 @@ class Run:
         # False in a plain call, and in a function with collect.
         self._has_steps = frame.get("steps") is True
         self._may_emit = frame.get("emits") is True
+        if "undos" not in frame:
+            self._may_undo = False
         self._must_leave = "leave" in frame  # it begins no new step
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
@@ -459,6 +467,25 @@ class Run:
         and the next five."""
         return self._steps.step_from(sys._getframe(1), name, fn, args, vars)
 
+    @overload
+    def undo(self, name: str, task: Child[P, Any], /, *args: P.args,
+             **vars: P.kwargs) -> Awaitable[None]: ...
+    @overload
+    def undo(self, name: str, task: str, /, *args: Any,
+             **vars: Any) -> Awaitable[None]: ...
+    def undo(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
+        """Stores the task that undoes the step with this name. Call it before
+        that step. If the workflow is stopped, expires, or ends with StepFailed
+        or NoRetry, its undos run, the newest first. Each is a step with the
+        timeout and the retries of its function. You need not await it."""
+        return self._steps.undo(name, task, *args, **vars)
+
+    @property
+    def undone_value(self) -> Any:
+        """Within an undo: the value of the step with its name, or None if that
+        step did not complete."""
+        return self._undone and self._undone()
+
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
         """Lets the workflow go on after so many seconds, after a span such as
@@ -496,15 +523,23 @@ class Run:
         return self._steps.call(name, task, *args, **vars)
 
     @overload
-    def map(self, name: str, task: ChildOfOne[Item, T],
-            items: Iterable[Item]) -> list[T]: ...
+    def map(self, name: str, task: ChildOfOne[Item, T], items: Iterable[Item],
+            *, until: str | None = None,
+            timeout: float | str | timedelta | datetime | None = None
+            ) -> list[T]: ...
     @overload
     def map(self, name: str, task: str | Mapping[str, Any],
-            items: Iterable[Any]) -> list[Any]: ...
-    def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
+            items: Iterable[Any], *, until: str | None = None,
+            timeout: float | str | timedelta | datetime | None = None
+            ) -> list[Any]: ...
+    def map(self, name: str, task: Any, items: Iterable[Any], *,
+            until: str | None = None,
+            timeout: float | str | timedelta | datetime | None = None) -> Any:
         """Does what `call` does for each item, all at once. Returns the results
-        in the order of the items."""
-        return self._steps.map(name, task, items)
+        in the order of the items. When the signal `until` or the `timeout`
+        comes, it stops the children, waits for them, and raises ChildFailed
+        with the results so far."""
+        return self._steps.map(name, task, items, until=until, timeout=timeout)
 
     def start_over(self, /, *args: Any, **vars: Any) -> NoReturn:
         """Ends the run. The workflow begins again under the same id, with these

@@ -79,6 +79,8 @@ class Held:
                                 "steps": st.rule("steps")}
         if st.rule("unsched"):
             task["workflow"]["unscheduled"] = True
+        if "ending" in st.rules:
+            task["workflow"]["undoing"] = True
         if "depends_on" in task:
             task["parents"] = self._parents(task["depends_on"])
         if state or signal:
@@ -91,10 +93,11 @@ class Held:
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
                         **({"workflows": True, "step_clock": True,
-                            "emits": True} if steps else {}),
+                            "emits": True, "undos": True} if steps else {}),
                         "timeout": task["timeout"],
                         "deadline": self._deadline_ms}, self._hear,
                        partial(steps_of, self))
+        self.run._is_strict = replays
         self.run.time_left = self._time_left  # type: ignore[method-assign]
         vars(self.run)["_restart_clock"] = lambda *_: None  # _tick does that
 
@@ -227,6 +230,7 @@ class Held:
             code, _, text = str(why).partition(" ")
             return {"code": code, "error": text}
         if asked["op"] != "load":
+            self.run._must_leave |= "LEAVE" in reply[6:]
             return {"step": _step_read(*reply[2:5]), "caller": reply[5]}
         return {"steps": [_step_read(*reply[i:i + 3])
                           for i in range(3, len(reply), 3)],
@@ -254,6 +258,8 @@ class Held:
             frame = {"type": "again", "left": True}
         self.has_left = self.run._must_leave and "left" in frame
         reason = self.run.cancel_reason
+        if frame.get("gives_up"):
+            frame = dict(frame, retry="final")
         state = self._encode(state=frame["state"]) if "state" in frame else ""
         if reason is not None:
             frame = {"type": reason, "error": reason if reason == "stopped"
@@ -263,7 +269,8 @@ class Held:
                     self.run._flow is None:
                 frame["error"] += _TIMEOUT_ADVICE
         elif frame.get("timeout"):
-            frame = dict(type="timeout", error=frame["error"], retry="never")
+            frame = dict(type="timeout", error=frame["error"],
+                         retry=frame.get("retry", "never"))
         elif "start_over" in frame:
             state = self._payload_with(frame["start_over"])
         evidence = {key: frame[key] for key in frame.keys() & {"error_class"}}

@@ -23,6 +23,7 @@ from .._workflows.values.generated_values import arguments_generate
 from .._workflows.journal.journal import (AWAITING, BLOCKING, Manner, Trouble,
                                           finish)
 from .._workflows.steps.names import note_return
+from .._workflows.undo import is_undoing, undo_async, undo_blocking
 from .._workflows.values.step_values import (CHECKS_AGAIN, frame_of_child,
                                              frame_of_workflow)
 from .._workflows.workflow import Workflow
@@ -75,6 +76,9 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
     with tracing.running():
         try:
             run._is_in_function = True
+            if is_undoing(run):
+                await undo_async(run)
+                return {"type": "done"}
             try:
                 args, vars = _arguments(run, handler)
                 if _is_replay(run) and arguments_generate(run):
@@ -196,9 +200,23 @@ def _end_workflow(flow: Workflow, raised: BaseException | None, gate: Gate,
                contextvars.copy_context())
 
 
+def _undo(gate: Gate, loop: Loop) -> Frame:
+    with tracing.running():
+        try:
+            gate.run._is_in_function = True
+            undo_blocking(gate.run, lambda work: _await(
+                work, gate, loop, contextvars.copy_context()))
+        finally:
+            gate.run._is_in_function = False
+            gate.close()
+    return {"type": "done"}
+
+
 def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
     """Calls the function itself, inside all hooks."""
     run = gate.run
+    if is_undoing(run):
+        return _undo(gate, loop)
     with tracing.running():
         try:
             run._is_in_function = True

@@ -71,7 +71,8 @@ class PlainWorkflow(Workflow):
 
 class PlainSteps(Steps):
     async def _call(self, manner: Manner, name: str, callee: Callee,
-                    calls: list[Call], is_map: bool, is_set: bool) -> Any:
+                    calls: list[Call], is_map: bool, is_set: bool,
+                    end: str) -> Any:
         handler = callee.mocked or callee.handler
         if handler is None or handler.collects or handler.public is None:
             raise _needs_worker(name, "call " + callee.name)

@@ -63,7 +63,14 @@ class AwaitedSteps(Protocol):
 
     @overload
     async def map(self, name: str, task: ChildOfOne[Item, T],
-                  items: Iterable[Item]) -> list[T]: ...
+                  items: Iterable[Item], *, until: str | None = None,
+                  timeout: float | str | timedelta | datetime | None = None
+                  ) -> list[T]: ...
     @overload
     async def map(self, name: str, task: str | Mapping[str, Any],
-                  items: Iterable[Any]) -> list[Any]: ...
+                  items: Iterable[Any], *, until: str | None = None,
+                  timeout: float | str | timedelta | datetime | None = None
+                  ) -> list[Any]: ...
+
+    def undo(self, name: str, task: Child[P, Any], /, *args: P.args,
+             **vars: P.kwargs) -> Awaitable[None]: ...

@@ -19,9 +19,10 @@ from .branches.loop_closures import of_this_round
 from .children.children import Call, Callee, Children
 from .journal.journal import Line, Manner
 from .steps.work import do_step
+from .undo import Noted, Undos
 from .values.sorted_sets import needs_sorting
 from .warn import refusal
-from .workflow import Workflow
+from .workflow import Workflow, checked_name
 
 
 def _span(seconds: Any, what: str) -> str:
@@ -131,31 +132,49 @@ class Steps:
                                self._is_async, is_any=True)
 
     def _children(self, name: str, task: Any, calls: list[Call],
-                  is_map: bool, is_set: bool = False) -> Any:
+                  is_map: bool, is_set: bool = False, end: str = "") -> Any:
+        """`end` is the detail of the frame "call"."""
         try:
             callee = Callee(task)
             if len(calls) > MAP_CHILDREN_MAX:
                 raise ValueError("a map has at most %d items, not %d"
                                  % (MAP_CHILDREN_MAX, len(calls)))
+            if end and callee.options.get("detached"):
+                raise ValueError("until and timeout cannot stop children that "
+                                 "are detached")
         except (TypeError, ValueError) as why:
             raise refusal(why) from None
         if callee.options.get("detached"):
             self._flow.detached.add(str(name))
         return self._flow.begin(
             "call", name, lambda manner, counted: self._call(
-                manner, counted, callee, calls, is_map, is_set), self._is_async)
+                manner, counted, callee, calls, is_map, is_set, end),
+            self._is_async)
 
     async def _call(self, manner: Manner, name: str, callee: Callee,
-                    calls: list[Call], is_map: bool, is_set: bool) -> Any:
+                    calls: list[Call], is_map: bool, is_set: bool,
+                    end: str) -> Any:
         return await Children(self._flow, manner, name, callee, calls, is_map,
-                              is_set).do()
+                              is_set, end).do()
 
     def call(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
         return self._children(name, task, [(args, vars)], False)
 
-    def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
+    def map(self, name: str, task: Any, items: Iterable[Any], *,
+            until: str | None = None,
+            timeout: float | str | timedelta | datetime | None = None) -> Any:
+        end = _deadline(timeout)
+        if until is not None:
+            end += " until=%s#" % checked_name(until)
         return self._children(name, task, [((item,), {}) for item in items],
-                              True, needs_sorting(items))
+                              True, needs_sorting(items), end)
+
+    def undo(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
+        flow = self._flow
+        flow.check_outside(checked_name(name))
+        flow.undos = flow.undos or Undos(flow)
+        flow.undos.add(name, task, args, vars)
+        return Noted()
 
 
 def steps_of(line: Line, run: Run, is_async: bool | None) -> Steps:

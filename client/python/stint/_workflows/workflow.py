@@ -12,10 +12,11 @@ import re
 import sys
 import threading
 import weakref
-from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from collections.abc import (Awaitable, Callable, Coroutine, Mapping, Sequence,
+                             Sized)
 from concurrent.futures import Future
 from functools import cached_property, lru_cache, partial
-from typing import Any
+from typing import Any, Protocol
 
 from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
@@ -39,15 +40,30 @@ from .steps.rounds import StepRounds
 from .steps.work import inside, is_of_first_release, try_of
 from .values.generated_values import GeneratedValues, arguments_generate
 from .waits.signals import LONG_AGO, StoredWaits, Wait
-from .waits.waits import STOP_THEM, Waiting
+from .waits.waits import Waiting
 from .warn import refusal, warn
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
 
+_ENDED = "COMPLETED", "FAILED"
+_NEW: Step = {}  # stands for a step that is not stored
+
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
+
+
+class Undos(Protocol):
+    """See undo.py."""
+
+    @property
+    def unstored(self) -> Sized: ...
+
+    def add(self, given: str, task: Any, args: Sequence[Any],
+            vars: Mapping[str, Any]) -> None: ...
+
+    async def store(self, manner: Manner) -> None: ...
 
 
 def _is_in_step() -> bool:
@@ -70,6 +86,12 @@ def _wrong_name(given: object) -> BaseException:
     return refusal(ValueError(
         "the name of a step must be 1 to %d bytes of text without # and "
         "control characters, not %.120r" % (STEP_NAME_BYTES_MAX, given)))
+
+
+def checked_name(given: object) -> str:
+    if not (isinstance(given, str) and _is_name(given)):
+        raise _wrong_name(given)
+    return given
 
 
 def _is_unbegun(step: Coroutine[Any, Any, Any]) -> bool:
@@ -99,7 +121,8 @@ class Workflow:
     _next: dict[str, Any] | None = None  # the arguments of start_over
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
-    _is_loading = False
+    _is_loading = _is_storing = False
+    undos: Undos | None = None  # once the function has given one
     _saver: str | None = None  # the step that has saved the state last
     _open_call: str | None = None  # one whose children go on
 
@@ -145,7 +168,7 @@ class Workflow:
         if not (isinstance(given, str) and _is_name(given)):
             raise _wrong_name(given)
         if inside.get() is not None:
-            self._check_outside(given)
+            self.check_outside(given)
         loop = asyncio._get_running_loop()
         branch = asyncio.current_task(loop) if loop else None
         with self._lock:
@@ -183,7 +206,7 @@ class Workflow:
         else:
             self._unbegun[name] = made
 
-    def _check_outside(self, name: str) -> None:
+    def check_outside(self, name: str) -> None:
         step = inside.get()
         if step is not None and step[0] is self:
             raise outcome.final(RuntimeError(
@@ -224,9 +247,13 @@ class Workflow:
                         work = partial(self._proven, self._stored_waits, work)
                 if self.names.racing:
                     self.names.check_race(key, name in journal.steps)
-                if self._generated is not None and journal.steps.get(
-                        name, {}).get("status") not in ("COMPLETED", "FAILED"):
-                    await self._generated.store(manner)
+                if journal.steps.get(name, _NEW).get("status") not in _ENDED:
+                    if self.undos and self.undos.unstored:
+                        await self._store_undos(manner, self.undos)
+                    if journal.cancelled_calls:
+                        journal.stop_cancelled(manner)
+                    if self._generated is not None:
+                        await self._generated.store(manner)
                 if self._races is not None and not (self._has_ended
                                                     or name in journal.steps):
                     await self._races.store(manner)
@@ -519,6 +546,20 @@ class Workflow:
                 self._is_loading = False
                 self._tell()
 
+    async def _store_undos(self, manner: Manner, undos: Undos) -> None:
+        while undos.unstored:
+            with self._lock:
+                is_mine, self._is_storing = not self._is_storing, True
+            if not is_mine:
+                await self._until(manner, lambda: not self._is_storing)
+                continue
+            try:
+                await self._load(manner)
+                await undos.store(manner)
+            finally:
+                self._is_storing = False
+                self._tell()
+
     def _check_stored(self, kind: str, stored: Step) -> None:
         if stored["kind"] != kind:
             raise Trouble(Error(
@@ -583,7 +624,7 @@ class Workflow:
     def start_over(self, args: Sequence[Any],
                    vars: Mapping[str, Any]) -> BaseException:
         """Returns the exception that ends the run."""
-        self._check_outside("start_over")
+        self.check_outside("start_over")
         self.journal.check()
         if self._has_ended and self._pause is None:
             warn(self.run, "start_over comes after the function has ended, and "
@@ -687,6 +728,20 @@ class Workflow:
             self.run.log("in task %s, step %s has failed:\n%s"
                          % (self.run.id, name, text.rstrip()))
 
+    async def _end_undos(self, manner: Manner,
+                         raised: BaseException | None) -> None:
+        """Stores what no step has followed, unless a bug ends the run."""
+        pause = self._pause
+        if pause and not pause.error and self.journal.cancelled_calls:
+            self.journal.stop_cancelled(manner)
+        if self.undos and not pause and (
+                raised is None or outcome.gives_up(raised)):
+            try:
+                await self._store_undos(manner, self.undos)
+            except Trouble as why:
+                raise (outcome.final(why.error) if why.is_final
+                       else why.error) from None
+
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
@@ -721,6 +776,7 @@ class Workflow:
             self._report_start_over()
         if self._open is not None:
             self._open.report()
+        await self._end_undos(manner, raised)
         if "waits" in vars(self):
             await self.waits.report_cancels(manner, self._starts_over())
         for made in self._unbegun.values():
@@ -760,11 +816,9 @@ class Workflow:
         if is_own_error and (self._races or self.journal.cancels):
             with contextlib.suppress(Trouble):  # Its own error says more.
                 await self._lost_races().annul(manner)
-        if self._open_call and not (self.waits.cancelled_call
-                                    or isinstance(raised, Again)):
-            warn(self.run, "the function has ended while the children of step "
-                 "%s go on, and nothing undoes their work, or that of any "
-                 "other open call. %s" % (self._open_call, STOP_THEM))
+        if self._open_call and not self.waits.cancelled_call and (
+                raised is None or outcome.gives_up(raised)):
+            self.waits.report_stop(self._open_call, self.detached)
         is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
         if raised is None or is_again:
             self.replay.end()

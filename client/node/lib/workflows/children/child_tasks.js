@@ -89,14 +89,16 @@ async function rowsRead(groups, refs, detail = 'there') {
     return rows;
 }
 
-/** Returns the status of each of these tasks, by PART/ID. It is STOPPING while a run is being stopped.
+/** Returns the status of each of these tasks, by PART/ID. It is STOPPING while the task is being
+ * stopped, or undoes its work.
  * @param {Groups} groups @param {Rows} rows @param {number[]} [stops] gets when they have ended
  * @returns {Map<string, string>} */
 function statusesOf(groups, rows, stops) {
     return new Map([...rows].map(([ref, [record]]) => {
         const {status, rules, stop} = stateRead(record);
         stops?.push(stop);
-        return [parentPlace(groups, ref), status === 'RUNNING' && rules.stopping ? 'STOPPING' : status];
+        return [parentPlace(groups, ref),
+                !hasEnded(status) && (rules.stopping || 'ending' in rules) ? 'STOPPING' : status];
     }));
 }
 

@@ -35,6 +35,7 @@ const {decoded} = require('../values/step_values.js');
 const {warn} = require('../warn.js');
 const {causeRead, failureMake, outcomesOf, refsPlaced, REOPENED, rowsRead, statusesAfterStops, statusesOf,
        tasksFind, tasksQueue} = require('./child_tasks.js');
+const {digestsOf, placesOf} = require('./item_order.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
 
 /** @typedef {import('./child_tasks.js').Outcome} Outcome */
@@ -92,13 +93,16 @@ function missWarn(name, field) {
 /** Returns what the step returns, or throws ChildFailed.
  * @param {import('../workflow.js').Workflow} flow @param {string} name @param {Callee} callee
  * @param {Outcome[]} outcomes @param {boolean} isMap
- * @param {any} [cause] the stored error of the first child that has failed */
-async function returned(flow, name, callee, outcomes, isMap, cause) {
-    const results = await Promise.all(outcomes.map((one, i) => Array.isArray(one)
+ * @param {any} [cause] the stored error of the first child that has failed
+ * @param {number[]} [places] of the outcomes among the items */
+async function returned(flow, name, callee, outcomes, isMap, cause, places) {
+    const values = await Promise.all(outcomes.map((one, i) => Array.isArray(one)
         ? decoded(flow, callee.result, name, callee.result ? one[0] : marksGuarded(one[0], `the value of step ${name}`),
                   {lost: lostRead(one[0])}, `${name}##${i}`)
         : null));
-    const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
+    const results = [...values];
+    places?.forEach((place, i) => results[place] = values[i]);
+    const failures = outcomes.flatMap((one, i) => Array.isArray(one) ? [] : [{index: places?.[i] ?? i, ...one}]);
     if (failures.length === 0)
         return isMap ? results : results[0];
     const [{status, error, error_class: errorClass}] = failures;
@@ -124,6 +128,11 @@ class Children {
     #callee;
     #calls;
     #isMap;
+    #end;
+    /** @type {string | undefined} the digests of the items of a map, in their first order */
+    #items;
+    /** @type {number[] | undefined} for each child, the place of its item if that has changed */
+    #places;
     /** @type {Step | undefined} */
     #stored;
     #key;
@@ -134,8 +143,9 @@ class Children {
     #loneRows;
 
     /** @param {import('../workflow.js').Workflow} flow @param {string} name
-     * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap */
-    constructor(flow, name, callee, calls, isMap) {
+     * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap
+     * @param {string} end the detail of the frame "call" */
+    constructor(flow, name, callee, calls, isMap, end) {
         const {run, journal} = this.#flow = flow;
         this.#run = run;
         this.#journal = journal;
@@ -143,6 +153,7 @@ class Children {
         this.#callee = callee;
         this.#calls = calls;
         this.#isMap = isMap;
+        this.#end = end;
         this.#stored = journal.steps.get(name);
         // The first run fixes both, whatever later runs are given.
         this.#key = this.#stored?.key ?? stepKey(run.task, name);
@@ -155,6 +166,8 @@ class Children {
             throw new Trouble(markFinal(new StintError('INVALID', `step ${this.#name} was stored ` +
                 `by run.${this.#isMap ? 'call' : 'map'}, and is used by run.${
                     this.#isMap ? 'map' : 'call'}: give it another name, but only if it may run again`)));
+        if (this.#isMap && (this.#stored === undefined || 'items' in this.#stored))
+            this.#itemsFind();
         const hasEnded = ['COMPLETED', 'FAILED'].includes(this.#stored?.status);
         if (!hasEnded)
             this.#journal.begin(this.#name, 'begin_call');
@@ -166,7 +179,19 @@ class Children {
             ? Array.from({length: step.parts}, (_, k) => this.#part('results', k).outcomes).flat()
             : (this.#isMap ? step.result : [step.result]).map((one) => [one]);
         this.#countCheck(outcomes.length);
-        return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap, step.cause);
+        return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap, step.cause, this.#places);
+    }
+
+    // Notes the items of a new map, or puts them into their first order.
+    #itemsFind() {
+        const now = digestsOf(this.#calls), stored = this.#items = this.#stored?.items ?? now;
+        if (now === stored || now?.length !== stored.length) // The count is checked later.
+            return;
+        this.#places = placesOf(stored, now);
+        this.#calls = this.#places?.map((place) => this.#calls[place]) ?? this.#calls;
+        if (this.#places === undefined && this.#journal.isStrict)
+            throw new Trouble(markFinal(new RangeError(`step ${this.#name} began with other items, so ` +
+                'an item would get the result of another: get them from a step')));
     }
 
     /** With another number of items, an item would get another's result.
@@ -201,13 +226,14 @@ class Children {
     }
 
     #open() {
-        return this.#store('call', '', JSON.stringify({key: this.#key, count: this.#count}));
+        return this.#store('call', this.#end, JSON.stringify({key: this.#key, count: this.#count}));
     }
 
     /** Each value of the step says whether it is a map.
      * @param {string} op @param {string} detail @param {string} value the JSON of an object */
     #store(op, detail, value) {
-        const all = this.#isMap ? `${value.slice(0, -1)},"map":true}` : value;
+        const items = this.#items ? `,"items":"${this.#items}"` : '';
+        const all = this.#isMap ? `${value.slice(0, -1)},"map":true${items}}` : value;
         return this.#journal.ask(op, this.#name, detail, all);
     }
 
@@ -387,7 +413,8 @@ class Children {
                 page.push(one);
                 size += bytes;
             }
-        if (failures.length === 0 && parts === 0) {
+        if (failures.length === 0 && parts === 0 &&
+            (!this.#items || size + this.#items.length <= RESULT_BYTES_MAX)) {
             const results = page.map(([one]) => one), text = results.map((one) => jsonWrite(one)).join(',');
             return {result: this.#isMap ? results : results[0], ...await this.#store(
                 'complete', '0', `{"result":${this.#isMap ? `[${text}]` : text}}`)};

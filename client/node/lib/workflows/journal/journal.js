@@ -53,6 +53,8 @@ class Journal {
     #replayMs = performance.now() + REPLAY_TICK_MS; // when to tell of the next stored step
     clockOffsetMs = 0; // Redis's clock less ours
     isChanged = false; // this run has sent a step, and has not only replayed some
+    mayUndo = false; // the worker knows undos
+    isStrict = false; // the run only tests a replay, which must not differ
     mustLeave = false; // no new step may begin
     isStopEarly = false; // see Run.stopEarly
     isCancelQuiet = false; // A step learns of the cancel only from run.signal or run.isCancelled.

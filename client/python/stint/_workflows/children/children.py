@@ -46,6 +46,7 @@ from ..values.annotation_form import form_of
 from ..values.step_values import decoded, generated, warn_of_dropped
 from ..warn import warn
 from ..workflow import Workflow
+from .item_order import digests_of, places_of
 from .mocked_tasks import task_replaced_by, with_mock
 
 FULL_S = 1.0
@@ -188,11 +189,11 @@ def _look(link: Link, refs: list[str], detail: str = "there") -> Rows:
 
 def _statuses(link: Link, refs: list[str]) -> dict[str, str]:
     """Returns the status of each task that is still there, by PART/ID. It is
-    STOPPING while a run is being stopped."""
+    STOPPING while the task is being stopped, or undoes its work."""
     states = {ref: _status.State(row[0])
               for ref, row in _look(link, refs).items()}
-    return {_placed(link, ref): "STOPPING" if st.status == "RUNNING"
-            and st.rule("stopping") else st.status
+    return {_placed(link, ref): "STOPPING" if not st.has_ended() and (
+        "stopping" in st.rules or "ending" in st.rules) else st.status
             for ref, st in states.items()}
 
 
@@ -296,7 +297,7 @@ class Children:
 
     def __init__(self, flow: Workflow, manner: Manner, name: str,
                  callee: Callee, calls: list[Call], is_map: bool,
-                 is_set: bool) -> None:
+                 is_set: bool, end: str) -> None:
         self._run, self._journal, self._manner = flow.run, flow.journal, manner
         self._flow, self._waits = flow, flow.waits
         self._stops = [0]  # of the children that this run has looked at
@@ -304,7 +305,7 @@ class Children:
         self._with_client: Callable[..., Awaitable[Any]] = partial(
             manner.with_client, flow.run)
         self._name, self._callee = name, callee
-        self._calls, self._is_map = calls, is_map
+        self._calls, self._is_map, self._end_detail = calls, is_map, end
         self._stored: Step = flow.journal.steps.get(name) or {}
         # The first run fixes both, whatever later runs are given.
         self._key: str = (self._stored.get("key")
@@ -334,6 +335,8 @@ class Children:
                 "another name, but only if it may run again" % (
                     self._name, "call" if self._is_map else "map",
                     "map" if self._is_map else "call"), "INVALID"))
+        if self._is_map and (not step or "items" in step):
+            self._find_items()
         if step.get("status") not in ("COMPLETED", "FAILED"):
             self._journal.begin(self._name, "begin_call")
             try:
@@ -359,6 +362,25 @@ class Children:
                         key=lambda one: self._places[one[0]])
         return returned(self._flow, self._name, self._callee, stored,
                         {**step, "map": self._is_map})
+
+    def _find_items(self) -> None:
+        """Notes the items of a new map, or puts them into their first order."""
+        stored = self._stored.get("items")
+        try:
+            now = digests_of(self._arguments if stored is None else [
+                self._callee.signature.encode(*one) for one in self._calls])
+        except Refused:  # The signature has changed since.
+            now = stored or ""
+        self._kind["items"] = stored = now if stored is None else stored
+        if now == stored or len(now) != len(stored):  # The count is checked.
+            return
+        if places := places_of(stored, now):
+            self._calls = [self._calls[i] for i in places]
+            self._places = [self._places[i] for i in places]
+        elif self._run._is_strict:
+            raise Trouble(ValueError(
+                "step %s began with other items, so an item would get the "
+                "result of another: get them from a step" % self._name))
 
     def _check_count(self, count: int) -> None:
         """With another number of items, an item would get another's result."""
@@ -410,8 +432,10 @@ class Children:
         if not is_whole:
             self._arguments  # noqa: B018  (a wrong one stores nothing)
         if is_requeued or not self._stored or not is_whole:
-            await self._journal.ask(self._manner, "call", self._name, "", _text(
-                {"key": self._key, "count": self._count, **self._kind}))
+            await self._journal.ask(self._manner, "call", self._name,
+                                    self._end_detail, _text({
+                                        "key": self._key, "count": self._count,
+                                        **self._kind}))
         for k, chunk in enumerate(chunks):
             if not (chunk and all(chunk)):
                 chunk[:] = await self._queue(k, chunk)
@@ -564,7 +588,9 @@ class Children:
                     page, size, n_parts = [], 0, n_parts + 1
                 page.append(one)
                 size += n_bytes
-        if not failed and not n_parts:
+        size += len(self._kind.get("items", ""))
+        if not failed and not n_parts and (size <= RESULT_BYTES_MAX
+                                           or not self._is_map):
             results = [one[0] for one in page]
             return await self._end("complete", {
                 "result": results if self._is_map else results[0]})

@@ -171,6 +171,8 @@ class Journal:
         self.is_loaded = not run.task.get("workflow", {}).get("steps")
         #: For each call of this run, the option `caller` of its children.
         self.callers: dict[str, str] = {}
+        #: The calls that asyncio has cancelled, until Redis is told of them.
+        self.cancelled_calls: list[str] = []
         #: The index of each FAILED step, by its name.
         self.failed: dict[str, int] = {}
         #: For each step under way, 1 + the highest index of the failures that
@@ -276,6 +278,17 @@ class Journal:
             self._line.tell_step(run, (
                 f'{self._head}0,"op":"abandon",'
                 f'"name":{encode_basestring(name)}}}'), None)
+
+    def stop_cancelled(self, manner: Manner) -> None:
+        """Has Redis stop the children of the cancelled calls. It waits for no
+        answer, because that would change the order of the branches."""
+        while self.cancelled_calls:
+            n, name = next(self._numbers), self.cancelled_calls.pop()
+            self._line.ask_step(self._run, (
+                f'{self._head}{n},"op":"join","name":{encode_basestring(name)},'
+                '"detail":"cancel"}'), n,
+                asyncio.get_running_loop() if manner.is_async else None,
+                True, False)
 
     def note_replayed(self, name: str) -> None:
         """Begins the timeout anew after a stored step, which sends no frame.

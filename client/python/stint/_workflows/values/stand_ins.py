@@ -29,6 +29,7 @@ _BODY_BYTES_MAX = RESULT_BYTES_MAX - 16384  # The rest is for its headers.
 _TEXT_CHARS_MAX = 4096
 # The fields for what bool and str have said, and for the path of the class.
 _TRUTH, _TEXT, _CLASS = "_is_true", "_str", "_path"
+_IS_EXACT = "_is_exact"  # Without a text, str raises. Older steps lack it.
 _IS_UTF8 = "_is_utf8"  # The text of a response gives its bytes.
 
 
@@ -79,7 +80,7 @@ def _shows_secret(value: Any, text: str) -> bool:
 def answers_of(value: Any) -> dict[str, Any]:
     """Returns what bool and str say of a value. It asks no collection, because
     a query would load its rows, and keeps no text that shows credentials."""
-    answers: dict[str, Any] = {}
+    answers: dict[str, Any] = {_IS_EXACT: True}
     with contextlib.suppress(Exception):
         if not hasattr(type(value), "__len__") or is_record(value):
             answers[_TRUTH] = bool(value)
@@ -112,6 +113,8 @@ class Lost(StandIn):
         return bool(self[_TRUTH])
 
     def __str__(self) -> str:
+        if _IS_EXACT in vars(self):
+            return str(self[_TEXT])
         return vars(self).get(_TEXT) or printed(
             "<%s>" % self[_CLASS].rpartition(".")[2], vars(self)["_text"])
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Container
 from functools import cached_property
 from time import monotonic
 from typing import Any
@@ -24,7 +24,6 @@ from ..journal.journal import Journal, Manner, Step, Trouble, Waits
 from ..journal.turns import Turns
 from ..warn import warn
 
-STOP_THEM = "To stop them, call start_over, as the recipe for a fan-out does."
 _NEVER = 10**14  # the date of a stored wait without one, beside dated waits
 
 Work = Callable[[], Awaitable[Any]]
@@ -62,7 +61,7 @@ class Waiting:
         self.unawaited: list[WaitTask] = []
         self._cancelled_waits: list[str] = []
         self._has_missed_answer = False  # of one of those
-        #: A call that was cancelled while its children go on.
+        #: A call that was cancelled before its children had ended.
         self.cancelled_call: str | None = None
 
     # ---- The order ----------------------------------------------------------
@@ -206,6 +205,7 @@ class Waiting:
                 name in journal.callers
                 or journal.steps.get(name, {}).get("status") == "WAITING"):
             self.cancelled_call = name
+            journal.cancelled_calls.append(name)
         elif (kind == "step" and self.last and "result" not in self.last
               and self.last["kind"] != "call"
               and self._taker and self._taker[0] is asyncio.current_task()):
@@ -224,7 +224,14 @@ class Waiting:
                  "that signal is lost. Instead of a race, use run.wait_any."
                  % name)
         if self.cancelled_call and not starts_over:
-            warn(self._run, "asyncio has cancelled step %s, but its children "
-                 "go on. Before you undo their work, let them end, as gather "
-                 "does with return_exceptions=True. %s"
-                 % (self.cancelled_call, STOP_THEM))
+            warn(self._run, "asyncio has cancelled step %s. That stops its "
+                 "children unless they are detached, but does not wait for "
+                 "them. To undo their work, use run.undo, or a map with until "
+                 "or timeout." % self.cancelled_call)
+
+    def report_stop(self, call: str, detached: Container[str]) -> None:
+        """Is told that the function has ended while that call is open."""
+        if call.partition("#")[0] not in detached:
+            warn(self._run, "the function has ended while step %s is open. Its "
+                 "children are stopped, and so are those of any other open "
+                 "call. To let them go on, make them detached." % call)

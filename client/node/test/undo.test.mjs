@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+// run.undo, and how the children of a workflow end with it. client/python/tests/test_undo.py has
+// the rules that Redis decides alone.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import {ChildFailed, NoRetry, task, testing} from '../index.js';
+
+let t, done, body, isBroken;
+const flow = task('flow', (run, ...args) => body(run, ...args));
+const unbook = task('unbook', {retry_failed: 2, retry_delay: 30}, (run, what) => {
+    done.push(isBroken ? 'broken' : `undo ${what}: ${run.undoneStatus} ${run.undoneValue}`);
+    if (isBroken)
+        throw new Error('cannot undo');
+});
+const slow = task('slow', async (run, seconds) => {
+    await run.sleep('s', seconds);
+    return seconds;
+});
+const shipping = task('shipping', async (run) => {
+    await book(run, 'box');
+    await run.waitFor('go');
+});
+
+function book(run, what, work = () => {}) {
+    run.undo(what, unbook, what);
+    return run.step(what, async () => {
+        await work();
+        done.push(what);
+        return what;
+    });
+}
+
+async function trip(run) {
+    await book(run, 'car');
+    await book(run, 'hotel');
+    await run.waitFor('go');
+}
+
+const UNDONE = ['car', 'hotel', 'undo hotel: COMPLETED hotel', 'undo car: COMPLETED car'];
+
+function queue(handler) {
+    body = handler;
+    return flow.delay();
+}
+
+async function stopped(handler) {
+    const job = await queue(handler);
+    await t.run();
+    assert.equal(await job.stop(), false);
+    return job;
+}
+
+function scenario(name, fn, replays = [false, true]) {
+    test(name, async () => {
+        for (const replay of replays) {
+            [t, done, isBroken] = [await testing({replay}), [], false];
+            await fn(replay).finally(t.close);
+        }
+    });
+}
+
+scenario('a stop runs the undos, newest first', async () => {
+    const job = await stopped(trip);
+    assert.equal((await job.status()).reason, 'undoing');
+    await assert.rejects(job.result(), /STOPPED/);
+    assert.deepEqual(done, UNDONE);
+});
+
+scenario('a stop lets the running step end', async () => {
+    const job = await queue(async (run) => {
+        await book(run, 'car');
+        await book(run, 'hotel', () => job.stop().then(() => t.skip(1)).then(() => run.signal.throwIfAborted()));
+        await run.step('flight', () => done.push('flight'));
+    });
+    await assert.rejects(job.result(), /STOPPED/);
+    assert.deepEqual(done, UNDONE);
+});
+
+scenario('now runs no undo', async () => {
+    const job = await queue(trip);
+    await t.run();
+    assert.equal(await t.client.stopTask(job.id, {now: true}), true);
+    await t.run();
+    assert.deepEqual(done, ['car', 'hotel']);
+});
+
+scenario('giving up undoes, and a bug does not', async () => {
+    const fail = (err) => () => Promise.reject(err);
+    for (const [rest, error, effects] of [
+        [fail(new NoRetry('no visa')), /FAILED.*no visa/, ['undo car: COMPLETED car']],
+        [(run) => book(run, 'hotel', fail(new Error('full'))), /FAILED.*full/,
+         ['undo hotel: FAILED undefined', 'undo car: COMPLETED car']],
+        [fail(new TypeError('bug')), /bug/, []], [(run) => run.sleep('', 1), /name of a step/, []]]) {
+        done = [];
+        await assert.rejects((await queue((run) => book(run, 'car').then(() => rest(run)))).result(), error);
+        assert.deepEqual(done, ['car', ...effects]);
+    }
+});
+
+scenario('steps at once are undone in the order of their undos', async () => {
+    await stopped((run) => Promise.all([book(run, 'car'), book(run, 'hotel'), run.waitFor('go')]));
+    await t.run();
+    assert.deepEqual(done.slice(2), UNDONE.slice(2));
+});
+
+scenario('a requeue goes on with an undo that has failed', async () => {
+    const job = await stopped(trip);
+    isBroken = true;
+    await assert.rejects(job.result(), /FAILED.*cannot undo/);
+    assert.deepEqual(done.splice(2), ['broken', 'broken', 'broken']);
+    isBroken = false;
+    await t.client.requeueTask(job.id);
+    await assert.rejects(job.result(), /STOPPED/);
+    assert.deepEqual(done, UNDONE);
+});
+
+scenario('an undo behind its step is refused', async () => {
+    const job = await queue(async (run) => {
+        await run.step('car', () => 1);
+        run.undo('car', unbook, 'car');
+    });
+    await assert.rejects(job.result(), /comes after that step/);
+}, [false]);
+
+scenario('an undo waits for its function', async () => {
+    const job = await stopped((run) => [run.undo('x', 'missing'), run.waitFor('go')][1]);
+    await t.advance(61);
+    assert.match((await t.client.why(job.id)).reason, /needs the function missing/);
+});
+
+scenario('a child in another group undoes first', async () => {
+    const job = await stopped((run) => book(run, 'car').then(() => run.call('c', shipping.options({group: 'g'}))));
+    await assert.rejects(job.result(), /STOPPED/);
+    assert.deepEqual(done, ['car', 'box', 'undo box: COMPLETED box', 'undo car: COMPLETED car']);
+});
+
+scenario('a child that has lost a race ends with its workflow', async () => {
+    await (await queue((run) => Promise.race([run.call('c', shipping), run.sleep('s', 1)]))).result();
+    await t.run();
+    assert.deepEqual(done, ['box', 'undo box: COMPLETED box']);
+});
+
+scenario('a map ends at its signal or its timeout', async () => {
+    for (const timeout of [20, '1h']) {
+        const job = await queue((run) => run.map('m', slow, [10, 30], {until: 'cancel', timeout})
+            .catch((err) => err instanceof ChildFailed && err.results));
+        await t.advance(15);
+        if (timeout === '1h')
+            await t.client.signalTask(job.id, true, {name: 'cancel'});
+        assert.deepEqual(await job.result(), [10, null]);
+    }
+});
+
+scenario('each item gets its own result in any order', async () => {
+    const items = [1, 2, 3, 1];
+    const job = await queue(async (run) => {
+        items.push(items.shift());
+        return (await run.map('m', slow, items)).map((result, i) => result - items[i]);
+    });
+    assert.deepEqual(await job.result(), [0, 0, 0, 0]);
+});
+
+scenario('other items fail only in a test of replays', async (replay) => {
+    let n = 0;
+    const result = (await queue((run) => run.map('m', slow, [++n]))).result();
+    await (replay ? assert.rejects(result, /other items/) : result.then((got) => assert.deepEqual(got, [1])));
+});

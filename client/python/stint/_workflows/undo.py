@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: MIT
+"""Stores what run.undo is given, and does the runs of a workflow that undoes
+its work. Such a run does not call the function of the workflow. Redis decides
+when that is due (lua/features/workflows/undo.lua)."""
+from __future__ import annotations
+
+import asyncio
+import collections
+from collections.abc import Callable, Generator, Mapping, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from .._base import json as _json
+from .._base.errors import Error, Refused, StepFailed
+from .._connection import testing_switch
+from .._functions.registry import Handler, handlers
+from .._functions.typed_values import Codec
+from .._runs.outcome import unrun
+from .._runs.run import Run
+from .children.children import Callee
+from .journal.journal import (AWAITING, BLOCKING, Leaves, Manner, Step, Trouble,
+                              Waits, finish)
+from .pause import Paused
+from .steps.work import do_step
+from .values.step_values import codec_at, decoded
+from .warn import refusal
+
+if TYPE_CHECKING:
+    from .workflow import Workflow
+
+_OWED, _UNDO = "#owed", "#undo"  # follow the name of the step that is undone
+_RUN = "run#undo"  # the part by which a run says that it undoes
+
+
+class Noted:
+    """What run.undo returns, so that an `async def` may await it."""
+
+    def __await__(self) -> Generator[None]:
+        yield from ()
+
+
+class Undos:
+    """The undos of one run. Each is stored before the next step begins."""
+
+    def __init__(self, flow: Workflow) -> None:
+        self._flow = flow
+        self._counts: collections.Counter[str] = collections.Counter()
+        #: The name of each step, the JSON of its undo, and whether the step has
+        #: begun before that.
+        self.unstored: collections.deque[tuple[str, str, bool]] = (
+            collections.deque())
+
+    def add(self, given: str, task: Any, args: Sequence[Any],
+            vars: Mapping[str, Any]) -> None:
+        """The nth undo with a name belongs to the nth step with that name."""
+        try:
+            if not (isinstance(task, str) or hasattr(task, "options")
+                    or testing_switch.active and callable(task)):
+                raise TypeError("an undo is a function under @task, or the "
+                                "name of one, and takes no options()")
+            callee = Callee(task)
+            data = callee.signature.encode(args, vars)
+        except (Refused, TypeError, ValueError) as why:
+            raise refusal(why) from None
+        self._counts[given] += 1
+        count = self._counts[given]
+        name = given if count == 1 else "%s#%d" % (given, count)
+        if callee.mocked and testing_switch.active:
+            testing_switch.active._mocked_children[
+                self._flow.run.id + name] = callee.mocked
+        self.unstored.append((name, _json.dumps(
+            {"function": callee.name, "args": data[0], "vars": data[1]}),
+            self._flow.names.has_begun(name)))
+
+    async def store(self, manner: Manner) -> None:
+        """Stores them one by one, since their order counts. Raises Trouble."""
+        journal = self._flow.journal
+        while self.unstored:
+            name, text, is_late = self.unstored[0]
+            if name + _OWED in journal.steps:
+                pass
+            elif is_late and name not in journal.steps:
+                raise Trouble(Error(
+                    "the undo of step %s comes after that step, so a stop "
+                    "within the step would miss it. Call run.undo first. If "
+                    "only some steps with a name have undos, give each a name "
+                    "of its own" % name, "INVALID"))
+            elif not self._flow.run._may_undo:
+                raise Trouble(unrun(Error(
+                    "run.undo needs a worker of 0.5 or later", "STATE")),
+                    is_final=False)
+            else:
+                await journal.ask(manner, "part", name + _OWED, "", text)
+            self.unstored.popleft()
+
+
+def is_undoing(run: Run) -> bool:
+    return "undoing" in run.task.get("workflow", ())
+
+
+def _value_of(flow: Workflow, name: str, step: Step) -> Any:
+    """Returns the value of a COMPLETED step of any kind."""
+    if step["kind"] != "call":
+        codec = codec_at(step["typed"]) if "typed" in step else Codec()
+        try:
+            return decoded(flow, codec, name, step.get("result"), step)
+        except Trouble as why:
+            raise why.error from None
+    if not step.get("parts"):
+        return step["result"]
+    results = [one[0] for k in range(step["parts"]) for one in
+               flow.journal.steps["%s#results%d" % (name, k)]["outcomes"]]
+    return results if step.get("map") else results[0]
+
+
+class _Undoing:
+    def __init__(self, run: Run) -> None:
+        self._flow: Workflow = run._steps._flow
+        self._run, self._journal = run, self._flow.journal
+        self._name = _RUN  # the step at which the run stands
+
+    def _owed(self) -> list[tuple[str, Step]]:
+        """Returns the undos that have yet to complete, the newest first."""
+        steps = self._journal.steps
+        all_ = [(name.removesuffix(_OWED), step)
+                for name, step in steps.items() if name.endswith(_OWED)]
+        return [(name, undo) for name, undo in reversed(all_)
+                if steps.get(name + _UNDO, {}).get("status") != "COMPLETED"]
+
+    def _handler(self, name: str, undo: Step) -> Handler | None:
+        mocks = getattr(testing_switch.active, "_mocked_children", {})
+        handler = mocks.get(self._run.id + name, handlers.get(undo["function"]))
+        return handler if handler and not handler.collects else None
+
+    def has_async(self) -> bool:
+        return any(getattr(self._handler(*one), "is_async", False)
+                   for one in self._owed())
+
+    async def load(self, manner: Manner) -> None:
+        await self._journal.ask(manner, "part", _RUN)
+        await self._journal.load(manner)
+
+    async def _undo(self, manner: Manner, name: str, undo: Step) -> None:
+        flow, journal = self._flow, self._journal
+        if (handler := self._handler(name, undo)) is None:
+            await journal.ask(manner, "part", _RUN, "lacks=" + undo["function"])
+            raise Trouble(Error("the undo of step %s waits for a worker with "
+                                "the function %s" % (name, undo["function"]),
+                                "NOTFOUND"))
+        args, vars = handler.signature.decode(undo["args"], undo["vars"])
+        fn: Callable[..., Any] = handler.public or handler.fn
+        if manner.is_async and not handler.is_async:
+            fn, args = asyncio.to_thread, [fn, *args]
+        step = journal.steps.get(name, {})
+        self._run.undone_status = step.get("status", "").replace(
+            "RETRYING", "FAILED") if step.get("stop") else None
+        self._run._undone = (partial(_value_of, flow, name, step)
+                             if step.get("status") == "COMPLETED" else None)
+        self._name = name + _UNDO
+        journal.seen[self._name] = 0
+        try:
+            await do_step(flow, fn, args, vars, manner, self._name)
+        finally:
+            del journal.seen[self._name]
+            if self._name in journal.open:
+                journal.abandon(self._name)
+
+    async def undo_all(self, manner: Manner) -> None:
+        for name, undo in self._owed():
+            await self._undo(manner, name, undo)
+
+    async def ending(self, work: Callable[[Manner], Any],
+                     manner: Manner) -> None:
+        """Ends the run if the work raises. No hook can catch that."""
+        flow, error, ending = self._flow, None, None
+        try:
+            return await work(manner)  # type: ignore[no-any-return]
+        except Waits:
+            error = flow.retrying[self._name]
+        except Leaves:
+            ending = {"left": True}
+        except Trouble as why:
+            error = why.error
+        except (Refused, StepFailed) as why:
+            error = why
+            why.__cause__ = flow.raised[-1][1] if flow.raised else None
+        flow._stop(self._name, error, ending).enforce(Paused(self._name))
+
+
+async def undo_async(run: Run) -> None:
+    """Does a run that undoes, for an `async def`."""
+    undoing = _Undoing(run)
+    await undoing.ending(undoing.load, AWAITING)
+    await undoing.ending(undoing.undo_all, AWAITING)
+
+
+def undo_blocking(run: Run, wait: Callable[[Any], None]) -> None:
+    """The same for a `def`. `wait` runs a coroutine on the event loop."""
+    undoing = _Undoing(run)
+    finish(undoing.ending(undoing.load, BLOCKING))
+    if undoing.has_async():
+        wait(undoing.ending(undoing.undo_all, AWAITING))
+    else:
+        finish(undoing.ending(undoing.undo_all, BLOCKING))
