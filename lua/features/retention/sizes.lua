@@ -17,15 +17,18 @@ local FIELD_BYTES = 56    -- the same for a field of a hash
 local MEMBER_BYTES = 100  -- the same for a member of a sorted set
 local PACKED_BYTES = 6    -- the same for either, while Redis packs the key
 local PACKED_MAX, PACKED_LENGTH_MAX = 128, 64 -- Redis packs so many entries of that length
+local MAYBE_PACKED_MAX = 512 -- Up to here it depends on its settings, so we count the middle.
 local REFERENCE_BYTES = 40 -- a GROUP/ID
-local STEP_HEAD_BYTES = 70 -- what the journal says about a step, beside its name and value
+local STEP_HEAD_BYTES = 60 -- what the journal says about a step, beside its name and value
 local SAMPLES = 20        -- how many earlier runs are read at most
 local COMMAND_COST = 256  -- what a command costs, in bytes that could be read instead
 
 -- Returns the size of a key with `n` entries, whose contents have `bytes` together.
 local function of_entries(n, bytes, entry_bytes)
-    local is_packed = n <= PACKED_MAX and bytes <= n * PACKED_LENGTH_MAX
-    return n > 0 and KEY_BYTES + bytes + n * (is_packed and PACKED_BYTES or entry_bytes) or 0
+    if bytes <= n * PACKED_LENGTH_MAX and n <= MAYBE_PACKED_MAX then
+        entry_bytes = n <= PACKED_MAX and PACKED_BYTES or entry_bytes / 2
+    end
+    return n > 0 and KEY_BYTES + bytes + n * entry_bytes or 0
 end
 
 -- Returns the number that a command replies, or 0 if the key has a wrong type.
