@@ -6,8 +6,10 @@
 local num = require('base.numbers').num
 local memo = require 'base.memo'
 local payloads = require 'base.payloads'
+local records = require 'base.records'
 local batches = require 'features.links.batches'
 local customers = require 'features.parts.customers'
+local functions = require 'features.fleet.functions'
 local partition = require 'features.parts.partition'
 local canonical = require 'public.canonical'
 local durability = require 'public.durability'
@@ -79,6 +81,13 @@ local function default_key(q, i, form)
     end
 end
 
+-- Returns the limits that a task without own limits inherits, or nil.
+local function inherited_limits(q, form)
+    q.reader = q.reader or {base = q.home.base}
+    return (functions.follow(q.reader, records.of_rules(joined(form.rules, functions.FOLLOWS, ' ')),
+                             form.task['function']))
+end
+
 -- Returns the id of task i and its rules so far, or nil if it has set q.answer.
 local function identify(q, i, form)
     local task, rules, inherited = form.task, form.rules, q.inherited[i]
@@ -100,7 +109,9 @@ local function identify(q, i, form)
         return refuse(q, i, 'INVALID id: a made id has 26 characters; any other goes into the options')
     end
     made = made == '' and not task.id and place.new_id(q.home, format('%d %s', i, form.arguments)) or made
-    local slot = q.slots[i] or q.home.parts > 1 and form.limit and customers.of(form.limit).slot
+    -- Limits decide the part before a unique key does. Otherwise each part would send the task to the other.
+    local line = q.home.parts > 1 and (form.limit or key and inherited_limits(q, form))
+    local slot = q.slots[i] or line and customers.of(line).slot
     q.is_made[i] = not task.id
     return task.id or slot and partition.with_slot(made, slot) or place.fit_id(q.home, made, key), rules
 end

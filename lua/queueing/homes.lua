@@ -27,9 +27,12 @@ local function check(w, q, i)
     local line, key = line_of(w, q, i), q.unique_keys[i]
     local customer = line and customers.of(line)
     if not customer then
-        if key and not partition.is_in_part(q.base, key, q.parts) then
-            refuse(q, i, 'INVALID', 'id', 'is in another part of the group than its unique key: leave it out')
+        if not key or partition.is_in_part(q.base, key, q.parts) then
+            return nil
+        elseif string.find(q.rules[i] or '', 'caller=', 1, true) then -- Its workflow has made the id.
+            return partition.with_slot(q.ids[i] .. '-0000', partition.slot_of(key))
         end
+        refuse(q, i, 'INVALID', 'id', 'is in another part of the group than its unique key: leave it out')
         return nil
     elseif customer.fault then
         refuse(q, i, 'INVALID', 'limits', customer.fault)

@@ -93,6 +93,15 @@ local store = require 'queueing.store'
 local validate = require 'queueing.validate'
 local lone = require 'fast.lone'
 
+-- Returns a reply after which the client sends its task again, perhaps with another id. So it must not
+-- go on waiting for this one.
+local function send_back(base, waiter, id, reply)
+    if waiter then
+        watch.post(base, waiter, id)
+    end
+    return reply
+end
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
@@ -107,18 +116,15 @@ return function(KEYS, ARGV)
     -- Parse the arguments into `q`. The later phases add to `q` what they learn about the tasks.
     local q = request.new(base, ARGV, now, now_us)
     if q.parts ~= q.expected_parts then
-        return redis.error_reply('PARTS ' .. string.match(q.parts, '^%d+'))
+        return send_back(base, waiter, ARGV[4], redis.error_reply('PARTS ' .. string.match(q.parts, '^%d+')))
     elseif lack_keys then
-        if waiter then
-            watch.post(base, waiter, ARGV[4])
-        end
-        return lack_keys
+        return send_back(base, waiter, ARGV[4], lack_keys)
     end
     outbox.take_receipts(q)
     validate.all_tasks(q)
     homes.check_all(q)
     if q.reply[3] == 'ELSEWHERE' then
-        return q.reply
+        return send_back(base, waiter, ARGV[4], q.reply)
     end
     q.events_kept, q.kept_hours = kept_ids.read_settings(base, now)
 
