@@ -71,13 +71,15 @@ const char *key_customer_encode(char to[static KEY_STORED_CAP], const char *key)
     return key_unique_encode(to, customer);
 }
 
-/* Joins a long value, which continues in fields " more=". */
-static size_t value_join(char to[static KEY_STORED_CAP], const char *at,
-                         const char *end)
+/* Joins a long value, which continues in fields " more=". It stops at the byte
+ * `last`, and moves *from there. */
+static size_t value_join(char to[static KEY_STORED_CAP], const char **from,
+                         const char *end, char last)
 {
     static const char more[] = " more=";
+    const char *at = *from;
     size_t n = 0;
-    while (at < end && n < KEY_STORED_CAP - 1) {
+    while (at < end && *at != last && n < KEY_STORED_CAP - 1) {
         if (*at != ' ')
             to[n++] = *at++;
         else if ((size_t)(end - at) >= strlen(more) &&
@@ -87,6 +89,7 @@ static size_t value_join(char to[static KEY_STORED_CAP], const char *at,
             break;
     }
     to[n] = '\0';
+    *from = at;
     return n;
 }
 
@@ -96,17 +99,36 @@ static int digit_of(char c)
     return at != NULL ? (int)(at - digits) : -1;
 }
 
+/* Decodes the bytes of `text` from `first` to `len`, and writes them to its
+ * beginning. Returns how many it has written. */
+static size_t escapes_decode(char *text, size_t first, size_t len)
+{
+    size_t n = 0;
+    for (size_t i = first; i < len; i++) {
+        int high = text[i] == '%' ? digit_of(text[i + 1]) : -1;
+        int low = high >= 0 ? digit_of(text[i + 2]) : -1;
+        text[n++] = (char)(low >= 0 ? high << 4 | low : text[i]);
+        i += low >= 0 ? 2 : 0;
+    }
+    return n;
+}
+
 size_t key_unique_decode(char to[static KEY_STORED_CAP], const char *at,
                          const char *end)
 {
-    size_t len = value_join(to, at, end), n = 0;
+    const char *from = at;
+    size_t len = value_join(to, &from, end, '\0');
     if (*to != MARK)
         return len;
-    for (size_t i = 1; i < len; i++) {
-        int high = to[i] == '%' ? digit_of(to[i + 1]) : -1;
-        int low = high >= 0 ? digit_of(to[i + 2]) : -1;
-        to[n++] = (char)(low >= 0 ? high << 4 | low : to[i]);
-        i += low >= 0 ? 2 : 0;
-    }
-    return key_is_valid(to, n) ? n : value_join(to, at, end);
+    size_t n = escapes_decode(to, 1, len);
+    return key_is_valid(to, n) ? n : value_join(to, &at, end, '\0');
+}
+
+size_t key_line_next(char to[static KEY_STORED_CAP], const char **at,
+                     const char *end)
+{
+    size_t n = escapes_decode(to, 0, value_join(to, at, end, '+'));
+    to[n] = '\0';
+    *at += *at < end && **at == '+';
+    return key_limit_is_valid(to, n) ? n : 0;
 }

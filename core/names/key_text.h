@@ -41,4 +41,9 @@ const char *key_customer_encode(char to[static KEY_STORED_CAP],
 size_t key_unique_decode(char to[static KEY_STORED_CAP], const char *at,
                          const char *end);
 
+/* Reads the next limit of a record's field `limits` as a C string, and moves *at
+ * behind it. Returns its length, or 0 if no valid limit follows. */
+size_t key_line_next(char to[static KEY_STORED_CAP], const char **at,
+                     const char *end);
+
 #endif

@@ -153,3 +153,61 @@ char *task_options_write(const json_t *task, const struct task_state *st,
     buf_close(&b);
     return NULL;
 }
+
+static bool has_string(const json_t *array, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const char *one = json_string_value(json_array_get(array, i));
+        if (one != NULL && strcmp(one, text) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Returns the member of `task`, which it first sets to `empty` if it is missing.
+ * Takes `empty`. Returns NULL without memory. */
+static json_t *member_ensure(json_t *task, const char *name, json_t *empty)
+{
+    if (json_object_get(task, name) != NULL)
+        json_decref(empty);
+    else if (json_object_set_new(task, name, empty))
+        return NULL;
+    return json_object_get(task, name);
+}
+
+/* Adds the cost at a limit, unless the task names one for the limit's NAME. */
+static int cost_add(json_t *task, const char *limit, long cost)
+{
+    char name[STINT_NAME_LEN + 1];
+    snprintf(name, sizeof(name), "%.*s", (int)strcspn(limit, "/"), limit);
+    json_t *costs = member_ensure(task, "costs", json_object());
+    if (costs == NULL)
+        return -1;
+    if (!json_is_object(costs) || json_object_get(costs, name) != NULL)
+        return 0;
+    return json_object_set_new(costs, limit, json_integer(cost));
+}
+
+int task_inherited_add(json_t *task, const char *record, size_t len)
+{
+    size_t n, n_added = 0;
+    const char *at = rule_find(record, len, "limits", &n);
+    if (task == NULL || at == NULL)
+        return 0;
+    const char *cost = rule_find(record, len, "costs", &n);
+    json_t *limits = member_ensure(task, "limits", json_array());
+    char limit[KEY_STORED_CAP];
+    if (limits == NULL)
+        return -1;
+    while (json_is_array(limits) && key_line_next(limit, &at, record + len)) {
+        char *after = NULL;
+        long its = cost != NULL ? strtol(cost, &after, 10) : 1;
+        cost = after != NULL && *after == ',' ? after + 1 : NULL;
+        if (!has_string(limits, limit) &&
+            json_array_insert_new(limits, n_added++, json_string(limit)))
+            return -1;
+        if (its != 1 && cost_add(task, limit, its))
+            return -1;
+    }
+    return 0;
+}

@@ -215,6 +215,9 @@ int task_state_decode(struct task_state *st, const char *text, size_t len);
  * text. Returns NULL without memory. */
 char *task_options_write(const json_t *task, const struct task_state *st,
                          const char *record, size_t len);
+/* Adds the limits and costs that a task has from its function to `task`, which is
+ * from task_text_load. Only its record has them. Returns -1 without memory. */
+int task_inherited_add(json_t *task, const char *record, size_t len);
 /* Returns the attempt of the current run, from 1 on. */
 int64_t task_attempt(const struct task_state *st);
 /* Returns 1 if no retry is left for this run. Redis decides the same in

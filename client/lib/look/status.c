@@ -510,6 +510,7 @@ static void status_task(struct status_box *b, const struct task_state *st,
     p->traceparent = box_string(b, json_object_get(o, "traceparent"));
     p->cronline = box_string(b, json_object_get(o, "cronline"));
     p->timezone = box_string(b, json_object_get(o, "timezone"));
+    b->failed |= task_inherited_add(o, record, record_len) != 0;
     status_options(b, o, st, record, record_len);
     json_decref(o);
 }

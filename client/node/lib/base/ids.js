@@ -167,6 +167,11 @@ function limitStored(limit) {
     return limit.slice(0, at) + encoded(limit.slice(at));
 }
 
+/** @param {string} stored the field `limits` of a record */
+function limitsShown(stored) {
+    return stored.split('+').map((limit) => unescape(limit));
+}
+
 /** @param {string} key */
 function uniqueStored(key) {
     return /^[!-~]{0,128}$/.test(key) ? key : MARK + encoded(key);
@@ -178,5 +183,5 @@ function uniqueShown(stored) {
 }
 
 module.exports = {GROUP, LIMIT_RULE, RELAY, customerOf, groupOfPart, idFor, idJoin, idMake, idMakeFor,
-                  idTime, isGroup, isKey, isLimit, limitStored, partName, partOfId, partSlot,
-                  uniqueShown, uniqueStored};
+                  idTime, isGroup, isKey, isLimit, limitStored, limitsShown, partName, partOfId,
+                  partSlot, uniqueShown, uniqueStored};

@@ -4,12 +4,13 @@
 // client writes them out: client/lib/look/status.c is the same in C.
 'use strict';
 const {COUNTS, FIELDS, SHOWN} = require('../base/generated.js');
-const {groupOfPart, idTime, uniqueShown} = require('../base/ids.js');
+const {groupOfPart, idTime, limitsShown, uniqueShown} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
 const {span, timeWrite} = require('../base/time.js');
 const {sealReady, unseal} = require('../queueing/encryption.js');
 const {kindOf} = require('./queued_kinds.js');
 
+const TEXT_RULES = new Set(['caller', 'callrest', 'limits', 'costs']);
 const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
 const EVIDENCE = ['error_class', 'exit_status', 'signal', 'max_rss_kb', 'stderr',
@@ -36,7 +37,7 @@ function stateRead(text, due = '') {
                 const at = rule.indexOf('='), key = rule.slice(0, at);
                 const value = rule.slice(at + 1);
                 return [key, key === 'unique' ? uniqueShown(value)
-                    : key === 'caller' || key === 'callrest' ? value : Number(value)];
+                    : TEXT_RULES.has(key) ? value : Number(value)];
             }))};
 }
 
@@ -189,6 +190,16 @@ function optionOf(name, rules, task) {
     return kind === 'SECONDS' ? value / 1000 : value;
 }
 
+/** Adds the limits and costs that a task has from its function. Only its record has them.
+ * @param {Record<string, any>} status @param {Record<string, any>} rules */
+function inheritedAdd(status, rules) {
+    const names = limitsShown(rules.limits), own = status.limits ?? [], costs = rules.costs?.split(',') ?? [];
+    status.limits = [...names.filter((name) => !own.includes(name)), ...own];
+    for (const [i, name] of names.entries())
+        if ((costs[i] ?? '1') !== '1' && !Object.hasOwn(status.costs ?? {}, name.split('/', 1)[0]))
+            status.costs = {...status.costs, [name]: Number(costs[i])};
+}
+
 // What a list shows of a task. part: the group or a part of it; text: what was
 // queued.
 function statusMake(id, part, st, text, error, nowMs) {
@@ -215,6 +226,8 @@ function statusMake(id, part, st, text, error, nowMs) {
         Object.assign(status, {args: null, vars: null, context: null, locked: task.locked});
     for (const name of SHOWN)
         status[name] = optionOf(name, st.rules, task);
+    if (fn && st.rules.limits)
+        inheritedAdd(status, st.rules);
     return status;
 }
 

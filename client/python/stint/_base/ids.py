@@ -47,6 +47,11 @@ def limit_stored(limit: str) -> str:
     return name + slash + _encoded(key)
 
 
+def limits_shown(stored: str) -> list[str]:
+    """Takes the field `limits` of a record."""
+    return [unquote(limit) for limit in stored.split("+")]
+
+
 def unique_stored(key: str) -> str:
     return key if _PLAIN.fullmatch(key) or not key else _MARK + _encoded(key)
 

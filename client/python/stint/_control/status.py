@@ -11,7 +11,7 @@ from typing import Any
 
 from .._base.errors import Error, TaskFailed
 from .._base.generated import COUNTS, FIELDS, SHOWN
-from .._base.ids import FUNCTION, id_time, release_of, unique_shown
+from .._base.ids import FUNCTION, id_time, limits_shown, release_of, unique_shown
 from .._base.stored_error import TAG
 from .._base.time import span, time_write
 from .._connection.routing import Link
@@ -222,6 +222,17 @@ def _option(name: str, st: State, task: dict[str, Any]) -> Any:
     return int(n) if n.is_integer() else n
 
 
+def _add_inherited(status: dict[str, Any], st: State) -> None:
+    """Adds the limits and costs that the task has from its function. Only its
+    record has them."""
+    names, own = limits_shown(st.rules["limits"]), status["limits"] or []
+    status["limits"] = [*(name for name in names if name not in own), *own]
+    for name, cost in zip(names, st.rules.get("costs", "").split(",")):
+        costs = status["costs"] or {}
+        if cost not in ("", "1") and name.partition("/")[0] not in costs:
+            status["costs"] = {**costs, name: int(cost)}
+
+
 def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
                 error: str | None = None) -> dict[str, Any]:
     """text: what was queued, "FUNCTION {the rest as JSON}"."""
@@ -252,6 +263,8 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
         status.update(args=None, vars=None, context=None, locked=task["locked"])
     for name in SHOWN:
         status[name] = _option(name, st, task)
+    if function and "limits" in st.rules:
+        _add_inherited(status, st)
     return status
 
 
