@@ -156,6 +156,9 @@ func (w *Worker) keepSchedules(ctx context.Context, declare <-chan string) error
 	for _, t := range w.Schedules {
 		line := object{"id": strings.ReplaceAll(fmt.Sprint(t.options["function"]), "/", ".")}
 		maps.Copy(line, t.options)
+		for _, name := range []string{"unique", "unique_for", "on_duplicate"} { // A schedule exists once by its id.
+			delete(line, name)
+		}
 		line["args"], line["vars"], line["context"] = t.body.Args, t.body.Vars, t.body.Context // Null is absent.
 		if err := json.NewEncoder(&file).Encode(line); err != nil {
 			return errorf("INVALID", "the schedule %s: %v", line["id"], err)

@@ -92,6 +92,19 @@ exits "a key" 0 "$STINT" key add
 equal "also encrypted, in parts" 3 "$(unique_ids parted once | uniq -c | awk '{print $1}')"
 unset STINT_KEY_FILE
 
+exits "the schedules of unique functions in Python" 0 /usr/bin/python3 -c 'import stint, tasks
+stint.task(name="nightly", cronline="0 0 29 2 *", unique=True)(lambda: None)
+stint.sync_schedules("python")
+tasks.once.schedule("weekly", "0 0 29 2 *")'
+exits "and in Node.js" 0 node --input-type=module -e "
+    import {syncSchedules, task} from '$root/client/node/index.js';
+    task('daily', {cronline: '0 0 29 2 *', unique: true, on_duplicate: 'refuse'}, () => {});
+    await syncSchedules('node');
+    process.exit();"
+for id in nightly weekly daily; do
+    equal "$id has no unique key" false "$(field unique "$id")"
+done
+
 test_redis FLUSHALL >/dev/null
 until_true 30 "the options come back after a loss of data" declared main python
 fsck_clean

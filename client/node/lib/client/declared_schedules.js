@@ -33,6 +33,13 @@ function isSchedule({name, defaults}) {
     return true;
 }
 
+/** A schedule exists once by its id, so it ignores the uniqueness of its function.
+ * @param {Record<string, any>} options @param {object} given the options that the caller has set */
+function withoutUniqueness(options, given = {}) {
+    return Object.fromEntries(Object.entries(options).filter(([name]) =>
+        name in given || !['unique', 'unique_for', 'on_duplicate'].includes(name)));
+}
+
 // The options that belong to a function's schedule, and not to its other tasks.
 const OF_THE_SCHEDULE = ['id', 'cronline', 'timezone', 'missed', 'repeats', 'prevent_drift',
                          'on_failure', 'start_time', 'stop_time'];
@@ -50,7 +57,7 @@ function notOfOneRun({defaults: {cronline, period, repeats, id}}, given) {
 /** @param {string} owner @param {Request} request */
 async function sync(owner, {more, options}) {
     const found = [...registry.tasks.values()].filter(isSchedule).map(({name, defaults}) =>
-        ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
+        ({id: name.replaceAll('/', '.'), function: name, ...withoutUniqueness(defaults)}));
     const further = [...more.values()].reduce((all, later) =>
         [...all.filter(({id}) => !later.some((one) => one.id === id)), ...later], []);
     return synchronize(defaultClient()[GROUPS](), owner, [...found, ...further], options,
@@ -107,4 +114,5 @@ function unsynchronized({name, defaults: {cronline, id, group}}) {
     return cronline && requests.size === 0 ? `${id ?? name.replaceAll('/', '.')}/${group ?? 'main'}` : undefined;
 }
 
-module.exports = {OF_THE_SCHEDULE, notOfOneRun, syncAgain, syncLoaded, syncSchedules, unsynchronized};
+module.exports = {OF_THE_SCHEDULE, notOfOneRun, syncAgain, syncLoaded, syncSchedules, unsynchronized,
+                  withoutUniqueness};

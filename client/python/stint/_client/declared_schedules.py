@@ -50,6 +50,14 @@ def _is_schedule(name: str, options: Mapping[str, Any]) -> bool:
     return True
 
 
+def without_uniqueness(options: Mapping[str, Any],
+                       given: Collection[str] = ()) -> dict[str, Any]:
+    """A schedule exists once by its id, so it ignores the uniqueness of its
+    function. `given` names the options that the caller has set."""
+    return {name: value for name, value in options.items() if name in given
+            or name not in ("unique", "unique_for", "on_duplicate")}
+
+
 def _schedule_of(handler: Handler) -> dict[str, Any] | None:
     options = {k: v for k, v in handler.defaults.items() if v is not None}
     if not _is_schedule(handler.name, options):
@@ -60,7 +68,7 @@ def _schedule_of(handler: Handler) -> dict[str, Any] | None:
         raise Refused({"args": "%s is a schedule, and so must work without "
                        "arguments: %s" % (handler.name, why)}) from None
     return {"id": handler.name.replace("/", "."), "function": handler.name,
-            **options}
+            **without_uniqueness(options)}
 
 
 def unsynchronized(handler: Handler) -> dict[str, str]:

@@ -14,7 +14,7 @@ from .._base.errors import Refused
 from .._base.module_key import MODULE
 from .._client import aio_calls
 from .._client.client import Client, _task_options
-from .._client.declared_schedules import not_of_one_run
+from .._client.declared_schedules import not_of_one_run, without_uniqueness
 from .._client.default_client import default_client
 from .._client.job import Habit, Job, Origin
 from .._connection import call_order
@@ -176,4 +176,5 @@ class Call(Generic[P, R]):
         """Declares a schedule as Client.schedule does, with these options."""
         return default_client().schedule(
             id, self.name, *self._handler.signature.encode(args, vars),
-            **self.options(cronline=cronline)._options)
+            **without_uniqueness(self.options(cronline=cronline)._options,
+                                 self._given))
