@@ -5,6 +5,7 @@ package stint
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"iter"
 	"time"
@@ -110,6 +111,7 @@ func (c *Client) CloseBatch(ctx context.Context, name string) error {
 
 func (c *Client) act(ctx context.Context, group string, request actRequest, body ...any) (sum Counts, err error) {
 	key, reason := c.key(group), ""
+	request.Key = rand.Text() // Redis then knows a call that is repeated after a lost reply.
 	for isFirst := true; err == nil && (isFirst || request.Cursor != ""); isFirst = false {
 		var a struct {
 			onward

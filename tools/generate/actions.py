@@ -27,6 +27,7 @@ class Action:
     postpones: str = ''
     method: str = 'POST'
     returns: bool = False
+    takes_mark: bool = False
     operand: str = ''
     options: dict[str, str] = dataclasses.field(default_factory=dict)
     flags: dict[str, str] = dataclasses.field(default_factory=dict)

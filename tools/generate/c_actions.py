@@ -38,7 +38,8 @@ def row(action: actions.Action) -> str:
         'id': enum(action), 'name': string(action.name),
         'script': 'SCRIPT_' + action.verb.upper(),
         'done': string(''.join(' ' + state for state in action.done_in)),
-        'word': string(action.prints), 'became': string(action.past)}
+        'word': string(action.prints), 'became': string(action.past),
+        'takes_mark': int(action.takes_mark)}
     return '    {' + ',\n     '.join(
         f'.{name} = {value}' for name, value in members.items()) + '},\n'
 

@@ -24,7 +24,9 @@ def row(action: actions.Action, verb: verbs.Verb) -> str:
     if 'disabled' in action.skips:
         members.append(
             f'skips_disabled = {str(action.skips["disabled"]).lower()}')
-    if names == ['id', 'mark']:
+    if action.takes_mark != (names == ['id', 'mark']):
+        action.refuse('takes_mark must say whether its verb takes id and mark')
+    if action.takes_mark:
         members.append('takes_mark = true')
     return (f"    ['{action.name}'] = {{\n        {', '.join(members)},\n"
             + lua_set(action.states, '        states = ', ',')

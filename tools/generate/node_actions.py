@@ -7,6 +7,7 @@ import prose
 from source import Source
 
 WIDTH = 90
+MARK = 'String(randomBytes(6).readUIntBE(0, 6))'
 
 
 def literal(value: Any) -> str:
@@ -44,7 +45,8 @@ def methods(source: Source) -> str:
     return '\n'.join(
         f'    // {action.summary}\n'
         f'    async {action.camel}(id, options = {{}}) {{\n'
-        f"        await this.#change('{action.verb}', id, options, [], "
+        f"        await this.#change('{action.verb}', id, options, "
+        f"[{MARK if action.takes_mark else ''}],\n{' ' * 27}"
         f"ACTIONS['{action.name}'].doneIn);\n    }}\n"
         for action in actions.plain(source))
 

@@ -41,7 +41,8 @@ def method(action: actions.Action) -> str:
     about = prose.wrap(f'"""{action.about}"""', WIDTH, ' ' * 8, ' ' * 8)
     return (f'{head}{gap}{tail}\n{about}\n'
             f'        action = ACTIONS["{action.name}"]\n'
-            '        self._change(action.verb, group, id, action.done_in)\n')
+            '        self._change(action.verb, group, id, action.done_in'
+            + (', random_digits())\n' if action.takes_mark else ')\n'))
 
 
 def methods(source: Source) -> str:

@@ -107,6 +107,11 @@ static int change_once(struct stint *s, const struct change_order *order,
     args_add_str(&args, id);
     if (order->change->id == CHANGE_PRIORITY)
         args_add_i64(&args, order->priority);
+    char mark[CHANGE_MARK_CAP];
+    if (order->change->takes_mark) {
+        change_mark(mark);
+        args_add_str(&args, mark);
+    }
     struct redisReply *r =
         client_call(s, order->change->script, in, &args, &why);
     args_close(&args);

@@ -12,6 +12,7 @@
 --           has a `cursor`, add that to the request and call again, with its `key` if it has one.
 -- Refuses: EXISTS, INVALID, KEY, NOTFOUND, STATE, TOOBIG
 -- end generated: call
+local keys = require 'base.keys'
 local num = require('base.numbers').num
 local batches = require 'features.links.batches'
 local actions = require 'public.actions'
@@ -26,6 +27,7 @@ local change_batch = require 'verbs.change.change_batch'
 
 local match = string.match
 
+local RECEIPT_MS = '600000'
 local CLIENT = 'use the command line, HTTP, or a package of Stint'
 
 local function read_flag(json)
@@ -56,7 +58,7 @@ local MEMBERS = {
     from_step = {read_name, 'the name of a step', action = 'requeue', with = 'id'},
     dependents = {read_flag, 'true or false', action = 'requeue'},
     name = {syntax.text_of, 'a string', action = 'signal'},
-    key = {read_name, 'a string or an integer', action = 'signal'},
+    key = {read_name, 'a string or an integer'},
     data = {function(json) return json end, 'JSON other than null, which tells a run that no signal came',
             action = 'signal'},
 }
@@ -92,7 +94,8 @@ local function read_order(text)
         end
     end
     if name == 'close' then
-        return order.batch and #names == 2 and order or nil, 'batch: close takes this member, and no other'
+        return order.batch and #names == (order.key and 3 or 2) and order or nil,
+            'batch: close takes this member, and no other'
     end
     order.action = actions.BY_NAME[name]
     order.purpose = table.concat({name, order.filter or order.id or ''}, ' ')
@@ -129,6 +132,41 @@ local function answer(run)
     return request.object(all)
 end
 
+local function act(KEYS, order)
+    if order.id then
+        return change_one.run(KEYS, order)
+    end
+    local here = place.enter(KEYS)
+    if order.batch then
+        return close_batch(here, order)
+    end
+    local words, wrong = filter.words(syntax.members(order.filter, {}))
+    local refusal = not words and request.invalid(wrong) or not order.cursor and place.group_refusal(here, words.group_name)
+    if refusal then
+        return refusal
+    end
+    local run
+    run, refusal = carry.run(here, order, words)
+    return refusal or answer(run)
+end
+
+-- Acts once for each key and request. The *receipt* has the last answer, and a digest of the cursor
+-- with which it was asked for. A request without a cursor gets that answer in any case.
+local function act_once(KEYS, order)
+    local receipt = place.enter(KEYS).base .. keys.ACTION_OF .. redis.sha1hex(table.concat(
+        {order.key, order.purpose or order.batch, order.priority or '', order.dry_run and 'dry' or ''}, '\n'))
+    local digest, stored = redis.sha1hex(order.cursor or ''), redis.call('HMGET', receipt, 'cursor', 'answer')
+    if stored[2] and (not order.cursor or stored[1] == digest) then
+        return stored[2]
+    end
+    local reply = act(KEYS, order)
+    if type(reply) == 'string' then -- A refused call has changed nothing.
+        redis.pcall('HSET', receipt, 'cursor', digest, 'answer', reply)
+        redis.pcall('PEXPIRE', receipt, RECEIPT_MS)
+    end
+    return reply
+end
+
 return function(KEYS, ARGV)
     local refusal = request.check(#ARGV == 2 and {ARGV[1]} or ARGV, 'action', CLIENT)
     if refusal then
@@ -139,20 +177,7 @@ return function(KEYS, ARGV)
         return request.invalid(fault)
     elseif ARGV[2] and (order.name_of_action ~= 'signal' or order.data or not match(ARGV[2], '^{".*}$')) then
         return request.invalid('only a signal without data takes a body, which is a JSON object')
-    elseif order.id then
-        order.body = ARGV[2]
-        return change_one.run(KEYS, order)
     end
-    local here = place.enter(KEYS)
-    if order.batch then
-        return close_batch(here, order)
-    end
-    local words, wrong = filter.words(syntax.members(order.filter, {}))
-    refusal = not words and request.invalid(wrong) or not order.cursor and place.group_refusal(here, words.group_name)
-    if refusal then
-        return refusal
-    end
-    local run
-    run, refusal = carry.run(here, order, words)
-    return refusal or answer(run)
+    order.body = ARGV[2]
+    return (order.key and order.name_of_action ~= 'signal' and act_once or act)(KEYS, order)
 end

@@ -908,32 +908,38 @@ class Client {
     // begin generated: actions (schema/actions.toml)
     // Stops the current run of a schedule, but not the schedule.
     async stopRun(id, options = {}) {
-        await this.#change('stop_run', id, options, [], ACTIONS['stop-run'].doneIn);
+        await this.#change('stop_run', id, options, [String(randomBytes(6).readUIntBE(0, 6))],
+                           ACTIONS['stop-run'].doneIn);
     }
 
     // Lets a stopped schedule go on, without an extra run.
     async resumeTask(id, options = {}) {
-        await this.#change('resume_task', id, options, [], ACTIONS['resume'].doneIn);
+        await this.#change('resume_task', id, options, [],
+                           ACTIONS['resume'].doneIn);
     }
 
     // Deletes a task that is QUEUED or has ended.
     async deleteTask(id, options = {}) {
-        await this.#change('delete_task', id, options, [], ACTIONS['delete'].doneIn);
+        await this.#change('delete_task', id, options, [],
+                           ACTIONS['delete'].doneIn);
     }
 
     // Lets a disabled task run.
     async enableTask(id, options = {}) {
-        await this.#change('enable_task', id, options, [], ACTIONS['enable'].doneIn);
+        await this.#change('enable_task', id, options, [],
+                           ACTIONS['enable'].doneIn);
     }
 
     // Keeps a task from starting until it is enabled.
     async disableTask(id, options = {}) {
-        await this.#change('disable_task', id, options, [], ACTIONS['disable'].doneIn);
+        await this.#change('disable_task', id, options, [],
+                           ACTIONS['disable'].doneIn);
     }
 
     // Makes a QUEUED task due now.
     async runNow(id, options = {}) {
-        await this.#change('run_now', id, options, [], ACTIONS['run-now'].doneIn);
+        await this.#change('run_now', id, options, [String(randomBytes(6).readUIntBE(0, 6))],
+                           ACTIONS['run-now'].doneIn);
     }
     // end generated: actions
 }

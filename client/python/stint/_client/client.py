@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from .._base.errors import Error, NotFound, Refused, TaskFailed, WaitTimeout
 from .._base.generated import CHUNK_TASKS_MAX
-from .._base.ids import GROUP, id_text
+from .._base.ids import GROUP, id_text, random_digits
 from .._connection import call_order, testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed, text_of
@@ -929,7 +929,7 @@ class Client:
         ends all processes of the run. The run is not retried, and the next one
         follows as planned. A task that does not repeat is STOPPED."""
         action = ACTIONS["stop-run"]
-        self._change(action.verb, group, id, action.done_in)
+        self._change(action.verb, group, id, action.done_in, random_digits())
 
     def resume_task(self, id: TaskId, *, group: str | None = None) -> None:
         """Lets a stopped schedule go on, without an extra run. A cronline goes
@@ -966,5 +966,5 @@ class Client:
         only those begin. It is an error if the task is disabled or waits for
         other tasks, but not if it is due already."""
         action = ACTIONS["run-now"]
-        self._change(action.verb, group, id, action.done_in)
+        self._change(action.verb, group, id, action.done_in, random_digits())
     # end generated: actions
