@@ -39,7 +39,7 @@ struct change {
     const char *done;
     const char *word;   /* printed behind the id, such as "STOPPED" */
     const char *became; /* as in "3 tasks stopped" */
-    int takes_mark;     /* Only a mark keeps a repeated call from acting again. */
+    int takes_mark; /* Only a mark keeps a repeated call from acting again. */
 };
 
 extern const struct change changes[CHANGES];

@@ -14,6 +14,7 @@
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local protocol = require 'base.protocol'
 local batches = require 'features.links.batches'
 local actions = require 'public.actions'
 local audit = require 'public.audit'
@@ -153,8 +154,9 @@ end
 -- Acts once for each key and request. The *receipt* has the last answer, and a digest of the cursor
 -- with which it was asked for. A request without a cursor gets that answer in any case.
 local function act_once(KEYS, order)
-    local receipt = place.enter(KEYS).base .. keys.ACTION_OF .. redis.sha1hex(table.concat(
-        {order.key, order.purpose or order.batch, order.priority or '', order.dry_run and 'dry' or ''}, '\n'))
+    protocol.check_group_key(KEYS[1] or '')
+    local receipt = string.format('%s%s%s', KEYS[1], keys.ACTION_OF, redis.sha1hex(table.concat(
+        {order.key, order.purpose or order.batch, order.priority or '', order.dry_run and 'dry' or ''}, '\n')))
     local digest, stored = redis.sha1hex(order.cursor or ''), redis.call('HMGET', receipt, 'cursor', 'answer')
     if stored[2] and (not order.cursor or stored[1] == digest) then
         return stored[2]
