@@ -3,7 +3,7 @@
 // the output has its result or its error.
 import {createInterface} from 'node:readline';
 
-import {Client} from '../../client/node/index.js';
+import {Client} from '../../../client/node/index.js';
 
 const client = new Client();
 for await (const line of createInterface({input: process.stdin})) {
