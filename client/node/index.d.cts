@@ -1114,9 +1114,11 @@ export interface LimitValues {
     weight: number | 'none' | null;
 }
 
-/** Declares a limit beside the tasks. Each worker that loads them sets it for its groups. What an
- * operator sets afterwards stays, until this declaration changes. */
-export function limit(name: string, settings?: Partial<LimitValues>): void;
+/** Declares a limit beside the tasks. What an operator sets afterwards stays, until this
+ * declaration changes. The limit belongs to `group`, or else to the first group in which a task needs
+ * it. Tasks of other groups wait. With an array, each of these groups gets the whole quota. */
+export function limit(
+    name: string, settings?: Partial<LimitValues> & {group?: string | readonly string[]}): void;
 
 /** Returns your own id with five more characters, which put it into the part of `key`. In a group
  * with parts, a task with limits needs such an id, or none. `key` is the key of its limits, such as

@@ -11,6 +11,7 @@ local writer = require 'base.writer'
 local line_fence = require 'task.line_fence'
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
+local limit_homes = require 'features.limits.limit_homes'
 local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
@@ -130,6 +131,9 @@ local function look(a, line, at, rank, room)
     a.n_looks = a.n_looks + #line
     if head.id then
         local name, reason, room_at = obstacles.find(w, head, now)
+        if w.limits.homeless then
+            limit_homes.note_needs(w, a.worker)
+        end
         if name and name == at then
             if room_at then
                 lines.set_timer(w, '+' .. at, room_at)

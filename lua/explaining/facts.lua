@@ -17,6 +17,8 @@ local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.limits.breaker'
 local dooms = require 'features.ending.dooms'
+local functions = require 'features.fleet.functions'
+local limit_homes = require 'features.limits.limit_homes'
 local limit_order = require 'features.limits.limit_order'
 local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
@@ -203,25 +205,48 @@ local function held_by_others(w, t, head, ahead)
     end
 end
 
+-- Returns the line of a due task, or nil. A task that follows its function gets that function's limits
+-- only when a worker comes to it, so this returns the line that it will enter then, and its costs.
+local function line_ahead(t)
+    local r, w = t.r, {base = t.base}
+    local name = limit_order.line_of(r)
+    if name or not r.inherits or r.slot then
+        return name, r.costs
+    end
+    local later, fn = {}, payloads.function_of(t.task)
+    for field, value in pairs(r) do
+        later[field] = value
+    end
+    functions.change_limits(w, later, fn, (functions.follow(w, later, fn)))
+    later.line_priority = r.priority
+    return limit_order.line_of(later), later.costs
+end
+
 -- Returns nil, unless the task is due and a limit holds it back. Then it returns:
 --   limit    the name of that limit
 --   lack     the reason, as obstacles.find() names it
 --   ahead    how many tasks are ahead of this one in its line
 --   n_lines  how many lines come before that line at the limit
 --   cost, left, rate  with 'rate', unless the task costs 1: its cost, and what is left of what rate
+--   homes    with 'away', the groups to which the limit belongs, if they are known
 --   room_at  when the limit has room again, if that is known
 --   other    the id of the task that has the slot or is first, if there is one
 --   doing    what that task is doing
 function facts.limit_wait(t)
     local r, w = t.r, {base = t.base}
-    if not r or not limit_order.line_of(r) or r.next > t.now then
+    if not r or r.next > t.now then
         return nil
     end
-    local key, line = placement.set_of(t.base, r), limits.parse_line(limit_order.line_of(r))
+    local its_line, task_costs = line_ahead(t)
+    if not its_line then
+        return nil
+    end
+    local line = limits.parse_line(its_line)
+    local key = t.base .. keys.LINE_OF .. line.name
     local at, rank = lines.place_of(w, line)
-    local head = {line = line, id = t.id, costs = r.costs or false, at = at, rank = rank,
+    local head = {line = line, id = t.id, costs = task_costs or false, at = at, rank = rank,
                   score = tonumber(redis.call('ZSCORE', key, t.id) or r.next)}
-    local ahead = redis.call('ZRANK', key, t.id) or 0
+    local ahead = redis.call('ZRANK', key, t.id) or redis.call('ZCOUNT', key, '-inf', num(r.next))
     local name, lack, room_at, other = obstacles.find(w, head, t.now)
     if not name then
         name, lack, other = held_by_others(w, t, head, ahead)
@@ -234,7 +259,10 @@ function facts.limit_wait(t)
                   other = other, doing = other and doing(t, other),
                   n_lines = name == at and lack ~= 'order'
                       and redis.call('ZRANK', t.base .. keys.TURNS_OF .. at, line.name) or 0}
-    if lack == 'rate' and r.costs and obstacles.cost_at(w, head, name) ~= 1 then
+    if lack == 'away' then
+        wait.homes = limit_homes.read(t.base, limit_homes.flagged(t.base, name, 'away'))
+        wait.lack = wait.homes and lack or 'unclaimed'
+    elseif lack == 'rate' and task_costs and obstacles.cost_at(w, head, name) ~= 1 then
         local limit = limits.of(w, name)
         wait.cost, wait.rate = obstacles.cost_at(w, head, name), limit.rate
         wait.left = rates.room(rates.of(w, name, limit, t.now))

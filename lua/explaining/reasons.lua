@@ -166,6 +166,9 @@ local function explain_limit(e, wait)
     local is_full = wait.lack == 'running'
     local lack = is_full and wait.doing ~= 'running' and 'slot' or wait.lack
     say(e, 'waits_for_limit', {limit = wait.limit, lack = 'lack_' .. lack})
+    if wait.homes then
+        say(e, 'limit_elsewhere', {homes = wait.homes})
+    end
     local doing = wait.doing
     if doing and is_full then
         say(e, 'other_keeps_slot', {other = wait.other, doing = 'doing_' .. doing})

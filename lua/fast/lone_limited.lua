@@ -43,11 +43,11 @@ function lone_limited.is_at_home(w, id)
     return not customer.fault and not customers.other_id(customer, id)
 end
 
--- Returns true if each limit of the task has settings, and accepts one more waiting task.
+-- Returns true if each limit of the task has settings in this group, and accepts one more waiting task.
 function lone_limited.is_admitted(w, now)
     for i = 1, #w.line do
         local limit = limits.of(w, w.line[i])
-        if not limit.is_set
+        if not limit.is_set or limit.is_homeless
             or limit.waiting and admission.count_backlog(w, w.line[i], now) >= limit.waiting then
             return false
         end

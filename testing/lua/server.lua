@@ -73,6 +73,23 @@ function commands.LIMITS(...)
     limits, has_limits = {...}, {}
 end
 
+-- Finds out to which groups the limits belong that tasks have needed, as worker/calls/limit_homes.c does.
+local function settle_homes(base)
+    local function ask(verb, key, ...)
+        return must(functions[verb]({key}, {'1', digits(clock), ...}))
+    end
+    local _, limit, homes = unpack(ask('stint_limit_home', base))
+    while limit do
+        if homes == '' then
+            homes = ask('stint_fleet_limit_home', string.match(base, '^[^:]+') .. '}', limit,
+                        string.match(base, ':([^~}]+)'))[3]
+        end
+        ask('stint_limit_home', string.match(base, '^[^~}]+') .. '}', limit, homes)
+        ask('stint_limit_home', base, limit, homes)
+        _, limit, homes = unpack(ask('stint_limit_home', base))
+    end
+end
+
 function commands.FCALL(name, _, base, ...)
     if not has_limits[base] and string.find(base, ':') and name ~= 'stint_set_parts' then
         has_limits[base] = true
@@ -91,7 +108,12 @@ function commands.FCALL(name, _, base, ...)
     if not bases[base] and string.find(base, ':') then
         bases[base], bases[#bases + 1] = true, base
     end
-    return must(functions[name]({base}, {...}))
+    local reply = must(functions[name]({base}, {...}))
+    if name == 'stint_assign' and try('EXISTS', base .. ':needed') == 1 then
+        settle_homes(base)
+        reply[3] = '1' -- There is more to do.
+    end
+    return reply
 end
 
 -- Returns the time, after it has set it to `ms` if that is later.

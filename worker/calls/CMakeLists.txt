@@ -10,6 +10,7 @@ target_sources(stintworker PRIVATE
   functions.c
   groups.c
   heartbeat.c
+  limit_homes.c
   left_tasks.c
   live_output.c
   modules.c

@@ -101,6 +101,8 @@ char *step_page_write(const struct worker *w, struct held *h,
 
 /* Tells the group the options of our functions. */
 void call_declare_functions(struct worker *w, struct worker_group *g);
+/* Finds out to which groups the limits belong that the group's tasks need. */
+void call_limit_homes(struct worker_group *g);
 
 void call_offer(struct worker *w, struct worker_group *g);
 /* Tells Redis the worker's functions, and offers no slot. */

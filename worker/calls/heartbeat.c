@@ -166,6 +166,8 @@ static void on_heartbeat(const struct redisReply *reply,
     unwoken_hear(g, words);
     due_hear(g, words);
     unset_hear(g, words);
+    if (strstr(words, "home") != NULL && g->functions.n_calls == 0)
+        call_limit_homes(g);
     g->functions.are_sent &= strstr(words, "declare") == NULL;
     g->has_others = strstr(words, "others") != NULL;
     g->has_idle = strstr(words, "idle") != NULL;

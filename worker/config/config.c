@@ -15,13 +15,17 @@
 
 #include "err.h"
 #include "names/key_text.h"
+#include "names/task_name.h"
 #include "run/base/string_list.h"
 #include "sized.h"
 #include "task/limit_settings.h"
 #include "task/task.h"
+#include "text/buf.h"
 #include "text/json_text.h"
 #include "text/text_file.h"
 #include "trusted.h"
+
+#define LIMIT_GROUPS_MAX 256 /* in the declaration of a limit */
 
 void config_init(struct config *c)
 {
@@ -276,38 +280,73 @@ static int config_read_groups(struct config *c, const json_t *groups,
     return 0;
 }
 
+/* Writes the homes of a limit for the verb declare_limits. `given` is NULL, a
+ * group, or a list of groups. Returns -1 if it is none of these. */
+static int homes_write(struct buf *to, const json_t *given)
+{
+    size_t n = json_is_array(given) ? json_array_size(given) : 1;
+    if (given == NULL)
+        return buf_add_str(to, "group *");
+    for (size_t i = 0; i < n; i++) {
+        const json_t *one =
+            json_is_array(given) ? json_array_get(given, i) : given;
+        const char *group = json_string_value(one);
+        if (group == NULL ||
+            !task_group_is_valid(group, json_string_length(one)) ||
+            buf_printf(to, "%s%s", i > 0 ? "," : "group ", group) < 0)
+            return -1;
+    }
+    return n > 0 && n <= LIMIT_GROUPS_MAX ? 0 : -1;
+}
+
+static int limit_add(struct config *c, const char *name, const json_t *settings,
+                     struct buf *text, struct stint_err *err)
+{
+    struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
+    struct limit_word words[LIMIT_WORDS_MAX];
+    const json_t *group = json_object_get(settings, "group");
+    const char *why, *wrong = limit_settings_read(settings, &o, &why);
+    int n = wrong == NULL ? limit_settings_write(&o, words) : 0;
+    if (!key_limit_is_valid(name, strlen(name)))
+        return err_set(err, STINT_INVALID, "a limit is " LIMIT_TEXT_RULE);
+    if (wrong != NULL)
+        return err_set(err, STINT_INVALID, "limits: %.60s: %s %s", name, wrong,
+                       why);
+    if (!json_is_object(settings) || o.hold_s >= 0 ||
+        json_object_size(settings) != (size_t)n + (group != NULL) ||
+        (o.rate > 0 && o.per_s < 0))
+        return err_set(err, STINT_INVALID,
+                       "limits: %.60s: the settings are running, rate with "
+                       "per, burst, waiting, weight and group",
+                       name);
+    if (homes_write(text, group) < 0)
+        return err_set(err, STINT_INVALID,
+                       "limits: %.60s: group must be the name of a group, or a "
+                       "list of 1 to %d of them",
+                       name, LIMIT_GROUPS_MAX);
+    int rc = 0;
+    for (int i = 0; rc == 0 && i < n; i++)
+        rc = buf_printf(text, " %s %s", words[i].name, words[i].value);
+    if (rc < 0 || (c->limits == NULL && (c->limits = json_object()) == NULL) ||
+        json_object_set_new(c->limits, name, json_string(text->data)))
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return 0;
+}
+
 int config_add_limits(struct config *c, const struct json_t *limits,
                       struct stint_err *err)
 {
-    const char *name, *why;
+    const char *name;
     json_t *settings;
     if (!json_is_object(limits))
         return err_set(err, STINT_INVALID, "limits must be an object");
     json_object_foreach ((json_t *)(uintptr_t)limits, name, settings) {
-        struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
-        struct limit_word words[LIMIT_WORDS_MAX];
-        char text[LIMIT_WORDS_MAX * 40] = "", *end = text;
-        const char *wrong = limit_settings_read(settings, &o, &why);
-        int n = wrong == NULL ? limit_settings_write(&o, words) : 0;
-        if (!key_limit_is_valid(name, strlen(name)))
-            return err_set(err, STINT_INVALID, "a limit is " LIMIT_TEXT_RULE);
-        if (wrong != NULL)
-            return err_set(err, STINT_INVALID, "limits: %.60s: %s %s", name,
-                           wrong, why);
-        if (!json_is_object(settings) || o.hold_s >= 0 ||
-            json_object_size(settings) != (size_t)n ||
-            (o.rate > 0 && o.per_s < 0))
-            return err_set(err, STINT_INVALID,
-                           "limits: %.60s: the settings are running, rate with "
-                           "per, burst, waiting and weight",
-                           name);
-        for (int i = 0; i < n; i++) {
-            end = stpcpy(stpcpy(end, words[i].name), " ");
-            end = stpcpy(stpcpy(end, words[i].value), " ");
-        }
-        if ((c->limits == NULL && (c->limits = json_object()) == NULL) ||
-            json_object_set_new(c->limits, name, json_string(text)))
-            return err_set(err, STINT_NOMEM, "out of memory");
+        struct buf text;
+        buf_init(&text, (size_t)(LIMIT_GROUPS_MAX + 4) * (STINT_NAME_LEN + 1));
+        int rc = limit_add(c, name, settings, &text, err);
+        buf_close(&text);
+        if (rc < 0)
+            return -1;
     }
     return 0;
 }

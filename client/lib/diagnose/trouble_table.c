@@ -21,6 +21,11 @@ enum { WARNING, FAULT };
 #define RETRY_NOW                                                              \
     FIX_ERROR                                                                  \
     "[ Then retry at once: `stint run-now --matching {filter} --yes`.]"
+#define ONE_QUOTA                                                              \
+    "to share the quota, queue all its tasks in one group, with a priority "   \
+    "for urgent work. "                                                        \
+    "For a limit in each group, name both groups in the `group=` of its "      \
+    "declaration"
 #define RESUME_LIMIT                                                           \
     "[`stint limit {word} --group {group} --resume` ends the pause, and ]"     \
     "`stint audit` says who began it"
@@ -162,6 +167,14 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "tasks name a limit that is not set in their group",
         "limit {subject} is [set in group {detail}, but ]not in group {group}, whose tasks name it",
         "they wait until it is set. Look for a typing error in its name, or set it with `stint limit {subject} --group {group}`"},
+    [TROUBLE_LIMIT_ELSEWHERE] = {"limit_elsewhere", WARNING, "limits",
+        "tasks wait for a limit that belongs to another group",
+        "limit {subject} belongs to group {detail}, so the tasks of group {group} that name it wait",
+        ONE_QUOTA},
+    [TROUBLE_LIMIT_DOUBLED] = {"limit_doubled", WARNING, "limits",
+        "two groups each get the whole quota of a declared limit",
+        "tasks of the groups {detail} and {group} use limit {subject}, and each group gets its whole quota",
+        ONE_QUOTA},
 
     /* ---- Tasks that fail ---- */
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",

@@ -328,7 +328,18 @@ static int stray_tell(const struct stint_stray_limit *t, void *arg)
     return 0;
 }
 
+static void foreign_tell(const struct foreign_limit *t, void *arg)
+{
+    trouble_tell(arg, &(struct trouble_facts){
+                          t->has_waiting ? TROUBLE_LIMIT_ELSEWHERE
+                                         : TROUBLE_LIMIT_DOUBLED,
+                          .group = t->group, .subject = t->name,
+                          .detail = t->homes, .filter.limit_key = t->name});
+}
+
 int trouble_look_strays(struct trouble_look *l)
 {
-    return unset_limits_find(l->s, stray_tell, l, l->err);
+    return unset_limits_find(l->s, stray_tell, l, l->err) != 0
+               ? -1
+               : foreign_limits_find(l->s, foreign_tell, l, l->err);
 }

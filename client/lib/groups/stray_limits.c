@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "stray_limits.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -110,4 +111,49 @@ int stint_stray_limits(stint *s, stint_stray_limit_fn fn, void *arg,
     if (s == NULL || fn == NULL)
         return err_null(err, "s, fn");
     return limits_find(s, 0, fn, arg, err);
+}
+
+/* ---- Limits of other groups ---------------------------------------------- */
+
+struct foreign_search {
+    foreign_limit_fn *fn;
+    void *arg;
+};
+
+static int foreign_gather(struct stint *s, const char *group, void *arg,
+                          struct stint_err *err)
+{
+    const struct foreign_search *search = arg;
+    json_t *told = json_object(); /* Several parts may have the same limit. */
+    int rc = told != NULL ? 0 : err_set(err, STINT_NOMEM, "out of memory");
+    for (int k = 0; rc == 0 && k < parts_of(s, group); k++) {
+        group_name part;
+        struct args a;
+        size_t len;
+        part_name(part, group, k);
+        args_init(&a);
+        args_add_str(&a, "homes");
+        struct redisReply *r = client_call(s, SCRIPT_LIMITS, part, &a, err);
+        args_close(&a);
+        rc = r != NULL ? 0 : -1;
+        for (size_t i = 2; rc == 0 && i + 3 <= reply_n(r); i += 3) {
+            struct foreign_limit t = {reply_str(r, i, &len), group,
+                                      reply_str(r, i + 1, &len),
+                                      reply_i64(r, i + 2) != 0};
+            if (json_object_get(told, t.name) == NULL)
+                search->fn(&t, search->arg);
+            if (json_object_set_new_nocheck(told, t.name, json_true()) < 0)
+                rc = err_set(err, STINT_NOMEM, "out of memory");
+        }
+        client_reply_free(r);
+    }
+    json_decref(told);
+    return rc;
+}
+
+int foreign_limits_find(stint *s, foreign_limit_fn *fn, void *arg,
+                        struct stint_err *err)
+{
+    struct foreign_search search = {fn, arg};
+    return missing_each_group(s, NULL, foreign_gather, &search, err);
 }

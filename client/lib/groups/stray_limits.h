@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the limits that tasks name, but that are not set in their group. */
+/* Finds the limits that tasks name, but that are not set in their group, or
+ * belong to another one. */
 #ifndef STINT_LIB_STRAY_LIMITS_H
 #define STINT_LIB_STRAY_LIMITS_H
 
@@ -9,5 +10,18 @@
  * Their `set_in` is "". */
 int unset_limits_find(stint *s, stint_stray_limit_fn fn, void *arg,
                       struct stint_err *err);
+
+/* A declared limit that tasks of `group` have needed, although it belongs to
+ * the groups `homes`. */
+struct foreign_limit {
+    const char *name, *group, *homes;
+    int has_waiting; /* Otherwise `group` has a quota of its own. */
+};
+
+typedef void foreign_limit_fn(const struct foreign_limit *t, void *arg);
+
+/* Passes each such limit to fn, once for each group. */
+int foreign_limits_find(stint *s, foreign_limit_fn *fn, void *arg,
+                        struct stint_err *err);
 
 #endif

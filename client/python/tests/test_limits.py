@@ -32,6 +32,19 @@ class Limits(Case):
         self.assertEqual(self.starts(lambda run: None, 3, limits=["llm/a b"],
                                      costs={"llm": 500}), [0, 0, 60])
 
+    def test_a_declared_limit_belongs_to_one_group(self):
+        stint.limit("llm", running=5)
+        self.queue(lambda run: 1, limits=["llm"], group="chat").get()
+        job = self.queue(lambda run: 2, limits=["llm"], group="bulk")
+        self.t.advance(60)
+        self.assertRegex(str(self.client.why(job.id, group="bulk")),
+                         "belongs to group chat.* in group bulk")
+        stint.limit("llm", running=5, group=["chat", "bulk"])
+        self.assertEqual(job.get(), 2)
+        for wrong in [], "a,b", 5:
+            with self.assertRaisesRegex(stint.Error, "group must be"):
+                stint.limit("llm", running=5, group=wrong)
+
     def test_a_run_corrects_its_cost(self):
         stint.limit("llm", rate=1000, per=60)
 

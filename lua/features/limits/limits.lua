@@ -58,7 +58,7 @@ local SINGLE_READS = 3  -- how many limits a call reads one by one: see read_lim
 local SMALL_HASH = 32   -- entries of :limits
 local UNKNOWN_MAX = 100 -- how many limits :unknown lists
 local NONE = {}
-local SETTINGS = {'running', 'rate', 'per', 'burst', 'waiting', 'weight', 'paused'}
+local SETTINGS = {'running', 'rate', 'per', 'burst', 'waiting', 'weight', 'paused', 'away', 'kept'}
 
 local limits = {}
 
@@ -161,7 +161,9 @@ local combined_values = memo.of(function(text)
     for key, value in pairs(limits.read_values(text)) do
         limit[key] = value == limits.ZERO and 0 or value > 0 and value or nil
     end
-    limit.closed_by = limit.paused and 'pause' or (limit.running == 0 or limit.rate == 0) and 'zero'
+    limit.closed_by = limit.away and 'away' or limit.paused and 'pause'
+        or (limit.running == 0 or limit.rate == 0) and 'zero'
+    limit.is_homeless = limit.away or limit.kept
     limit.rate = limit.per and limit.rate ~= 0 and limit.rate or nil
     return limit
 end)
@@ -227,7 +229,8 @@ end
 --   burst      how much of that may start together
 --   waiting    how many tasks may wait before queue_task refuses more
 --   weight     how many turns it gets for one of another key
---   closed_by  'pause', 'zero' or 'unset' if no task may start
+--   closed_by  'pause', 'zero', 'unset' or 'away' if no task may start
+--   is_homeless  a true value if this group is not known to be its home (limit_homes.lua)
 --   is_set     true if the limit's NAME is known
 -- The caller must not change this table. NAME/KEY inherits each value that it lacks from NAME.
 -- A value that restricts nothing is nil.

@@ -190,6 +190,10 @@ end
 -- Tests one limit. Returns nil, or the values 2 to 4 that are listed at obstacles.find.
 local function obstacle_at(w, state, head, now)
     local name, limit = state.name, state.limit
+    if limit.is_homeless then
+        w.limits.homeless = w.limits.homeless or {}
+        w.limits.homeless[name] = true
+    end
     if limit.closed_by then
         return limit.closed_by
     end
@@ -226,8 +230,8 @@ end
 -- Finds a limit that stops the first task of a line. It tests the limit at which the line waits,
 -- and then the others. Returns nil if the task may take its slots. Otherwise returns:
 --   1. the name of the limit
---   2. the reason: 'pause', 'zero' or 'hold'; 'running' or 'rate' if that value is used up; 'turn'
---      if the room is kept for another line; or 'order' if an earlier task comes first
+--   2. the reason: the limit's closed_by, or 'hold'; 'running' or 'rate' if that value is used up;
+--      'turn' if the room is kept for another line; or 'order' if an earlier task comes first
 --   3. the time when there will be room, if a rate or a hold tells it
 --   4. with 'order', the id of the task that comes first
 function obstacles.find(w, head, now)

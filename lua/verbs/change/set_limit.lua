@@ -64,6 +64,13 @@ return function(KEYS, ARGV)
         return refusal
     end
 
+    -- Whoever gives this group a quota means it, also if the code has the limit in another group.
+    for i = 4, values.away and #ARGV or 0, 2 do
+        if ARGV[i] == 'running' or ARGV[i] == 'rate' then
+            values.away, values.kept = nil, 1
+        end
+    end
+
     local w = hooks.writer(base, 'set_limit')
     local has_settings = limit_settings.store(w, name, values)
     if values.hold and is_copied then

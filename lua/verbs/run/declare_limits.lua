@@ -2,6 +2,7 @@
 -- features/fleet/editions.lua decides whose declaration is in force, and :declared_limits has it.
 -- A declaration that Redis has not seen before replaces all settings but the pause. A known one keeps
 -- what an operator has set. The field "operator LIMIT" of :seen names those settings.
+-- features/limits/limit_homes.lua says in which groups the limit lets tasks start.
 -- In a group with parts, the reaper copies a changed NAME from part 0 to the others.
 --
 -- begin generated: call
@@ -11,7 +12,9 @@
 --   ARGV[4] limit     `NAME` or `NAME/KEY`. A call has up to 20. After `*`, limits without
 --                     settings restrict nothing, as in the testing mode.
 --   ARGV[5] settings  Settings and their values as `set_limit` takes them, with blanks between
---                     them.
+--                     them. `group` may come first, with the groups to which the limit belongs
+--                     and commas between them, or with `*` for the first group in which a task
+--                     needs it.
 --   ARGV[3] declarer  As for `declare_functions`.
 -- Reply: <now_us>
 -- Refuses: INVALID
@@ -26,6 +29,7 @@ local customers = require 'features.parts.customers'
 local editions = require 'features.fleet.editions'
 local hooks = require 'features.hooks'
 local limit_copies = require 'features.parts.limit_copies'
+local limit_homes = require 'features.limits.limit_homes'
 local limit_settings = require 'features.limits.limit_settings'
 local limits = require 'features.limits.limits'
 local settings = require 'features.parts.settings'
@@ -53,29 +57,62 @@ local function keep_operator_s(w, name, values, stored, in_force)
     end
 end
 
+-- Returns what a declaration in :declared_limits says about its homes, or false if there is none.
+local function homes_in(text)
+    return text and (string.match(text, ' group=(%S+)$') or limit_homes.FIRST) or false
+end
+
+-- Stores a NAME in a part that has not yet got its first copy from part 0, so that its tasks need not
+-- wait for that. Returns true if it has changed something.
+local function declare_copy(w, name, values, homes, is_new)
+    local plain_name = limits.plain_name(name)
+    if name == plain_name and (is_new or homes and homes ~= limit_homes.FIRST) then
+        limit_homes.place(w, name, values, homes, false)
+    end
+    if is_new and name == plain_name then
+        limit_settings.store(w, name, values)
+    elseif is_new then
+        limits.make_known(w, plain_name)
+    end
+    return is_new
+end
+
+-- The declaration in force is the caller's, too. But a worker of 0.4.0 has its limits in every group,
+-- and a newer one finds out whether that is so here. Returns true if it has changed something.
+local function declare_again(w, name, stored, homes, in_force)
+    local before = limits.write_values(stored)
+    if before ~= '' then
+        limit_homes.place(w, name, stored, homes, homes_in(in_force))
+    end
+    local has_changed = limits.write_values(stored) ~= before
+    if has_changed then
+        limit_settings.store(w, name, stored)
+    end
+    return has_changed
+end
+
 -- Returns true if it has changed something.
-local function declare(w, caller, name, values)
+local function declare(w, caller, name, values, homes)
     local base, text, plain_name = w.base, limits.write_values(values), limits.plain_name(name)
+    if homes and homes ~= limit_homes.FIRST then
+        text = string.format('%s group=%s', text, homes)
+    end
     local has_original = customers.has_original(base, name)
     local is_new = has_original ~= nil and not limit_copies.is_known(base, plain_name)
     if is_new and limit_copies.refusal_of_new(base) then
         return false -- Its tasks wait as for any limit that is not set, and `why` says so.
-    elseif has_original == false then -- Its tasks need not wait for the first copy from part 0.
-        if is_new and name == plain_name then
-            limit_settings.store(w, name, values)
-        elseif is_new then
-            limits.make_known(w, plain_name)
-        end
-        return is_new
+    elseif has_original == false then
+        return declare_copy(w, name, values, homes, is_new)
     end
     local one = {item = 'limit ' .. name, text = text,
                  in_force = redis.call('HGET', base .. keys.DECLARED_LIMITS, name)}
     editions.judge(w, caller, {one})
-    if not one.wins and not (is_new and text == one.in_force) then
-        return false
-    end
     local stored = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name))
-    values.paused = stored.paused
+    if not one.wins and not (is_new and text == one.in_force) then
+        return text == one.in_force and declare_again(w, name, stored, homes, one.in_force)
+    end
+    values.paused, values.away, values.kept = stored.paused, stored.away, stored.kept
+    limit_homes.place(w, name, values, text ~= '' and homes or nil, homes_in(one.in_force))
     if one.is_new or is_new or not one.in_force then
         writer.put(w, 'HDEL', base .. keys.SEEN, 'operator ' .. name)
     else
@@ -89,19 +126,23 @@ end
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    local caller, names, all_values = editions.take_caller(ARGV), {}, {}
+    local caller, names, all_values, all_homes = editions.take_caller(ARGV), {}, {}, {}
     if not caller or #ARGV > 2 + 2 * CALL_MAX then
         return redis.error_reply('INVALID pass up to ' .. num(CALL_MAX) .. ' limits and settings')
     end
     for i = 3, #ARGV, 2 do
         local name, words = texts.limit_stored(ARGV[i]), {}
-        for word in string.gmatch(ARGV[i + 1], '%S+') do
+        local homes, rest = string.match(ARGV[i + 1], '^group (%S+)(.*)$')
+        for word in string.gmatch(rest or ARGV[i + 1], '%S+') do
             words[#words + 1] = word
         end
         local values, refusal = limit_settings.apply({}, words)
         if not (name or ARGV[i] == '*') or not values then
             return refusal or redis.error_reply('INVALID a limit is NAME or NAME/KEY')
+        elseif homes and homes ~= limit_homes.FIRST and not limit_homes.is_valid(homes) then
+            return redis.error_reply('INVALID group must be * or names with commas between them')
         end
+        all_homes[#names + 1] = homes
         names[#names + 1], all_values[#names + 1] = name or '*', values
     end
     editions.join(base, caller)
@@ -110,7 +151,7 @@ return function(KEYS, ARGV)
         if name == '*' then
             limits.make_known(w, '*')
         else
-            has_changed = declare(w, caller, name, all_values[i]) or has_changed
+            has_changed = declare(w, caller, name, all_values[i], all_homes[i]) or has_changed
         end
     end
     writer.flush(w, now)

@@ -26,12 +26,13 @@
 --               calls have missed a wake-up. Then the word `marker` follows if a wake-up for any
 --               idle worker is waiting, and `signal` if one for this worker is. The word `due`
 --               follows if the group may have due tasks. The word `unset` follows if a task has
---               named a limit without settings within a minute. The word `declare` follows if the
---               worker has to declare its limits and functions again. The word `others` follows
---               if the worker has ASSIGNED tasks and the group has other workers. The word `idle`
---               follows it if one of these takes tasks, and runs none of this group. With NEW or
---               a list, the last word may be `fired=TIME:ID`: the last broadcast before the
---               worker's present lease, which it may have missed.
+--               named a limit without settings within a minute. The word `home` follows if
+--               `limit_home` has work to do. The word `declare` follows if the worker has to
+--               declare its limits and functions again. The word `others` follows if the worker
+--               has ASSIGNED tasks and the group has other workers. The word `idle` follows it if
+--               one of these takes tasks, and runs none of this group. With NEW or a list, the
+--               last word may be `fired=TIME:ID`: the last broadcast before the worker's present
+--               lease, which it may have missed.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
 --   lost        How many of the listed runs the worker must end, because their tasks were stopped
@@ -169,6 +170,7 @@ local function due_tasks(base, now)
         or (line_fence.next_work(base, now) or now + 1) <= now
     local has_unknown = redis.call('ZCOUNT', base .. keys.UNKNOWN, num(now - UNKNOWN_MS), '+inf') > 0
     return (may_be_due and ' due' or '') .. (has_unknown and ' unset' or '')
+        .. (redis.call('EXISTS', base .. keys.NEEDED) == 1 and ' home' or '')
 end
 
 -- Returns " idle" if another worker takes tasks of the group and runs none, and otherwise ''.

@@ -115,7 +115,7 @@ declares() { # FUNCTION
     done
 }
 until_true 60 "the worker declares its functions" declares ask
-equal "and its limits" "running=1" "$(copies tenant)"
+equal "and its limits, which no task has claimed yet" "running=1 away=1" "$(copies tenant)"
 exits "a schedule that inherits a limit" 2 stint queue-task ask --id nightly --replace \
     --cronline '0 0 1 1 *'
 contains "is refused at once" "which gives nightly-" "$errout"

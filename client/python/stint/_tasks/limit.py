@@ -2,20 +2,26 @@
 """Notes the limits that an application declares beside its tasks."""
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import timedelta
 
 from .._base.errors import Error
-from .._base.ids import is_limit
+from .._base.ids import GROUP, is_limit
 from .._control.limits import Setting, limit_words
 from .._functions.registry import registry
 
 
 def limit(name: str, *, running: Setting = None, rate: Setting = None,
           per: float | timedelta | None = None, burst: Setting = None,
-          waiting: Setting = None, weight: Setting = None) -> None:
+          waiting: Setting = None, weight: Setting = None,
+          group: str | Sequence[str] | None = None) -> None:
     """Declares a limit beside the tasks, with the settings of
-    Client.set_limit. Each worker that loads them sets it for its groups. What
-    an operator sets afterwards stays, until this declaration changes."""
+    Client.set_limit. What an operator sets afterwards stays, until this
+    declaration changes.
+
+    The limit belongs to `group`, or else to the first group in which a task
+    needs it. Tasks of other groups wait. With a list, each of these groups gets
+    the whole quota."""
     given = {"running": running, "rate": rate, "burst": burst,
              "per": per.total_seconds() if isinstance(per, timedelta) else per,
              "waiting": waiting, "weight": weight}
@@ -26,4 +32,11 @@ def limit(name: str, *, running: Setting = None, rate: Setting = None,
         raise Error("a rate needs its period: set per, too", "INVALID")
     if settings:
         limit_words(settings)  # It checks them.
-    registry.limits[name] = settings
+    groups = list(group) if isinstance(group, (list, tuple)) else [group]
+    if group is not None and not (groups and all(
+            isinstance(one, str) and GROUP.fullmatch(one)
+            for one in groups)):
+        raise Error("group must be the name of a group, or a list of them",
+                    "INVALID")
+    registry.limits[name] = (settings if group is None
+                             else {**settings, "group": groups})

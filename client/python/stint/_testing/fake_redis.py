@@ -7,7 +7,7 @@ import hashlib
 import importlib
 import json
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +31,12 @@ def _cron_next(text: bytes, after_ms: bytes) -> bytes:
     ms = cron.Cron(task["cronline"]).next_ms(
         cron.zone_open(task.get("timezone", "UTC")), int(after_ms))
     return b"" if ms is None else b"%d" % ms
+
+
+def _declaration(group: Sequence[str] = "*", **settings: Any) -> str:
+    """Returns the settings of a limit as declare_limits.lua takes them."""
+    return " ".join(["group", ",".join(group),
+                     *(limit_words(settings) if settings else ())])
 
 
 def _line(word: object) -> bytes:
@@ -73,7 +79,7 @@ class Server:
             self._limits = dict(registry.limits)
             self.call("LIMITS", *(
                 word for name, given in self._limits.items() for word in (
-                    name, " ".join(limit_words(given)) if given else "")))
+                    name, _declaration(**given))))
         with self._lock:
             text = self._serve(b"".join(map(_line, words)))
         why, reply = json.loads(text.decode("utf-8", "replace"))
