@@ -77,7 +77,8 @@ static void options_see(struct doubts *d, json_t *options, size_t tasks)
     json_t *value;
     json_object_foreach (options, name, value) {
         const char *text = json_string_value(value);
-        if (!text || !strcmp(name, "args") || !strcmp(name, "vars"))
+        if (!text || !strcmp(name, "args") || !strcmp(name, "vars") ||
+            !strcmp(name, "context"))
             continue;
         if (strchr(text, '{') && strchr(text, '}'))
             doubt_add(

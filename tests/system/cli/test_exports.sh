@@ -144,6 +144,8 @@ for doubtful in "--file total.csv" "say --file sum.csv" "say --file units.csv" \
     contains "is refused" "nothing was queued; if the file is meant like this, pass --yes" "$errout"
 done
 equal "and queues nothing" "" "$("$STINT" list --group doubted --json)"
+exits "a context is JSON, and no template" 0 \
+    "$STINT" queue-task say --file names.csv --context '{"a": 1}' --group context
 exits "a last row Total" 0 "$STINT" queue-task --file total.csv --yes
 equal "is warned of" \
     "stint: total.csv:3: warning: no live worker of the group main knows the function Total" "$errout"
