@@ -22,7 +22,7 @@ spec:
   maxReplicaCount: 50
   pollingInterval: 15
   cooldownPeriod: 300
-  fallback: {failureThreshold: 4, replicas: 4} # no broker answers
+  # It has no fallback, so the fleet keeps its size while no broker answers.
   advanced:
     horizontalPodAutoscalerConfig:
       behavior:

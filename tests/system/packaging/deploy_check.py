@@ -114,6 +114,8 @@ probes = broker["containers"][0]
 check(probes["livenessProbe"]["httpGet"]["path"] == "/healthz" and
       probes["readinessProbe"]["httpGet"]["path"] == "/readyz",
       "broker.yaml: the probes")
+check("fallback" not in objects["ScaledObject", "stint-worker"]["spec"],
+      "autoscale-keda.yaml: a fallback would shrink a large fleet")
 keda = objects["ScaledObject", "stint-worker"]["spec"]["triggers"][0]
 check("/api/v1/autoscale?" in keda["metadata"]["url"] and
       keda["metadata"]["valueLocation"] == "recommended",
