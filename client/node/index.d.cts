@@ -147,9 +147,10 @@ export interface StepOptions extends Pick<TaskOptions, 'retry_failed' | 'retry_b
 type PlainJson = string | number | boolean | null | readonly PlainJson[]
     | {[key: string]: PlainJson | undefined};
 
-/** A value as it comes back from JSON. */
+/** A value as it comes back from JSON. A bigint stays one only if a number cannot hold it. */
 export type Stored<T> = unknown extends T ? T : T extends PlainJson ? T
     : T extends {toJSON(): infer Json} ? Json
+    : T extends bigint ? number | bigint
     : T extends void ? null
     : T extends object ? {[K in keyof T]: undefined extends T[K]
         ? Stored<Exclude<T[K], undefined>> | undefined : Stored<T[K]>} : T;

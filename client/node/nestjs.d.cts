@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What stint/nestjs offers, for TypeScript.
-import type {Collect, FunctionOptions, Queueable, Run, Schemas, Worker,
+import type {Collect, FunctionOptions, Queueable, Received, Run, Schemas, Sent, Worker,
              WorkerOptions} from './index.cjs';
 
 /** What NestFactory.create() and createApplicationContext() return. */
@@ -19,19 +19,21 @@ export type MethodOptions = FunctionOptions & Partial<Schemas> & {collect?: Coll
 export function Task(options?: MethodOptions): MethodDecorator;
 export function Task(name: string, options?: MethodOptions): MethodDecorator;
 
-/** What tasksOf() returns. The types are those of the method, because TypeScript cannot see
- * whether its decorator has a schema. */
-export type TasksOf<Provider> = {
+/** What tasksOf() returns. Arguments and results travel as JSON, and have the types that it keeps.
+ * The methods in `WithSchemas` keep their own types: TypeScript cannot see a decorator's schemas. */
+export type TasksOf<Provider, WithSchemas extends keyof Provider = never> = {
     [Method in keyof Provider]:
         Provider[Method] extends (run: Run, ...args: infer Args) => infer Returned
-            ? Queueable<Args, Awaited<Returned>>
+            ? Method extends WithSchemas ? Queueable<Args, Awaited<Returned>>
+                                         : Queueable<Sent<Args>, Received<Returned>>
             : Provider[Method] extends (runs: Run[]) => unknown ? Queueable<any[], any> : never;
 };
 
 /** Returns delay() and the others for each method with @Task. It needs no instance,
- * so any process can queue with it. */
-export function tasksOf<Provider>(provider: abstract new (...args: any[]) => Provider):
-    TasksOf<Provider>;
+ * so any process can queue with it. Name the methods that have schemas, as in
+ * `tasksOf<Mail, 'remind'>(Mail)`. */
+export function tasksOf<Provider, WithSchemas extends keyof Provider = never>(
+    provider: abstract new (...args: any[]) => Provider): TasksOf<Provider, WithSchemas>;
 
 /** For the module of `stint worker --node`: creates the application in each process,
  * serves its tasks, and closes it when the process stops. */

@@ -114,3 +114,14 @@ summarize.delay(1);
 summarize.direct('a');
 // @ts-expect-error
 parsed.delay(1);
+
+declare class Dates { shift(run: Run, due: Date): Date; now(run: Run): Date; }
+// @ts-expect-error
+tasksOf(Dates).shift.delay(new Date());
+export const now: string = await (await tasksOf(Dates).now.delay()).result();
+export const shifted: Date = await (await tasksOf<Dates, 'shift'>(Dates).shift.delay(new Date())).result();
+// @ts-expect-error
+task('small', (run, n: bigint) => n).delay(1n);
+const big = await task('big', (run, n: number | bigint) => BigInt(n)).delay(1n);
+// @ts-expect-error
+export const exact: bigint = await big.result();
