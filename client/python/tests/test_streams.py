@@ -15,6 +15,7 @@ from unittest import mock
 import stint
 import stint.aio
 from stint import current_run, task
+from stint._connection import aio_fiber
 from test_client import PROGRAM
 from test_vectors import VECTORS
 from worker_case import WithWorker
@@ -222,6 +223,17 @@ class Rules:
             return [entry async for entry in job.afollow()]
 
         self.assertEqual(values(asyncio.run(follow())), [0, 1, None])
+
+    def test_asyncio_without_greenlet_starts_no_thread_for_each_value(self):
+        async def follow():
+            job = await count.adelay(200)
+            return [entry async for entry in job.afollow()]
+
+        with (mock.patch.object(aio_fiber, "_kind", lambda: aio_fiber._Thread),
+              mock.patch.object(aio_fiber, "_serve",
+                                wraps=aio_fiber._serve) as threads):
+            self.assertEqual(len(asyncio.run(follow())), 201)
+        self.assertLess(threads.call_count, 20)
 
 
 class InMemory(Rules, unittest.TestCase):

@@ -5,13 +5,15 @@ the caller's task and stands still. Fiber and loop never run at the same time.
 A fiber is a greenlet if that package is installed, otherwise a thread."""
 from __future__ import annotations
 
+import _thread
 import asyncio
+import contextlib
 import contextvars
 import functools
 import importlib
+import os
 import queue
 import sys
-import threading
 import weakref
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar, cast
@@ -22,16 +24,24 @@ _fiber: contextvars.ContextVar[Any] = contextvars.ContextVar("stint.fiber")
 _THREADS_MAX = 10000  # Linux lets a process have about 30,000.
 _rooms: weakref.WeakValueDictionary[object, asyncio.Semaphore] = (
     weakref.WeakValueDictionary())  # by event loop
+_IDLE_S = 1.0  # then a thread without a fiber ends
+_idle: list[queue.SimpleQueue[Any]] = []  # the inboxes of such threads
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_idle.clear)
 
 
 class _Thread:
-    """As much of a greenlet as `run` needs."""
+    """As much of a greenlet as `run` needs. A thread serves one fiber after
+    another. It is none of `threading`, because a run would wait for it."""
 
     def __init__(self, main: Callable[[Any], Any]) -> None:
         self._in: queue.SimpleQueue[Any] = queue.SimpleQueue()
         self._out: queue.SimpleQueue[Any] = queue.SimpleQueue()
-        threading.Thread(target=lambda: self._out.put(main(self._in.get())),
-                         name="stint.aio", daemon=True).start()
+        try:
+            fibers = _idle.pop()
+        except IndexError:
+            _thread.start_new_thread(_serve, (fibers := queue.SimpleQueue(),))
+        fibers.put((self, main))
 
     def switch(self, value: Any) -> Any:
         self._in.put(value)
@@ -40,6 +50,20 @@ class _Thread:
     def leave(self, value: Any) -> Any:
         self._out.put(value)
         return self._in.get()
+
+
+def _serve(fibers: queue.SimpleQueue[Any]) -> None:
+    while True:
+        try:
+            fiber, main = fibers.get(timeout=_IDLE_S)
+        except queue.Empty:
+            with contextlib.suppress(ValueError):  # A fiber has just taken it.
+                return _idle.remove(fibers)
+            continue
+        outcome = main(fiber._in.get())
+        _idle.append(fibers)
+        fiber._out.put(outcome)
+        del fiber, main, outcome
 
 
 @functools.cache
