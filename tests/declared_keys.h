@@ -132,6 +132,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint}:hosts", "fleet", KEY_KEPT},
         {"{stint}:groups", "fleet", KEY_KEPT},
         {"{stint}:parts", "fleet", KEY_KEPT},
+        {"{stint}:notices", "fleet", KEY_KEPT},
         {"{stint}:leader", "fleet", KEY_EXPIRES},
         {"{stint}:command", "fleet", KEY_KEPT},
         {"{stint}:commands:*", "worker", KEY_LIVE},

@@ -112,6 +112,7 @@ func (s *session) serve(hello object, declare chan<- string) error {
 		known, _ := s.runs.Load(f.Run)
 		switch r, _ := known.(*Run); {
 		case f.Type == "run":
+			delete(f.Task.Context, "stint.trace") // Other packages carry OpenTelemetry's baggage there.
 			f.Task.start(s, f)
 		case f.Type == "ping":
 			err = s.send(object{"type": "pong", "n": f.N})

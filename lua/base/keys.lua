@@ -126,6 +126,7 @@ keys.FORMAT = ':format'
 keys.LEASES = ':leases'
 keys.HOSTS = ':hosts'
 keys.GROUPS = ':groups'
+keys.NOTICES = ':notices'
 keys.LEADER = ':leader'
 keys.COMMAND = ':command'
 keys.COMMANDS_OF = ':commands:' -- WORKER

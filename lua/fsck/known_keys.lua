@@ -123,6 +123,7 @@ known_keys.FLEET = {
     {keys.HOSTS, 'zset'},
     {keys.GROUPS, 'zset'},
     {keys.PARTS, 'hash'},
+    {keys.NOTICES, 'hash'},
     {keys.LEADER, 'string'},
     {keys.COMMAND, 'string'},
     {keys.READERS, 'hash'},

@@ -6,7 +6,8 @@ set(both_tests
   test_broadcast test_close_breaker test_close_offer test_commands test_complete_step
   test_declared test_delete_task test_depends test_disable_task test_edit_task
   test_enable_task test_events test_expire test_fail_step test_family
-  test_fleet_command test_fleet_list test_fleet_owner test_fsck test_lines
+  test_fleet_command test_fleet_list test_fleet_notice test_fleet_owner
+  test_fsck test_lines
   test_heartbeat test_limits test_list test_load_steps test_measures test_offer
   test_offer_modules test_limit_home
   test_open_call test_order test_parts test_pause_group test_change_tasks

@@ -917,6 +917,7 @@ static const struct one ones[] = {
     {"fleet_command", "1,000 workers", KNOWN, .prepare = fleet,
      .args = {"disable"}, .id = "w", .n = 1000},
     {"fleet_list", "1,000 workers", KNOWN, .prepare = fleet},
+    {"fleet_notice", "one", .args = {"cover", "outbox", "shop", "1000"}},
     {"fleet_session", "one", .args = {"s"}},
     {"fleet_set_session", "one", .args = {"s", "5000", "1"}},
     {"fleet_memory", "none", .args = {NULL}},

@@ -11,6 +11,7 @@ target_sources(stintcore PRIVATE
   fsck_keys.c
   repair.c
   trouble_flood.c
+  trouble_notices.c
   trouble_parts.c
   trouble_retries.c
   trouble_runs.c

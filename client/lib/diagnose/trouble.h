@@ -56,6 +56,8 @@ enum trouble_code {
     TROUBLE_CRONLINE_UNUSED,
     TROUBLE_OUTBOX_REFUSED,
     TROUBLE_OUTBOX_STOPPED,
+    TROUBLE_OUTBOX_UNRELAYED,
+    TROUBLE_CELERY_UNMOVED,
     TROUBLE_WORKFLOW_STRANDED,
     TROUBLE_UNCHECKED,
     TROUBLE_CODES
@@ -178,6 +180,7 @@ int trouble_look_workers(struct trouble_look *l);
 int trouble_is_beat_group(const char *name);
 int trouble_look_strays(struct trouble_look *l);
 int trouble_look_releases(struct trouble_look *l);
+int trouble_look_notices(struct trouble_look *l);
 int trouble_look_declared(struct trouble_look *l);
 int trouble_look_cronlines(struct trouble_look *l);
 int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g);

@@ -195,6 +195,7 @@ static const struct {
     {"parts", trouble_look_parts, 1},
     {"workers", trouble_look_workers, 0},
     {"releases", trouble_look_releases, 0},
+    {"notices", trouble_look_notices, 0},
     {"limits", trouble_look_strays, 1},
     {"declared schedules", trouble_look_declared, 1},
     {"cronlines", trouble_look_cronlines, 1},

@@ -2,6 +2,7 @@
 #include "outbox.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "err.h"
 #include "handle/client.h"
@@ -68,6 +69,22 @@ static int group_change(stint *s, const char *group, const char *change,
     return 0;
 }
 
+/* Forgets which databases have got rows, and adds their number to *n_found. */
+static int databases_forget(stint *s, size_t *n_found, struct stint_err *err)
+{
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, "forget");
+    args_add_str(&a, "outbox");
+    struct redisReply *r = client_call(s, SCRIPT_FLEET_NOTICE, NULL, &a, err);
+    args_close(&a);
+    if (r == NULL)
+        return -1;
+    *n_found += (size_t)reply_i64(r, 1);
+    client_reply_free(r);
+    return 0;
+}
+
 int stint_private_change_outbox(stint *s, const char *group, const char *change,
                                 struct stint_err *err)
 {
@@ -77,6 +94,8 @@ int stint_private_change_outbox(stint *s, const char *group, const char *change,
     for (size_t i = 0; rc == 0 && i < n; i++)
         rc = group_change(s, groups[i], change, &n_found, err);
     free(groups);
+    if (rc == 0 && strcmp(change, "forget") == 0)
+        rc = databases_forget(s, &n_found, err);
     if (rc == 0 && n_found == 0)
         return err_set(err, STINT_NOT_FOUND,
                        "no worker has reported an outbox");

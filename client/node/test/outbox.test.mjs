@@ -3,7 +3,7 @@
 // do the passes of the relay themselves.
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
-import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs';
+import {mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import path from 'node:path';
 import {after, afterEach, before, describe, it} from 'node:test';
@@ -132,25 +132,28 @@ function postgresJs() {
     return [db, (body) => db.begin(body)];
 }
 
-function prisma() {
-    const schema = path.join(server.folder, 'schema.prisma');
+function prismaOn(provider, url, adapter) {
+    const cwd = mkdtempSync(path.join(server.folder, 'prisma')), schema = path.join(cwd, 'schema.prisma');
     const program = require.resolve('prisma/build/index.js');
-    symlinkSync(path.join(program, '../../..'), path.join(server.folder, 'node_modules'));
+    symlinkSync(path.join(program, '../../..'), path.join(cwd, 'node_modules'));
     writeFileSync(schema, `generator client {
         provider = "prisma-client-js"
         engineType = "client"
         output = "prisma"
     }
     datasource db {
-        provider = "postgresql"
-        url = "postgresql://"
+        provider = "${provider}"
+        url = "${url}"
     }`);
     // With these, it neither downloads engines that it does not need, nor asks for updates.
-    execFileSync('node', [program, 'generate', '--schema', schema], {cwd: server.folder, env: {
+    execFileSync('node', [program, 'generate', '--schema', schema], {cwd, env: {
         ...process.env, CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: '/bin/true',
         PRISMA_QUERY_ENGINE_LIBRARY: '/bin/true', HOME: server.folder}});
-    const {PrismaClient} = require(path.join(server.folder, 'prisma'));
-    const db = new PrismaClient({adapter: new (require('@prisma/adapter-pg').PrismaPg)({})});
+    return new (require(path.join(cwd, 'prisma')).PrismaClient)({adapter});
+}
+
+function prisma() {
+    const db = prismaOn('postgresql', 'postgresql://', new (require('@prisma/adapter-pg').PrismaPg)({}));
     closers.push(() => db.$disconnect());
     return [db, (body) => db.$transaction(body, {maxWait: 120000, timeout: 120000})];
 }
@@ -438,10 +441,32 @@ describe('the outbox', () => {
             assert.deepEqual(await queued(), [1], said);
             await sql('drop table stint_outbox');
             push();
+            assert.match(push(), /No changes detected/);
+            if (database === 'postgresql') // For SQLite, it adds NOT NULL to the primary key once.
+                assert.doesNotMatch(said, /stint_outbox/);
             await insert({args: [2]});
             await relay();
             assert.deepEqual(await queued(), [1, 2]);
         });
+
+    it('refuses Prisma on SQLite, and Prisma 8', async () => {
+        const adapter = {provider: 'sqlite', adapterName: 'never connected'};
+        assert.throws(() => stint.outbox(prismaOn('sqlite', 'file:db', adapter)), /single connection to SQLite/);
+        await assert.rejects(ship.delayIn({orm: {}, sql: {}, query() {}, execute() {}}, 1), /Prisma 8/);
+    });
+
+    it('is named by doctor while no worker relays its database', async () => {
+        await begin();
+        await pool.query('create database abandoned');
+        const other = new (require('pg').Pool)({database: 'abandoned'});
+        closers.push(() => other.end());
+        await other.query(await server.stint('outbox', 'schema', 'postgresql'));
+        await byHand(() => other.connect())((tx) => ship.delayIn(tx, 1));
+        await until(async () => /database abandoned, which no worker relays/.test(await doctor()));
+        stint.outbox(other);
+        await dutiesStart();
+        await until(async () => !/which no worker relays/.test(await doctor()));
+    });
 
     it('only delays rows for a full Redis', async () => {
         await begin();

@@ -17,16 +17,19 @@ mkdirSync(at('node_modules'));
 symlinkSync(api.match(/^.*\/@opentelemetry(?=\/api\/)/)[0], at('node_modules/@opentelemetry'));
 
 const PROGRAM = `
+import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import {appendFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
-import {trace} from '@opentelemetry/api';
+import {ROOT_CONTEXT, context, propagation, trace} from '@opentelemetry/api';
 import {NodeTracerProvider} from '@opentelemetry/sdk-trace-node';
 import {currentRun, outbox, serve, task} from '${new URL('../index.js', import.meta.url)}';
 
 const add = task('add', () => trace.getTracer('app').startSpan('inner').end());
 const bug = task('bug', () => null.x);
 const ship = task('ship', () => null);
+const carried = task('carried', (run) => [propagation.getActiveBaggage()?.getEntry('user').value,
+    trace.getActiveSpan().spanContext().traceState?.serialize(), Object.keys(run.context)]);
 const flow = task('flow', async () => {
     await currentRun().step('first', async () => trace.getTracer('app').startSpan('in step').end());
     await currentRun().step('second', async () => JSON.parse('{')).catch(() => {});
@@ -50,13 +53,22 @@ if (process.env.STINT_WORKER) {
     const shipping = await ship.delayIn(adapter);
     await outbox(adapter).relay();
     await shipping.result({timeout: 60});
+
+    await context.with(propagation.extract(ROOT_CONTEXT, {traceparent: '00-${'a'.repeat(32)}-${'b'.repeat(16)}-01',
+                                                          tracestate: 'v=1', baggage: 'user=Zo%C3%AB'}), async () => {
+        const small = carried.options({context: {a: 1}}), full = carried.options({context: {a: 'x'.repeat(8180)}});
+        const all = [await small.delay(), await small.delayIn(adapter), await full.delay()];
+        await outbox(adapter).relay();
+        assert.deepEqual(await Promise.all(all.map((job) => job.result({timeout: 60}))),
+                         [['Zoë', 'v=1', ['a']], ['Zoë', 'v=1', ['a']], [null, null, ['a']]]);
+    });
 }`;
 
 test('a run is linked to its queueing', () => {
     const entry = {child: [process.execPath, at('app.mjs')]};
     writeFileSync(at('app.mjs'), PROGRAM);
     writeFileSync(at('worker.json'), JSON.stringify(
-        {tasks: {add: entry, bug: entry, flow: entry, ship: entry}}));
+        {tasks: {add: entry, bug: entry, flow: entry, ship: entry, carried: entry}}));
     server.worker('--config', at('worker.json'));
     execFileSync(process.execPath, [at('app.mjs')],
                  {env: {...process.env, STINT_URL: server.url}});

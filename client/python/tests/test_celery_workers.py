@@ -4,10 +4,12 @@ from Celery, beat_schedule, and other libraries in its processes."""
 import contextlib
 import os
 import signal
+import subprocess
 import types
 from pathlib import Path
 
 import celery
+import redis
 from celery import exceptions
 from celery.utils.collections import LimitedSet
 from celery.worker.state import Persistent
@@ -311,3 +313,14 @@ class Workers(Case):
         for _ in range(2):
             with stint.celery.Worker(shop.app, program=STINT):
                 self.assertEqual(self.get(shop.flaky.delay(1)), 1)
+
+
+class Unmoved(Case):
+    def test_doctor_names_the_list_of_a_queue_that_has_not_moved(self):
+        flush()
+        self.start("--concurrency", "1",
+                   settings=repr({"broker_transport": None}))
+        redis.Redis.from_url(URL).lpush("celery", "{}")
+        self.until(lambda: "wait in Celery's list celery" in subprocess.run(
+            [STINT, "doctor", "--url", URL], capture_output=True,
+            text=True).stdout)

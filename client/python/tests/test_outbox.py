@@ -7,6 +7,7 @@ import datetime
 import json
 import logging
 import os
+import re
 import sqlite3
 import subprocess
 import sys
@@ -37,7 +38,7 @@ from outbox_tasks import ship
 from redis_server import PROGRAM, reserve_port, until
 from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
-from stint._outbox import connection, relay
+from stint._outbox import connection, notices, relay
 from stint._outbox.outbox import duties_start, outboxes, relayed_check
 from stint._runs import hooks
 from test_client import WithServer
@@ -234,14 +235,22 @@ class OnEachDatabase(Table):
         self.assertEqual(self.queued(), [1, 2])
 
     def test_the_table_of_sqlalchemy(self):
-        engine, metadata = self.engine(), sqlalchemy.MetaData()
+        # For MySQL, Alembic cannot compare a default that is an expression.
+        options = {"compare_server_default": self.database != "mysql",
+                   "include_name": lambda name, kind, _: kind != "table"
+                   or name == "stint_outbox"}
+
+        def assert_unchanged():
+            with engine.connect() as db:
+                self.assertEqual(compare_metadata(MigrationContext.configure(
+                    db, opts=options), metadata), [])
+
+        engine, metadata = self.engine(), sqlalchemy.MetaData(schema="shop")
         stint.outbox_table(metadata, self.database)
-        with engine.connect() as db:
-            self.assertEqual(compare_metadata(MigrationContext.configure(
-                db, opts={"include_name": lambda name, kind, _: kind != "table"
-                          or name == "stint_outbox"}), metadata), [])
+        assert_unchanged()
         metadata.drop_all(engine)
         metadata.create_all(engine)
+        assert_unchanged()
         self.insert({"args": [1]})
         self.commit(ship, 2)
         self.relay()
@@ -866,6 +875,22 @@ class Workers(Table, WithWorker):
         self.client.pause_group("main")
         self.commit(ship, 1)
         until(self.queued)
+
+    def test_doctor_names_a_database_without_a_relay(self):
+        def unrelayed():
+            return re.findall(r"database (\S+), which no", self.doctor())
+
+        notices._due.clear()
+        for name in "abandoned", "postgres":
+            notices.note_row(name)
+        until(lambda: len(unrelayed()) == 2)
+        self.server.stint("outbox", "forget")
+        self.assertEqual(unrelayed(), [])
+        notices._due.clear()
+        self.commit(ship, 1)
+        until(lambda: unrelayed() == ["postgres"])
+        self.start(0.2)
+        until(lambda: not unrelayed())
 
     def test_a_worker_drains_and_gives_up_its_lease(self):
         self.assertEqual(self.start(0.2, "--drain").wait(100), 0)

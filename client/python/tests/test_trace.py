@@ -8,7 +8,7 @@ import sys
 from functools import partial
 
 import stint
-from opentelemetry import trace
+from opentelemetry import baggage, context, propagate, trace
 from opentelemetry.sdk.trace import TracerProvider, export
 from opentelemetry.sdk.trace.export import in_memory_span_exporter
 from redis_server import PROGRAM
@@ -45,6 +45,13 @@ def two_steps():
 
 
 @stint.task
+def carried(_):
+    state = trace.get_current_span().context.trace_state
+    return [dict(baggage.get_all()), state.to_header(),
+            [*stint.current_run().context]]
+
+
+@stint.task
 def ended_spans():
     return [span.name for span in spans.get_finished_spans()]
 
@@ -74,6 +81,19 @@ class Trace(WithServer):
                              ("queue seen", request.context))
             self.assertEqual(got, ["run seen", "%x" % request.context.trace_id,
                                    *["%x" % sent.context.span_id] * 2])
+
+    def test_a_task_carries_baggage_and_tracestate_if_they_have_room(self):
+        worker_start(self.addCleanup, self.server, "test_trace", ["carried"])
+        self.addCleanup(stint.set_default_client,
+                        stint.set_default_client(self.client))
+        self.addCleanup(context.detach, context.attach(propagate.extract({
+            "traceparent": "00-%s-%s-01" % ("a" * 32, "b" * 16),
+            "tracestate": "v=1", "baggage": "user=Zo%C3%AB"})))
+        self.assertEqual(carried.options(context={"a": 1}).delay(0).get(120),
+                         [{"user": "Zoë"}, "v=1", ["a"]])
+        full = carried.options(context={"a": "x" * 8180})
+        self.assertEqual(full.delay(0).get(120), [{}, "", ["a"]])
+        self.assertEqual(carried.delay("x" * 1_040_000).get(120), [{}, "", []])
 
     def test_a_row_of_the_outbox_keeps_its_trace(self):
         worker_start(self.addCleanup, self.server, "test_trace", ["seen"])

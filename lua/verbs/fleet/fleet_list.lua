@@ -2,7 +2,7 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [<what:groups|workers|releases|unloaded|declared|none> [<cursor>]]
+-- Arguments: [<what:groups|workers|releases|unloaded|declared|notices|none> [<cursor>]]
 --        or: serving <ref> <question> <looks>
 --   ARGV[3] what      `groups` and `workers` return a page of these, and `none` returns neither.
 --                     Without this argument the reply has the first 1,000 of both. `unloaded`
@@ -19,6 +19,7 @@
 --        [<cursor>]
 --    or: <now_us> <reaper> <library> <groups> [<release> <first_seen>]...
 --    or: <now_us> <reaper> <library> <groups> [<owner> <places>]... <cursor>
+--    or: <now_us> <reaper> <library> <groups> [<kind> <subject> <detail>]...
 --   verb            The verb to call next.
 --   next_part       The part whose key that call takes. Empty means the key of the fleet.
 --   next_arguments  The arguments of that call. The last one is `looks`.
@@ -36,9 +37,13 @@
 --   owner           After `declared`, the name of an owner of schedules.
 --   places          `ID/GROUP` of each schedule that the owner declares, separated by spaces. The
 --                   word `emptied` comes first if its workers declare none any more.
+--   kind            After `notices`, the kind of each notice that is raised and not covered.
+--   subject         What that notice is about.
+--   detail          What else it says.
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
+local notices = require 'features.fleet.notices'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local registry = require 'features.fleet.registry'
@@ -138,6 +143,8 @@ return function(KEYS, ARGV)
         add_releases(reply, base)
     elseif what == 'unloaded' then
         add_unloaded(reply, base)
+    elseif what == 'notices' then
+        notices.add_problems(reply, base, now)
     elseif what == 'declared' then
         next_cursor = add_declared(reply, base, cursor, now_us)
     elseif what == '' then -- This caller does not ask again, so it gets any number of bytes.

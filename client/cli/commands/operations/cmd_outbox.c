@@ -34,7 +34,7 @@ static const struct {
      "    task text not null,\n"
      "    token text not null default gen_random_uuid(),\n"
      "    created_ms bigint not null\n"
-     "        default cast(extract(epoch from clock_timestamp()) * 1000 as bigint),\n"
+     "        default (EXTRACT(epoch FROM clock_timestamp()) * 1000.0),\n"
      "    sent_ms bigint,\n"
      "    error text\n"
      ");\n"},

@@ -204,9 +204,9 @@ class Client {
     }
 
     #sendTraced(groups, given, keys, hooks) {
-        return traceQueue(given, (traceparent) => {
-            if (traceparent !== undefined)
-                given.forEach((task) => taskTrace(task, traceparent));
+        return traceQueue(given, (headers) => {
+            if (headers !== undefined)
+                given.forEach((task) => taskTrace(task, headers));
             return this.#send(groups, given, keys, hooks);
         });
     }

@@ -89,6 +89,9 @@ function isSynchronous(db) {
 
 /** @param {any} db @returns {Execute} */
 function adapterOf(db) {
+    if (db?.orm && db.sql)
+        throw new TypeError('the outbox does not support Prisma 8: pass an adapter, which runs a ' +
+                            'statement within its transaction');
     const [, run] = ADAPTERS.find(([methods]) =>
         methods.every((name) => typeof db?.[name] === 'function')) ?? [];
     if (run === undefined)
@@ -97,6 +100,17 @@ function adapterOf(db) {
         const result = /** @type {any} */ (await run(db, sql, params));
         return result?.rows ?? result;
     };
+}
+
+/** Returns the name of a connection's database, if its driver shows that without a statement, or
+ * else ''.
+ * @param {any} given @returns {string} */
+function nameOf(given) {
+    if (given.$queryRaw || given.selectFrom) // Prisma and Kysely hide their settings.
+        return '';
+    const db = given.session?.client ?? given.sequelize ?? given; // Drizzle, Sequelize
+    const settings = [db, db.options, db.config, db.connection?.config, db.client?.config?.connection];
+    return settings.map((one) => one?.database).find((name) => typeof name === 'string') ?? '';
 }
 
 /** Calls `wake` after the commit, if the driver tells of that. Knex and Sequelize do.
@@ -114,4 +128,4 @@ function afterCommit(db, wake) {
         outermost.executionPromise?.then(wake, () => {});
 }
 
-module.exports = {adapterOf, afterCommit, drizzleOrm, isSynchronous};
+module.exports = {adapterOf, afterCommit, drizzleOrm, isSynchronous, nameOf};

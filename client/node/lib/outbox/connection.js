@@ -33,6 +33,9 @@ function borrowerOf(given) {
     if (pool.escapeLiteral || pool.beginTransaction)
         throw new TypeError('outbox takes a pool. On a single connection, the relay would see the ' +
                             'rows of transactions that have not committed');
+    if (given.$queryRaw && given._engineConfig?.adapter?.provider === 'sqlite')
+        throw new TypeError('Prisma has a single connection to SQLite, on which the relay would see the ' +
+                            'rows of transactions that have not committed. Pass outbox an adapter with its own');
     if (['pg', 'mysql2'].includes(given.client?.driverName)) // Knex
         return async () => {
             const {client} = given, db = await client.acquireConnection();

@@ -10,6 +10,7 @@ const {textClean} = require('../base/json.js');
 const {GROUPS} = require('../base/option_names.js');
 const {clearTimeout, setTimeout} = require('../base/real_timers.js');
 const {defaultClient} = require('../client/default_client.js');
+const {relayNote} = require('./notices.js');
 const {Relay} = require('./relay.js');
 
 const TURN_MS = 1000; // from one call for the lease to the next
@@ -41,6 +42,7 @@ class Duty {
     #relay;
     #group;
     #periodMs;
+    #name;
     #holder = randomBytes(8).toString('hex');
     #database = 'unknown';
     // By performance.now(): the last call for the lease, when the next pass is due, and before
@@ -58,8 +60,10 @@ class Duty {
     #listener;
 
     /** @param {import('./adapters.js').Execute} execute @param {string} group
-     * @param {number} periodMs */
-    constructor(execute, group, periodMs) {
+     * @param {number} periodMs
+     * @param {string} name by which the relay reaches its database. A pooler may change that */
+    constructor(execute, group, periodMs, name) {
+        this.#name = name;
         this.#relay = new Relay(execute, (atOnce) => this.#renew(atOnce));
         this.#group = group;
         this.#periodMs = periodMs;
@@ -130,6 +134,7 @@ class Duty {
     async #turn() {
         if (this.#database === 'unknown')
             this.#database = await this.#relay.identify();
+        [this.#name, this.#relay.name].forEach(relayNote);
         if (performance.now() >= this.#told + TURN_MS && await this.#tell('hold') === 'OTHER')
             return false;
         if (performance.now() < Math.max(this.#due, this.#rested) || await this.#pass())

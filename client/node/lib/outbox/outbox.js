@@ -7,6 +7,7 @@ const {setTimeout} = require('../base/real_timers.js');
 const {defaultClient} = require('../client/default_client.js');
 const {memory} = require('../connection/testing_switch.js');
 const {valuesRead} = require('../queueing/options.js');
+const {nameOf} = require('./adapters.js');
 const {connectionOf} = require('./connection.js');
 const {Duty} = require('./duty.js');
 const {Relay} = require('./relay.js');
@@ -20,6 +21,7 @@ const duties = [];
 
 class Outbox {
     #execute;
+    #name;
     #group;
     #period;
     #isWanted = false;
@@ -28,6 +30,7 @@ class Outbox {
     /** @param {unknown} db @param {string} group @param {number} period */
     constructor(db, group, period) {
         this.#execute = connectionOf(db);
+        this.#name = nameOf(db);
         this.#group = group;
         this.#period = period;
     }
@@ -59,7 +62,7 @@ class Outbox {
     }
 
     duty() {
-        return new Duty(this.#execute, this.#group, this.#period * 1000);
+        return new Duty(this.#execute, this.#group, this.#period * 1000, this.#name);
     }
 
     // Makes one pass, without a lease.

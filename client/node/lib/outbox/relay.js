@@ -70,6 +70,7 @@ class Relay {
     #execute;
     #renew;
     #database = '';
+    name = ''; // what the database calls itself
     /** @type {any} of the pass */
     #client;
     /** @type {any} */
@@ -105,7 +106,8 @@ class Relay {
         if ((await this.#sql('dirty')).length > 0)
             throw new StintError('INVALID', "the relay's connection has the isolation level READ " +
                 'UNCOMMITTED, and would queue tasks that are rolled back. Give it another');
-        const [[name]] = await this.#sql('identity');
+        const [[name, own]] = await this.#sql('identity');
+        this.name = String(own);
         return createHash('sha256').update(this.#database === 'sqlite' ? `${name} ${hostname()}`
                                                                        : String(name))
             .digest('hex').slice(0, 16);

@@ -16,6 +16,7 @@ const {keysLoad, seal, sealDigest} = require('./encryption.js');
 const {optionsRead, valueRead} = require('./options.js');
 
 const FORMS_KEPT = 256;
+const CARRIED = 'stint.trace'; // the key of a task's context with tracestate and baggage
 const OWN = ['args', 'vars', 'context']; // they differ from task to task
 // A task with only these options is simple: queueing it takes one call, and the
 // outcome does not depend on other tasks.
@@ -266,12 +267,19 @@ function taskMove(task, id) {
     return true;
 }
 
-// Gives the task a traceparent, unless it has one or no room.
-function taskTrace(task, traceparent) {
+/** Gives the task the headers of a trace, as far as it has room. All but the traceparent go into its
+ * context, which is encrypted. A task with its own traceparent is in another trace.
+ * @param {any} task @param {Record<string, string | undefined>} headers */
+function taskTrace(task, {traceparent, tracestate, baggage}) {
     const f = task.options;
-    if (f.traceparent || task.bytes + 2 * traceparent.length > ARGS_BYTES_MAX)
-        return;
-    f.traceparent = traceparent;
+    const carried = JSON.stringify({baggage, tracestate: f.traceparent ? undefined : tracestate});
+    if (carried !== '{}' && task.bytes <= ARGS_BYTES_MAX * 2 / 3) { // Encryption adds a third.
+        const context = jsonWrite({...jsonRead(f.context ?? '{}'), [CARRIED]: JSON.parse(carried)});
+        if (Buffer.byteLength(context) <= CONTEXT_BYTES_MAX)
+            f.context = context;
+    }
+    if (traceparent !== undefined && task.bytes + 2 * traceparent.length <= ARGS_BYTES_MAX)
+        f.traceparent ||= traceparent;
     task.text = textWrite(f);
     task.bytes = Buffer.byteLength(task.text);
 }
@@ -315,5 +323,5 @@ function cronStart(task, nowMs) {
     task.start = String(first);
 }
 
-module.exports = {cronStart, dependOn, rulesWrite, taskInheritUnique, taskMake, taskMove,
-                  taskSeal, taskTrace, valueDigest};
+module.exports = {CARRIED, cronStart, dependOn, rulesWrite, taskInheritUnique, taskMake,
+                  taskMove, taskSeal, taskTrace, valueDigest};

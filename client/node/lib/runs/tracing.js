@@ -5,11 +5,18 @@
 // This file loads no package. Each copy of @opentelemetry/api 1 keeps the program's provider in
 // one global registry, also in a bundle, and all copies share the key and the numbers below.
 'use strict';
+const {CARRIED} = require('../queueing/record.js');
 
 const REGISTRY = Symbol.for('opentelemetry.js.api.1');
 const SPAN_KEY = Symbol.for('OpenTelemetry Context Key SPAN');
 const PRODUCER = 3, CONSUMER = 4; // kinds of spans
 const ERROR = 2; // a span's status
+// How a propagator writes and reads headers.
+const SETTER = {set(headers, name, text) {
+    if (/^[ -~]+$/.test(text))
+        headers[name] = text;
+}};
+const GETTER = {keys: Object.keys, get: (headers, name) => typeof headers[name] === 'string' ? headers[name] : undefined};
 
 // A Context of OpenTelemetry.
 class Context {
@@ -78,9 +85,9 @@ function within(operation, tasks, {parent, ...options}, body) {
         });
 }
 
-/** Calls send(traceparent) in a span; without one the traceparent is undefined.
+/** Calls send(headers) in a span; without one the headers of the trace are undefined.
  * @param {{function: string, group: string}[]} tasks
- * @param {(traceparent?: string) => Promise<string[]>} send returns the ids */
+ * @param {(headers?: Record<string, string | undefined>) => Promise<string[]>} send returns the ids */
 function traceQueue(tasks, send) {
     if (!isTracing() || tasks.length === 0)
         return send();
@@ -89,7 +96,10 @@ function traceQueue(tasks, send) {
         const {traceId, spanId, traceFlags} = span.spanContext();
         const traceparent = `00-${traceId}-${spanId}-0${traceFlags & 1}`;
         const isValid = /^00-(?!0+-)[\da-f]{32}-(?!0+-)[\da-f]{16}-/i.test(traceparent);
-        const ids = await send(isValid ? traceparent : undefined);
+        /** @type {Record<string, string>} */
+        const headers = {};
+        globalThis[REGISTRY].propagation?.inject(options.parent.setValue(SPAN_KEY, span), headers, SETTER);
+        const ids = await send({...headers, traceparent: isValid ? traceparent : undefined});
         if (ids.length === 1)
             span.setAttribute('messaging.message.id', ids[0]);
         return ids;
@@ -109,8 +119,11 @@ function traceRun(runs, body) {
     if (!isTracing())
         return body();
     const links = runs.flatMap(linksOf);
-    const parent = runs.length === 1 && links.length === 1
+    let parent = runs.length === 1 && links.length === 1
         ? ROOT.setValue(SPAN_KEY, remoteSpan(links[0].context)) : ROOT;
+    const {traceparent, context} = runs[0].task, carried = context?.[CARRIED];
+    if (runs.length === 1 && carried)
+        parent = globalThis[REGISTRY].propagation?.extract(parent, {...carried, traceparent}, GETTER) ?? parent;
     const tasks = runs.map((run) => ({function: run.function, group: run.groupName}));
     return within('process', tasks, {kind: CONSUMER, links, parent}, (span) => {
         if (runs.length === 1)

@@ -11,7 +11,8 @@ const {memory} = require('../connection/testing_switch.js');
 const {moduleName} = require('../functions/origin.js');
 const {argsRead, argsShortening, argsTrim, argsWrite, argsWriting, atOnce, awaited,
        Mismatch} = require('../functions/typed_values.js');
-const {adapterOf, afterCommit, isSynchronous} = require('../outbox/adapters.js');
+const {adapterOf, afterCommit, isSynchronous, nameOf} = require('../outbox/adapters.js');
+const {rowNote} = require('../outbox/notices.js');
 const {wakeAll} = require('../outbox/outbox.js');
 const {rowMake, rowWrite, withDefaults} = require('../outbox/rows.js');
 const {INSERT} = require('../outbox/statements.js');
@@ -87,10 +88,10 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
         const all = {function: name, args, ...withDefaults(definition, chosen)};
         const {task, token} = rowMake({...all, [UNIQUE_ARGS]: key});
         let failure;
-        const inserted = traceQueue([task], async (traceparent) => {
+        const inserted = traceQueue([task], async (headers) => {
             try {
-                if (traceparent !== undefined)
-                    taskTrace(task, traceparent);
+                if (headers !== undefined)
+                    taskTrace(task, headers);
                 await execute(INSERT, [token, rowWrite(task, all, token)]);
                 return [task.id];
             } catch (err) {
@@ -102,7 +103,10 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             throw failure;
         }
         return inserted.then(() => {
-            memory.active?.rowNote(token);
+            if (memory.active)
+                memory.active.rowNote(token);
+            else
+                rowNote(nameOf(db));
             afterCommit(db, wakeAll);
             return new RowJob(clientGet, task.id, task.group, result, token);
         });

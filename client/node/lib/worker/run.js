@@ -10,6 +10,7 @@ const {textClean} = require('../base/json.js');
 const {stateFrame, valueFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
+const {CARRIED} = require('../queueing/record.js');
 const {parentsGuarded} = require('../runs/held_objects.js');
 const {markFinal} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches/outside_awaits.js');
@@ -109,6 +110,8 @@ class Run {
         this.args = task.args ?? [];
         this.vars = task.vars ?? {};
         this.context = task.context ?? {};
+        if (CARRIED in this.context)
+            delete (this.context = {...this.context})[CARRIED];
         this.error = undefined; // what its answer() has failed it with
         this.undoneStatus = this.undoneValue = undefined; // within an undo, those of its step
         this.#hasSteps = frame.steps === true;

@@ -143,6 +143,19 @@ def address_of(db: Any) -> tuple[str, str, str]:
     return kind, os.path.abspath(name) if is_file else name, f"{host}:{port}"
 
 
+def name_of(db: Any) -> str:
+    """Returns the name of a connection's database, if its driver shows that
+    without a statement, or else ""."""
+    with contextlib.suppress(Exception):
+        name = (address_of(db)[1]
+                or getattr(getattr(db, "info", None), "dbname", None)  # psycopg
+                or getattr(db, "db", ""))  # PyMySQL
+        name = name.decode() if isinstance(name, bytes) else name
+        if isinstance(name, str):
+            return os.path.realpath(name) if os.path.isabs(name) else name
+    return ""
+
+
 def after_commit(db: Any, wake: Callable[[], None]) -> None:
     """Calls `wake` when the transaction has ended, if the driver tells that."""
     if is_django(db):

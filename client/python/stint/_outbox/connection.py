@@ -19,7 +19,7 @@ from functools import partial
 from typing import Any
 
 from .._base.errors import Error
-from .adapters import adapter_of, is_django, is_sqlalchemy
+from .adapters import adapter_of, is_django, is_sqlalchemy, name_of
 
 STATEMENT_S = 5
 THREADS_MAX = 4  # of one outbox, with those that still wait for an answer
@@ -76,6 +76,8 @@ class Connection:
             queue.SimpleQueue()
         #: It belongs to a pool of the application, which needs it back.
         self.is_lent = False
+        #: The name by which it reaches its database. A pooler may change that.
+        self.name = ""
         if threads is not None:
             if len(threads) >= THREADS_MAX:
                 raise Error("the database answers none of %d connections"
@@ -132,6 +134,7 @@ class Connection:
     def _execute(self, sql: str, params: list[str]) -> Any:
         if self._db is None:
             self._enter()
+            self.name = name_of(self._db)
         rows = self._value(adapter_of(self._db)(sql, params))
         if hasattr(self._db, "commit") and not self._is_of_a_test():
             self._value(self._db.commit())

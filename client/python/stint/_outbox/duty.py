@@ -19,6 +19,7 @@ from .._client.default_client import default_client
 from .._control.wait import Watch
 from .._runs.outcome import clean
 from .connection import Connection, Wait
+from .notices import note_relay
 from .relay import Relay
 
 TURN_S = 1  # from one call for the lease to the next
@@ -41,6 +42,7 @@ class Duty:
         self._group, self._period_s = group, period_s
         self._holder, self._database = os.urandom(8).hex(), "unknown"
         self._connection: Connection | None = None
+        self._names: set[str] = set()  # of the database
         self._threads: set[Connection] = set()
         self._relay = Relay(self._execute, self._renew)
         # By time.monotonic(): the last call for the lease, when the next pass
@@ -78,6 +80,7 @@ class Duty:
         if self._connection is None:
             self._connection = Connection(self._open, self._wait, self._threads)
             self._database = self._relay.identify()
+            self._names = {self._relay.name, self._connection.name}
 
     def _disconnect(self, has_failed: bool = False) -> None:
         connection, self._connection = self._connection, None
@@ -129,6 +132,8 @@ class Duty:
         """Returns True if this process has the lease."""
         if self._database == "unknown":
             self._connect()
+        for name in self._names:
+            note_relay(name)
         if time.monotonic() >= self._told + TURN_S and \
                 self._tell("hold") == "OTHER":
             self._disconnect()

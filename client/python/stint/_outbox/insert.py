@@ -11,7 +11,7 @@ from typing import Any
 from .._client.job import Job
 from .._connection import testing_switch
 from .._runs import tracing
-from . import adapters, rows
+from . import adapters, notices, rows
 from .outbox import outboxes_in_test, relayed_check, wake_all
 
 
@@ -29,6 +29,8 @@ def _inserting(db: Any, options: Mapping[str, Any]
         yield Job._of_row(t.id, t.group, token), execute(token, text)
     if test:
         test._note_row(token)
+    else:
+        notices.note_row(adapters.name_of(target))
     adapters.after_commit(db, wake_all)
 
 

@@ -80,6 +80,7 @@ class Relay:
     def __init__(self, execute: Execute, renew: Callable[[bool], None]) -> None:
         self._execute, self._renew = execute, renew
         self._database = ""
+        self.name = ""  #: what the database calls itself
         self._held: set[str] = set()  # tasks that this pass has left
         # The pass has seen all rows that were committed before the present one.
         self._is_complete = True
@@ -102,7 +103,7 @@ class Relay:
             raise Error("the relay's connection has the isolation level READ "
                         "UNCOMMITTED, and would queue tasks that are rolled "
                         "back. Give it another", "INVALID")
-        name = str(self._sql("identity")[0][0])
+        name, self.name = map(str, self._sql("identity")[0])
         if self._database == "sqlite":
             name += " " + socket.gethostname()
         return hashlib.sha256(name.encode()).hexdigest()[:16]

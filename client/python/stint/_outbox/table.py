@@ -17,7 +17,10 @@ def _default(name: str) -> Any:
 
     def write(_element: Any, compiler: Any, **_: Any) -> str:
         database = compiler.dialect.name.replace("mariadb", "mysql")
-        return "(%s)" % STATEMENTS.get(database, STATEMENTS["postgresql"])[name]
+        text = STATEMENTS.get(database, STATEMENTS["postgresql"])[name]
+        # Alembic compares this text with the one that the database reports.
+        is_bare = text[0] == "(" or database == "postgresql"
+        return text if is_bare else "(%s)" % text
 
     importlib.import_module("sqlalchemy.ext.compiler").compiles(made)(write)
     return made
@@ -27,7 +30,8 @@ def outbox_table(metadata: Any, database: str) -> Any:
     """Adds the table of the outbox to a MetaData of SQLAlchemy, and returns it.
     Alembic and `create_all` then treat it like your own tables. `database` is
     "postgresql", "mysql" or "sqlite": the one that Alembic migrates. Tests may
-    create the table in any of them."""
+    create the table in any of them. It is in the connection's default schema,
+    whatever `schema` the MetaData has."""
     if database not in STATEMENTS:
         raise ValueError("the database must be postgresql, mysql or sqlite")
     sa = importlib.import_module("sqlalchemy")
@@ -44,8 +48,9 @@ def outbox_table(metadata: Any, database: str) -> Any:
             sa.String(64), "mysql", "mariadb"), nullable=False,
             server_default=_default("token")()),
         sa.Column("created_ms", number, nullable=False,
-                  server_default=_default("now")()),
+                  server_default=_default("created")()),
         sa.Column("sent_ms", number),
         sa.Column("error", sa.Text()),
+        schema=sa.schema.BLANK_SCHEMA,  # The statements name none.
         sqlite_autoincrement=True, mysql_engine="InnoDB",
         mysql_charset="utf8mb4")

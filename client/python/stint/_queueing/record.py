@@ -35,6 +35,8 @@ _SIMPLE = frozenset((
 # With these, it still takes one call, which it may share with other tasks.
 _SHARED = _SIMPLE | {"id", "limits", "costs", "unique", "unique_for",
                      "on_duplicate"}
+#: The key of a task's context that has OpenTelemetry's tracestate and baggage.
+CARRIED = "stint.trace"
 _OWN = ("args", "vars", "traceparent", "context")  # differ from task to task
 # A batch has to stay the last member: see batch_of in lua/base/payloads.lua.
 _BATCH_AT = STORED.index("batch")
@@ -180,6 +182,14 @@ def _form(given: Mapping[str, Any]) -> Form:
     return _kept_form(**options).with_id(id)
 
 
+def _has_room(arguments: str, context: dict[str, Any]) -> bool:
+    """Tells if a task can carry its trace. Encryption adds a third."""
+    size = len(json.dumps(context, ensure_ascii=False, separators=(",", ":"),
+                          default=str).encode(errors="replace"))
+    return (size <= CONTEXT_BYTES_MAX
+            and len(arguments.encode()) <= ARGS_BYTES_MAX * 2 // 3)
+
+
 class Task:
     """A checked task, as the script queue_task takes it. Raises Refused. Pass
     the form of an earlier task if only the options of _OWN differ. `new_id`
@@ -223,6 +233,9 @@ class Task:
                 trace = _TRACE(options["traceparent"], 0, 0)
             if "context" in options:
                 _CONTEXT(options["context"], 0, 0)
+                if CARRIED in options["context"] and not _has_room(
+                        args + vars, {**(context or {}), **options["context"]}):
+                    del options["context"][CARRIED]
                 context = {**(context or {}), **options["context"]}
         except (Wrong, Refused):
             # This names all that is wrong.

@@ -24,6 +24,7 @@ from .._base.own_threads import to_own_thread
 from .._control.marks import parent_guarded
 from .._control.state_and_signals import state_copy, value_copy
 from .._functions.untyped_values import without_models
+from .._queueing.record import CARRIED
 
 if TYPE_CHECKING:
     from .._client.client import Client
@@ -169,6 +170,9 @@ class Run:
             if scheduled else None)
         #: What the on_queue hooks have added to the task.
         self.context: dict[str, Any] = task.get("context") or {}
+        if CARRIED in self.context:
+            self.context = dict(self.context)
+            del self.context[CARRIED]
         #: The data of the signal that began this step, or None.
         self.signal_data: Any = task.get("step", {}).get("signal")
         # False in a plain call, and in a function with collect.

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import importlib
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from .._queueing.record import CARRIED
 from . import run as _run
 
 _NO_SPAN = contextlib.nullcontext()
@@ -65,9 +67,24 @@ def _sending(trace: Any, tasks: Tasks) -> Iterator[Tasks]:
                   attributes=_attributes("queue", "send", group)) as span:
         at = span.get_span_context()
         own = "00-%032x-%016x-%02x" % (at.trace_id, at.span_id, at.trace_flags)
+        headers: dict[str, str] = {}
+        importlib.import_module("opentelemetry.propagate").inject(headers)
+        for t in tasks:
+            _carry(t, headers)
         if at.is_valid:
             tasks = [{"traceparent": own, **t} for t in tasks]
         yield tasks
+
+
+def _carry(task: dict[str, Any], headers: dict[str, str]) -> None:
+    """Puts the rest of the trace into the context, which is encrypted. A task
+    with its own traceparent is in another trace, which has another state."""
+    names = ["baggage"] + ["tracestate"] * ("traceparent" not in task)
+    carried = {name: text for name in names
+               if (text := headers.get(name)) and text.isprintable()}
+    context = task.get("context") or {}
+    if carried and isinstance(context, dict):
+        task["context"] = {**context, CARRIED: carried}
 
 
 @contextlib.contextmanager
@@ -95,7 +112,8 @@ def stepping(run: _run.Run, name: str) -> Any:
         attributes={"messaging.message.id": run.id, "stint.step": name})
 
 
-def _span(trace: Any) -> Any:
+@contextlib.contextmanager
+def _span(trace: Any) -> Iterator[None]:
     run, senders = _run.current_run(), []
     for one in run.runs or [run]:
         if one.task.get("traceparent"):
@@ -105,9 +123,21 @@ def _span(trace: Any) -> Any:
                 trace.SpanContext(id, span, True, trace.TraceFlags(flags)))
     parent = (trace.NonRecordingSpan(senders[0]) if len(senders) == 1
               else trace.INVALID_SPAN)
-    return _cancellable(
-        trace, run, "run " + run.function, trace.set_span_in_context(parent),
-        trace.SpanKind.CONSUMER, links=list(map(trace.Link, senders)),
-        attributes={**_attributes("run", "process", run.group),
-                    "messaging.message.id": run.id,
-                    "stint.attempt": run.attempt})
+    context = trace.set_span_in_context(parent)
+    carried = (run.task.get("context") or {}).get(CARRIED)
+    with contextlib.ExitStack() as stack:
+        if isinstance(carried, dict) and not run.runs:
+            headers = {"traceparent": run.task.get("traceparent"), **carried}
+            context = importlib.import_module(
+                "opentelemetry.propagate").extract(
+                    {name: text for name, text in headers.items()
+                     if isinstance(text, str)}, context)
+            contexts = sys.modules["opentelemetry.context"]
+            stack.callback(contexts.detach, contexts.attach(context))
+        with _cancellable(
+                trace, run, "run " + run.function, context,
+                trace.SpanKind.CONSUMER, links=list(map(trace.Link, senders)),
+                attributes={**_attributes("run", "process", run.group),
+                            "messaging.message.id": run.id,
+                            "stint.attempt": run.attempt}):
+            yield

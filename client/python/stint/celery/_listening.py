@@ -47,6 +47,7 @@ class Listener:
         #: It is called about once a second while Redis has the schedules.
         self.keep_ticking: Callable[[], None] = lambda: None
         self._revoked = RevokedBefore(node.app, node.hostname)
+        self._watch = _moving.Watch()
 
     def declare(self) -> None:
         """A key that is gone or new shows that Redis has lost its data."""
@@ -83,6 +84,10 @@ class Listener:
             for group in self._node.groups[:-1]:
                 _bodies.sweep(broker, group, broker.redis.time()[0])
         queues = [queue.name for queue in _listed(self._node.moved)]
+        if self._is_due(_moving.WATCH_S):
+            self._watch.look(channel, [
+                queue.name for queue in _listed(self._node.queues)
+                if queue.name not in queues], queues)
         if not queues:
             return False
         if self._is_due(REMIND_S):

@@ -20,6 +20,7 @@ from . import _message
 
 STEP = 100    # messages at a time
 TURN_S = 0.5  # then commands get their turn
+WATCH_S = 4.0  # between looks for messages that nobody takes
 
 #: Tells if the run of a message has to drop it.
 IsRevoked = Callable[[_message.Message], bool]
@@ -73,6 +74,31 @@ def remind(channel: Any, queues: list[str]) -> None:
         if length := channel.broker.redis.llen(key):
             _log.warning("The list %s has messages that Stint could not take: "
                          "%d", key, length)
+
+
+class Watch:
+    """Tells `doctor` of the lists whose oldest message nobody has taken since
+    the last look."""
+
+    def __init__(self) -> None:
+        self._oldest: dict[str, bytes] = {}  # by the list
+
+    def look(self, channel: Any, unmoved: list[str], moved: list[str]) -> None:
+        broker, before = channel.broker, self._oldest
+        lists = {broker.prefix + channel._q_for_pri(queue, priority):
+                 (broker.prefix + queue, "the application does not send that "
+                  "queue to Stint")
+                 for queue in unmoved for priority in channel.priority_steps}
+        for key in (broker.key("refused", queue) for queue in moved):
+            lists[key] = key, "it has refused them"
+        self._oldest = {key: text for key in lists
+                        if (text := broker.redis.lindex(key, -1))}
+        link = broker.client._link
+        for name, why in {lists[key] for key, text in self._oldest.items()
+                          if before.get(key) == text}:
+            with link.deadline.call():
+                link.call("fleet_notice", None, "raise", "celery", name,
+                          round(3000 * WATCH_S), why)
 
 
 def move(channel: Any, queues: list[str], is_revoked: IsRevoked) -> bool:

@@ -21,7 +21,7 @@ class CreatedField(models.BigIntegerField):  # type: ignore[misc]
     """It has the table's default, also in a test without migrations."""
 
     def db_type_suffix(self, connection: Any) -> str:
-        return "default (%s)" % STATEMENTS[connection.vendor]["now"]
+        return "default " + STATEMENTS[connection.vendor]["created"]
 
 
 class Row(models.Model):  # type: ignore[misc]
