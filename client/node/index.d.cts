@@ -135,7 +135,7 @@ export interface Run {
 
 /** What a step can have of its own. They mean the same as for a task, and the workflow's
  * options are their defaults. */
-export interface StepOptions extends Pick<TaskOptions, 'retry_failed' | 'retry_backoff'> {
+export interface StepOptions extends Pick<TaskOptions, 'retry_failed' | 'retry_backoff' | 'limits' | 'costs'> {
     /** This and the two delays are seconds, or a span such as `90s` or `2h`. */
     timeout?: TaskOptions['timeout'] | string;
     retry_delay?: TaskOptions['retry_delay'] | string;

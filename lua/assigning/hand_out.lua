@@ -155,7 +155,7 @@ local function decide(a, due, i)
         a.has_more = true
     elseif due.line and dooms.ends_at(a.base, r, a.now) then
         due.blocked_until = dooms.ends_at(a.base, r, a.now)
-    elseif r.inherits and follow_function(a, id, score, r, task) then
+    elseif r.inherits and not r.own_limits and follow_function(a, id, score, r, task) then
         a.has_more = true
     elseif r.slot and obstacles.stop_holder(a.w, id, r, a.now)
         or r.limits and r.parked and not r.slot

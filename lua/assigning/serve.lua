@@ -33,18 +33,24 @@ local PLUS = byte('+')
 local serve = {}
 
 -- Lets parked holders keep their slots for another while if a worker can still run them. The others
--- give them back.
+-- give them back. A workflow whose other branch is due stops waiting for the limits of its step.
 local function check_holders(w, ids, now)
     local bytes = 0
     for _, id in ipairs(ids) do
         local r, task = reads.look_up(w.base, id)
         local is_holder = r and r.status == 'QUEUED' and r.parked and r.slot
         local worker = is_holder and slot_return.worker_for(w, r, task, now)
-        if worker then
+        if r and r.own_limits and r.status == 'QUEUED' and tonumber(r.wanted_until or now + 1) <= now then
+            moves.leave(w, id, r, task)
+            r.wanted_until = '0'
+            moves.requeue(w, id, r, r.next, task)
+        elseif worker then
             slot_return.seek(w, id, r, worker, now)
         elseif is_holder then
             r.sought_by = nil
             moves.requeue(w, id, r, r.next, task)
+        elseif r and r.own_limits and r.status == 'QUEUED' and r.wanted_until then
+            lines.set_timer(w, '-' .. id, r.wanted_until + 0)
         end
         writer.put(w, 'ZREM', w.base .. keys.TIMERS, '-' .. id)
         bytes = bytes + #(task or '')

@@ -25,7 +25,8 @@ fields.KEYS = {
     'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned', 'module',
     'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'spent', 'owner',
     'arrives', 'move', 'leaves', 'pending', 'began', 'failing', 'trials', 'woke',
-    'wasat', 'held', 'unbooked', 'unsent', 'refused', 'emitted'
+    'wasat', 'held', 'unbooked', 'took', 'stepheld', 'want', 'wantcost', 'wantby',
+    'wantsince', 'wanttill', 'ownlimits', 'owncosts', 'unsent', 'refused', 'emitted'
 }
 
 -- The names, in the same order.
@@ -61,7 +62,8 @@ fields.NAMES = {
     'continued_since', 'stops_run', 'dropped_due', 'given_up_fence', 'owner',
     'arrives_from', 'move_generation', 'leaves_for', 'pending', 'first_failure',
     'was_failing', 'failed_trials', 'woke', 'former_slot', 'times_held', 'is_unbooked',
-    'unsent_since', 'refused_rows', 'emitted'
+    'has_taken', 'step_has_held', 'wanted', 'wanted_costs', 'wanted_by', 'wanted_since',
+    'wanted_until', 'own_limits', 'own_costs', 'unsent_since', 'refused_rows', 'emitted'
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.

@@ -141,7 +141,8 @@ function records.encode_pairs(r)
         local prefix, value = PREFIXES[present[i]], r[NAMES[present[i]]]
         text = text .. prefix .. value
     end
-    if #text > VALUE_MAX and (#(r.limits or '') > VALUE_MAX or #(r.unique or '') > VALUE_MAX) then
+    if #text > VALUE_MAX and (#(r.limits or '') > VALUE_MAX or #(r.unique or '') > VALUE_MAX
+                              or r.wanted_by) then
         text = in_pieces(text)
     end
     return r.unknown_pairs and text .. r.unknown_pairs or text

@@ -40,6 +40,7 @@ local function encode(text)
         return format('%%%02X', string.byte(c))
     end))
 end
+texts.encode = encode
 
 local function is_encoded(text)
     return #text <= 3 * texts.KEY_MAX and find(text, '^[0-9a-zA-Z_.:@%%-]+$')
@@ -52,6 +53,7 @@ local function decode(stored)
     end)
     return is_key(text) and text or stored
 end
+texts.decode = decode
 
 -- Returns the stored form of a limit that a user has given as NAME or NAME/KEY, or nil.
 function texts.limit_stored(given)

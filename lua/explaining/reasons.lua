@@ -10,6 +10,7 @@
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local records = require 'base.records'
+local texts = require 'base.texts'
 local callers = require 'features.workflows.callers'
 local journal = require 'features.workflows.journal'
 local limit_order = require 'features.limits.limit_order'
@@ -150,7 +151,7 @@ local function explain_holds(e, group)
             {fn = e.r.undo_lacks})
     elseif e.r.next > e.t.now then
         explain_due_time(e)
-    elseif e.step and e.r.awaits == steps.SIGNAL and not (e.r.has_branches or e.r.retry_at)
+    elseif e.step and e.r.awaits == steps.SIGNAL and not (e.r.has_branches or e.r.retry_at or e.r.own_limits)
         and (e.step.deadline == 0 or e.step.deadline > e.t.now) then
         explain_wait(e) -- Another signal has made it due, but only for a replay.
     end
@@ -532,6 +533,9 @@ function reasons.choose(t, fleet)
     local is_undoing = r.step_count and explain_undos(e)
     if r.step_count and not is_undoing then
         explain_step(e)
+    end
+    if r.own_limits then
+        say(e, 'step_has_limits', {step = texts.decode(r.wanted_by)})
     end
     if r.has_branches and r.status == 'QUEUED' then
         explain_branches(e)

@@ -71,6 +71,7 @@ sentences.BY_NAME = {
     lack_turn = 'its room is kept for other tasks, whose turn it is',
     lack_order = 'an earlier task comes first',
     limit_elsewhere = 'The limit belongs to group {homes}, and the task is in group {group}. To share the quota, queue it in that group. For a limit in each group, name both in the limit\'s group=.',
+    step_has_limits = 'Its step {step} has found no room at its limits, and goes on when it is its turn.',
     other_keeps_slot = 'Task {other} keeps a slot, and {doing:phrase}.',
     other_is_ahead = 'Task {other} is ahead, and {doing:phrase}. To learn more, run stint why {group}/{other}.',
     doing_running = 'is running',

@@ -16,7 +16,10 @@ local find, format = string.find, string.format
 local match, sub = string.match, string.sub
 
 -- The keys that a record may have besides the simple ones (schema/record.toml).
-local ALLOWED = {life = true, named = true, kept = true, watch = true, live = true, shown = true}
+local ALLOWED = {life = true, named = true, kept = true, watch = true, live = true, shown = true,
+                 took = true}
+
+local FIRST, NONE = {'limited', '1'}, {} -- what the first step adds to the journal
 
 local new_step = {}
 
@@ -100,7 +103,7 @@ function new_step.complete(base, argv, now, now_us)
     local text = index .. ' step COMPLETED 1 ' .. num(math.max(now - ms, 0)) .. ' ' .. num(now)
         .. ' 0'
     redis.call('HSET', key, index, offset .. ' ' .. name, 'v' .. index, value, field, text,
-               'last', num(now) .. ' ' .. index)
+               'last', num(now) .. ' ' .. index, unpack(index == '0' and FIRST or NONE))
     local before, after = shape.before, shape.after
     redis.call('HSET', states, id, head .. before .. ' steps=' .. num(index + 1) .. ' bytes='
                .. format('%d', bytes) .. after)

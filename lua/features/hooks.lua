@@ -34,6 +34,8 @@ local pending = require 'features.schedules.pending'
 local schedules = require 'features.schedules.schedules'
 local slot_return = require 'features.limits.slot_return'
 local slot_taking = require 'features.limits.slot_taking'
+local step_slots = require 'features.limits.step_slots'
+local step_waits = require 'features.limits.step_waits'
 local steps = require 'features.workflows.steps'
 local stopping = require 'features.ending.stopping'
 local streams = require 'features.observing.streams'
@@ -133,6 +135,12 @@ function hooks.on_requeue(w, id, r, due, task, turn)
     if r.emitted then
         streams.on_requeue(w, id, r)
     end
+    if r.has_taken then
+        step_slots.end_run(w, id, r)
+    end
+    if r.wanted_by then
+        step_waits.on_requeue(w, id, r)
+    end
     if r.limits then
         turn = slot_return.line_up(w, id, r, due, turn)
     end
@@ -152,6 +160,9 @@ function hooks.on_assign(w, id, r, now)
     end
     if r.sought_by then
         slot_return.end_seeking(w, id, r)
+    end
+    if r.own_limits and r.status == 'RUNNING' then
+        step_waits.wake(w, id, r)
     end
     if r.limits and r.status == 'RUNNING' then
         slot_taking.note_start(w, id, r, now)
@@ -195,8 +206,17 @@ function hooks.before_end(w, id, r, status)
     if r.doomed_until then
         r.doomed_until = nil
     end
-    if r.limits then
+    if r.own_limits then
+        step_waits.end_wait(w, id, r)
+        r.keeps_place = nil
+    elseif r.limits then
         slot_return.free_slots(w, id, r)
+    end
+    if r.has_taken then
+        step_slots.end_run(w, id, r)
+    end
+    if r.wanted_by then
+        step_waits.forget(r)
     end
     if r.batch then
         batches.end_member(w, r, status)

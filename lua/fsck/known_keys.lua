@@ -86,6 +86,7 @@ known_keys.KINDS = {
     run = {type = 'list', is_precious = true, owner = 'task'},
     step = {type = 'hash', is_precious = true, owner = 'task', marks = {'has_state', 'signals_sent', 'named_sent'}},
     journal = {type = 'hash', is_precious = true, owner = 'task', marks = {'step_count'}},
+    taken = {type = 'hash', owner = 'task', marks = {'has_taken'}},
     stream = {type = 'hash', owner = 'task', marks = {'emitted'}},
     called = {type = 'zset', owner = 'task', marks = {'life'}},
     parents = {type = 'set', owner = 'task', marks = {'open_parents'}},

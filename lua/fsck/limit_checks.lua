@@ -11,6 +11,7 @@ local limit_state = require 'features.limits.limit_state'
 local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
+local step_slots = require 'features.limits.step_slots'
 local faults = require 'fsck.faults'
 
 local match = string.match
@@ -46,7 +47,7 @@ end
 -- Checks an id that was found in :slots:LIMIT or :naming:LIMIT. `r` is the task's record, or nil if
 -- there is no such task.
 function limit_checks.check_member(f, id, name, r)
-    if r and belongs_in(r, name) then
+    if r and belongs_in(r, name) or step_slots.is_member(f.base, id) then
         return
     end
     faults.report(f, id .. ': is in ' .. f.base .. name .. ', where it does not belong')

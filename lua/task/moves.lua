@@ -69,6 +69,9 @@ function moves.erase(w, id, record)
     if r.step_count then
         put(w, 'UNLINK', base .. keys.JOURNAL_OF .. id)
     end
+    if r.has_taken then
+        put(w, 'UNLINK', base .. keys.TAKEN_OF .. id)
+    end
     if r.emitted then
         put(w, 'UNLINK', base .. keys.STREAM_OF .. id)
     end

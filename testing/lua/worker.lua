@@ -15,7 +15,7 @@ end
 local function record_read(text)
     local r = {}
     r.ticket, r.next = string.match(text, '^%u+ (%d+ %S+) %S+ (%d+)')
-    for name, value in string.gmatch(text, ' (%l+)=(%S+)') do
+    for name, value in string.gmatch(string.gsub(text, ' more=', ''), ' (%l+)=(%S+)') do
         r[name] = value
     end
     return r
@@ -84,8 +84,13 @@ end
 
 -- ---- During a run --------------------------------------------------------------------------
 
+-- Returns 1 if the run has no such limit.
 function commands.SPEND(name, limit, cost)
     local run = held[name]
+    local all = '+' .. (run.record.limits or '') .. '+'
+    if not (string.find(all, '+' .. limit .. '+', 1, true) or string.find(all, '+' .. limit .. '/', 1, true)) then
+        return 1
+    end
     run.spent = run.spent or {}
     run.spent[limit] = (run.spent[limit] or 0) + cost
 end
@@ -136,6 +141,12 @@ function commands.TICK(name, op, step, detail, ms)
     run.due = last and math.max(last.due, run.freed + last.ms) or clock + ms
     run.ms = last and last.ms or ms + 0
     return {run.due, run.ms}
+end
+
+-- op: 'take' or 'give'. Returns the verdict.
+function commands.SLOTS(name, op, step, rules)
+    local run = held[name]
+    return call(op .. '_slots', run.base, run.id, run.record.ticket, step, rules)[2]
 end
 
 -- Takes the members of a frame "step", with the value as it is stored. Returns the verb's reply.

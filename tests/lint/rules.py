@@ -12,7 +12,7 @@ name: habits of the sources that keep data as they are. Run: rules.py SOURCE.
   line feed would end it.
 - lua/base requires only itself, and lua/task only these two: no feature.
 - Only base/keys.lua spells the names of keys.
-- schema/writer.toml declares each field of the writer, and only its owner sets it.
+- schema/writer.toml declares each field of the writer. Only its owner sets it.
 - Nothing walks through a whole key that may be large.
 - C gives Redis commands as arguments with lengths, never as a format.
 
@@ -37,7 +37,7 @@ WORKERS_CALL = set('''close_offer offer offer_modules
     assign awaited expire heartbeat progress prune recover
     release report rewind sample settle start wake load_state
     save_state complete_step fail_step sleep_step await_signal open_call
-    store_part await_children emit'''.split())
+    store_part await_children take_slots give_slots emit'''.split())
 WHOLE = ('KEYS', 'SMEMBERS', 'LREM', 'FLUSHDB', 'FLUSHALL', 'SORT')
 # HGETALL: of the groups in parts; LRANGE: with a limit.
 
@@ -114,27 +114,35 @@ def layer_faults(folder, text):
             yield f'{folder}/ may not require {other}/: use features/hooks.lua'
 
 
+# What follows an assigned field is the rest of a list of names, and "=".
+FIELD = re.compile(
+    r'\b(w|noted)\.(\w+)(?=((?:, [\w.]+(?:\[[^\]]*\])?)* = )?)')
+
+
 def writer_faults(declared, modules):
     """`declared` is schema/writer.toml. `modules` maps a module to its text."""
     owners = {(table, field): (module, about.endswith('Shared'))
               for table, by_module in declared.items()
-              for module, fields in by_module.items() for field, about in fields.items()}
+              for module, fields in by_module.items()
+              for field, about in fields.items()}
     unused = set(owners)
     for module, text in modules.items():
         code = re.sub(r'\bw\.limits\.', 'w.limits noted.', lua_bare(text))
-        # What follows an assigned field is the rest of a list of names, and "=".
-        for m in re.finditer(r'\b(w|noted)\.(\w+)(?=((?:, [\w.]+(?:\[[^\]]*\])?)* = )?)', code):
+        for m in FIELD.finditer(code):
             owner, is_shared = owners.get((m[1], m[2]), (None, False))
-            in_constructor = code.count('{', 0, m.start()) > code.count('}', 0, m.start())
+            at = m.start()
+            in_constructor = code.count('{', 0, at) > code.count('}', 0, at)
             if not owner:
                 yield f'{module}: declare {m[0]} in schema/writer.toml'
             elif owner == module:
                 unused.discard((m[1], m[2]))
             elif m[3] and not is_shared and not in_constructor:
-                yield f'{module}: only {owner} may set {m[0]}: see schema/writer.toml'
+                yield (f'{module}: only {owner} may set {m[0]}: '
+                       'see schema/writer.toml')
     for table, field in sorted(unused):
         owner = owners[table, field][0]
-        if not re.search(rf'[{{,] {field} = ', lua_bare(modules.get(owner, '')).replace('{', '{ ')):
+        if not re.search(rf'[{{,] ?{field} = ',
+                         lua_bare(modules.get(owner, ''))):
             yield f'schema/writer.toml: {owner} does not use {table}.{field}'
 
 
@@ -195,9 +203,11 @@ def check_itself():
     assert list(layer_faults('task', "local a = require 'features.hooks'"))
     assert list(layer_faults('base', "local a = require('task.moves').save"))
     declared = {'w': {'a': {'own': 'a count'}}}
-    assert not list(writer_faults(declared, {'a': 'w.own = 1', 'b': 'x = w.own'}))
-    for a, b in ('', ''), ('w.own = 1', 'w.own, x = 1'), ('w.own = 1', 'x = c.w.other'):
-        assert list(writer_faults(declared, {'a': a, 'b': b})), f'not seen: {a} {b}'
+    assert not list(writer_faults(declared,
+                                  {'a': 'w.own = 1', 'b': 'x = w.own'}))
+    for a, b in (('', ''), ('w.own = 1', 'w.own, x = 1'),
+                 ('w.own = 1', 'x = c.w.other')):
+        assert list(writer_faults(declared, {'a': a, 'b': b})), f'not seen: {b}'
     for bad in BAD_C:
         assert list(c_faults('x.c', bad)), f'not seen: {bad}'
     assert not list(c_faults('embedded.c', 'r = redisCommand(c, command);'))
@@ -222,7 +232,8 @@ def main():
             bad += 1
     for fault in writer_faults(
             tomllib.loads((root / 'schema/writer.toml').read_text()),
-            {str(f.relative_to(root / 'lua'))[:-4]: f.read_text() for f in files}):
+            {str(f.relative_to(root / 'lua'))[:-4]: f.read_text()
+             for f in files}):
         print(fault)
         bad += 1
     n_clocks = sum(f.read_text().count("'TIME'") for f in files)

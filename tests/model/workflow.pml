@@ -38,6 +38,8 @@ end: do
                 :: move(T_fail_step, flow, RUNNING)
                 :: move(T_sleep_step, flow, RUNNING)
                 :: move(T_await_signal, flow, RUNNING)
+                :: move(T_take_slots, flow, RUNNING)
+                :: move(T_give_slots, flow, RUNNING)
                 fi;
                 move(T_open_call, flow, RUNNING)
             :: else -> mine = 0; goto end

@@ -69,7 +69,8 @@ def check_runs(runs: list[Run], tasks: dict[str, Task],
         least = 2 if task.kind == "flaky" else 1
         most = (math.inf if task.kind in ("schedule", "replaced")
                 else least + excused[name])
-        parts = ["", " child", " last"] if task.kind == "workflow" else [""]
+        parts = {"workflow": ["", " child", " last"],
+                 "agent": [" asks", " asks again"]}.get(task.kind, [""])
         for part in parts:
             expect(least <= counts[name + part] <= most, name + part, "has run",
                    counts[name + part], "times")
@@ -98,12 +99,15 @@ def check_turns(runs: list[Run]) -> str:
 
 
 def check_limits(runs: list[Run], lag: float) -> str:
-    changes = sorted(change for run in runs if run.task.kind == "large"
-                     for change in ((run.begin, 1), (run.end, -1)))
-    at_once = max(itertools.accumulate(step for _, step in changes))
-    expect(at_once <= RUNNING, "a customer had", at_once, "runs at once")
-    begins = [run.begin for run in runs if run.task.kind == "rate"]
-    least = {n: min(b - a for a, b in zip(begins, begins[n * RATE:]))
+    for kind in "large", "agent":
+        changes = sorted(change for run in runs if run.task.kind == kind
+                         for change in ((run.begin, 1), (run.end, -1)))
+        at_once = max(itertools.accumulate(step for _, step in changes))
+        expect(at_once <= RUNNING, at_once, "runs at once of the kind", kind)
+    rated = [[run.begin for run in runs if run.task.kind == kind]
+             for kind in ("rate", "agent")]
+    least = {n: min(b - a for begins in rated
+                    for a, b in zip(begins, begins[n * RATE:]))
              for n in (1, 2)}
     # A process may be slow to begin a run, so this allows for one period more.
     expect(least[2] >= 1 - 2 * lag, 2 * RATE + 1,

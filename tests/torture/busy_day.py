@@ -35,7 +35,7 @@ def day(fleet: Fleet, load: Load, seconds: float
     """Returns the samples of use, and the longest delay of this process."""
     samples: list[dict[str, float]] = []
     chores: list[tuple[float, Callable[[], None]]] = [
-        (0.5, load.replace), (5, load.call_api),
+        (0.5, load.replace), (5, load.call_api), (5, load.call_model),
         (60, load.serve_large_customer), (25, fleet.restart_one),
         (5, lambda: samples.append(fleet.sample()))]
     due = [0.0, 0.0, 0.0, 15.0, 0.0]

@@ -37,6 +37,7 @@ class Load:
         self.schedules: list[str] = []
         fleet.stint(f"limit customer --running {RUNNING}")
         fleet.stint(f"limit api --rate {RATE}/1")
+        fleet.stint(f"limit model --running {RUNNING} --rate {RATE}/1")
 
     def queue(self, kind: str, language: str, seconds: float, *,
               name: str = "", **options: Any) -> str:
@@ -44,7 +45,7 @@ class Load:
         group = {"bulk": "bulk", "program": "bulk", "mail": "mail",
                  "schedule": "mail"}.get(kind, "main")
         function = (f"{language}_{kind}"
-                    if kind in ("program", "flaky", "workflow")
+                    if kind in ("program", "flaky", "workflow", "agent")
                     else self.dice.choice(FUNCTIONS[language]))
         if kind == "replaced":
             function = FUNCTIONS[language][0]
@@ -86,6 +87,11 @@ class Load:
     def call_api(self) -> None:
         for _ in range(3 * RATE):
             self.queue("rate", "python", 0.2, limits=["api"])
+
+    def call_model(self) -> None:
+        """Queues workflows whose two steps have a limit."""
+        for _ in range(RATE + 1):
+            self.queue("agent", "python", 0.4)
 
     def serve_large_customer(self) -> None:
         for _ in range(120):

@@ -52,6 +52,17 @@ def python_flaky(name: str, seconds: float) -> None:
         raise ConnectionError("the first try fails")
 
 
+@task(limits=["model"])
+def ask_model(name: str, seconds: float) -> None:
+    python_sleep(name, seconds)
+
+
+@task
+def python_agent(name: str, seconds: float) -> None:
+    for part in "", " again":
+        current_run().step("ask", ask_model, name + " asks" + part, seconds / 2)
+
+
 @task
 def python_workflow(name: str, seconds: float) -> None:
     run = current_run()

@@ -26,6 +26,8 @@ static const enum script_id scripts[STEP_OP_N] = {
     [STEP_OP_CALL] = SCRIPT_OPEN_CALL,
     [STEP_OP_PART] = SCRIPT_STORE_PART,
     [STEP_OP_JOIN] = SCRIPT_AWAIT_CHILDREN,
+    [STEP_OP_TAKE] = SCRIPT_TAKE_SLOTS,
+    [STEP_OP_GIVE] = SCRIPT_GIVE_SLOTS,
     [STEP_OP_LOAD] = SCRIPT_LOAD_STEPS,
     [STEP_OP_PROGRESS] = SCRIPT_PROGRESS};
 
@@ -70,7 +72,8 @@ static void step_failed(struct worker *w, struct step_call *call,
     if (err->code != STINT_INVALID && err->code != STINT_TOO_BIG)
         call_failed(w, NULL, err, "step");
     if (call_is_refused(err->code)) {
-        call->answer = step_error_write(err);
+        if (call->ask.op != STEP_OP_GIVE)
+            call->answer = step_error_write(err);
         step_call_end(call);
         return;
     }
@@ -108,6 +111,17 @@ static void failure_log(const struct worker *w, const struct step_call *call,
            log_text("error", call->error));
 }
 
+static char *verdict_write(const struct redisReply *reply)
+{
+    char text[40];
+    size_t len;
+    snprintf(text, sizeof(text), "{\"verdict\":\"%.20s\"}",
+             reply_str(reply, 1, &len));
+    char *answer = strdup(text);
+    check(answer != NULL);
+    return answer;
+}
+
 static void step_heard(struct worker *w, struct step_call *call,
                        const struct redisReply *reply)
 {
@@ -121,6 +135,10 @@ static void step_heard(struct worker *w, struct step_call *call,
         held_leave(h); /* It has been stopped, and owes undos. */
     if (is_awaited && strcmp(reply_str(reply, 1, &len), "STALE") == 0)
         held_drop(w, h);
+    else if (is_awaited && call->ask.op == STEP_OP_TAKE)
+        call->answer = verdict_write(reply);
+    else if (call->ask.op == STEP_OP_GIVE)
+        call->answer = NULL;
     else if (is_awaited && call->ask.is_brief && is_stored(reply))
         check((call->answer = strdup("{\"stored\":true}")) != NULL);
     else if (is_awaited && call->journal != NULL)
@@ -180,6 +198,10 @@ static void args_add_step(struct args *a, const struct step_call *call,
     const char *at = children != NULL ? children : "", *child;
     size_t len;
     args_add_str(a, call->ask.name);
+    if (call->ask.op == STEP_OP_TAKE || call->ask.op == STEP_OP_GIVE) {
+        args_add_str(a, at);
+        return;
+    }
     args_add_str(a, call->ask.detail);
     args_add_str(a, call->value != NULL ? call->value : "");
     while ((child = journal_child_next(&at, &len)) != NULL)

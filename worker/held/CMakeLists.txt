@@ -8,6 +8,7 @@ target_sources(stintworker PRIVATE
   outcome.c
   sealed.c
   step.c
+  spent.c
   step_calls.c
   step_clock.c
   step_end.c

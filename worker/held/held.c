@@ -222,6 +222,8 @@ struct held *held_new(struct worker *w, struct worker_group *g,
         held_put_away(&w->held, h);
         return NULL;
     }
+    if (h->record.n_limits > 0)
+        h->limits = held_limits_read(given->record, given->record_len);
     h->run.function = h->type->name;
     h->run.fence = h->record.fence;
     h->run.attempt = (int)task_attempt(&h->record);
@@ -267,6 +269,7 @@ void held_free(struct worker *w, struct held *h)
     free(h->json);
     free(h->locked);
     free(h->payload);
+    free(h->limits);
     free(h->limit_words);
     free(h->doubt);
     held_put_away(&w->held, h);

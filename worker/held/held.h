@@ -263,4 +263,13 @@ int common_signal_judge(struct worker *w, struct held *h,
 /* Decides the cases in doubt whose time is up. Returns the next deadline. */
 int64_t common_signal_tick(struct worker *w, int64_t now_ms);
 
+/* ---- What a run has spent: spent.c --------------------------------------- */
+
+/* Returns the limits of a record, with "+" between them. The caller frees them.
+ */
+char *held_limits_read(const char *record, size_t len);
+/* Warns, once for each function, of a limit in `spent` that the task lacks. */
+void held_check_spent(struct worker *w, const struct held *h,
+                      struct json_t *spent);
+
 #endif

@@ -179,6 +179,8 @@ static void held_set_status(struct worker *w, struct held *h,
     struct stint_err err = {0};
     status_write(h, r);
     limit_words_write(h, r);
+    if (r->spent != NULL)
+        held_check_spent(w, h, r->spent);
     if (r->outcome == RUN_FAILED || r->outcome == RUN_TIMEOUT)
         status_add_digest(w, h, r);
     status_add_date(w, h, &err);

@@ -10,6 +10,7 @@ target_sources(stintworker PRIVATE
   result.c
   run_progress.c
   step_ask.c
+  step_rules.c
   stint_run.c
   thread.c)
 

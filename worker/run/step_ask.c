@@ -9,6 +9,7 @@
 
 #include "err.h"
 #include "frame.h"
+#include "step_rules.h"
 #include "task/journal.h"
 #include "text/buf.h"
 #include "text/json_plain.h"
@@ -23,6 +24,7 @@ static const char *const ops[STEP_OP_N] = {
     [STEP_OP_CALL] = "call",         [STEP_OP_PART] = "part",
     [STEP_OP_JOIN] = "join",         [STEP_OP_LOAD] = "load",
     [STEP_OP_BEGIN] = "begin",       [STEP_OP_BEGIN_CALL] = "begin_call",
+    [STEP_OP_TAKE] = "take",         [STEP_OP_GIVE] = "give",
     [STEP_OP_ABANDON] = "abandon"};
 
 enum { N, OP, NAME, DETAIL, TIMEOUT_MS, BRIEF, VALUE, CHILDREN, N_MEMBERS };
@@ -120,6 +122,16 @@ static int children_read(struct step_ask *ask, struct frame_text member,
     return rc;
 }
 
+static int rules_read(struct step_ask *ask, const char *json,
+                      struct stint_err *err)
+{
+    ask->is_brief = 0;
+    ask->value = NULL;
+    ask->value_len = 0;
+    ask->children = step_rules_read(json, ask->op == STEP_OP_TAKE, err);
+    return ask->children != NULL ? 0 : -1;
+}
+
 /* Finds the members that a step may have. */
 static void members_find(struct frame_text all[N_MEMBERS], const char *json,
                          const struct json_members *plain)
@@ -146,7 +158,8 @@ int step_ask_read(struct step_ask *ask, const char *json,
     if (op_read(ask, all[OP]) < 0)
         return err_set(err, STINT_INVALID,
                        "step: op must be complete, fail, sleep, signal, call, "
-                       "part, join, load, begin, begin_call or abandon");
+                       "part, join, take, give, "
+                       "load, begin, begin_call or abandon");
     if (string_read(all[NAME], ask->name, sizeof(ask->name)) < 0 ||
         (ask->op != STEP_OP_LOAD &&
          !journal_name_is_valid(ask->name, strlen(ask->name))))
@@ -163,6 +176,8 @@ int step_ask_read(struct step_ask *ask, const char *json,
         (ask->timeout_ms = whole_read(all[TIMEOUT_MS])) <= 0)
         return err_set(err, STINT_INVALID,
                        "step: timeout_ms must be a whole number above 0");
+    if (ask->op == STEP_OP_TAKE || ask->op == STEP_OP_GIVE)
+        return rules_read(ask, json, err);
     const char *brief = all[BRIEF].text;
     ask->is_brief =
         ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';

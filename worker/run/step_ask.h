@@ -20,6 +20,8 @@ enum step_op {
     STEP_OP_CALL,
     STEP_OP_PART,
     STEP_OP_JOIN,
+    STEP_OP_TAKE,
+    STEP_OP_GIVE, /* It gets no answer. */
     STEP_OP_LOAD,
     /* These three only move the run's timeout, and get no answer. */
     STEP_OP_BEGIN,
@@ -42,7 +44,8 @@ struct step_ask {
     char detail[STEP_DETAIL_LEN + 1];
     const char *value; /* A checked JSON object. It is borrowed, or NULL. */
     size_t value_len;
-    char *children; /* with blanks between; owned, or NULL */
+    /* With blanks between; owned, or NULL. TAKE and GIVE have their rules here. */
+    char *children;
 };
 
 /* Reads a frame that is a valid JSON object. `plain` has its members if the

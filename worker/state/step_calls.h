@@ -78,6 +78,9 @@ struct step_call {
 
 struct step_calls {
     struct step_list unsent;
+    /* Hashes of the functions and limits of which `spend` has been warned. */
+    uint64_t unspent[32];
+    size_t n_unspent;
     struct step_list failed; /* These are sent again at again_mono_ms. */
     int64_t again_mono_ms;
     int64_t show_mono_ms; /* Until then no step becomes slow or late. */

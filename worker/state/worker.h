@@ -149,6 +149,7 @@ struct held {
     int is_missed;  /* The run of its schedule is left out. */
     /* The words for the verb report. If this is "", the task is released. */
     char status[STATUS_LEN];
+    char *limits;      /* the record's field `limits`; owned, or NULL */
     char *limit_words; /* what follows the status about limits, or NULL */
     /* The ticket and the reason for the verb release, or "" without a
      * reason. */

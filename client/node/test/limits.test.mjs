@@ -49,6 +49,43 @@ scenario('a hold stops the others and costs no attempt', async () => {
     }
 });
 
+const clock = (began) => () => Math.round((t.now - began) / 1000);
+
+scenario('a step has limits, and a branch beside it goes on', async () => {
+    const now = clock(t.now), options = {limits: ['llm'], costs: {llm: 1000}};
+    body = (run) => Promise.all([run.sleep('nap', 10).then(() => run.step('woken', now)),
+                                 ...[1, 2, 3].map(() => run.step('s', now, options))]);
+    assert.deepEqual(await (await ask.delay()).result(), [10, 0, 60, 120]);
+});
+
+scenario('a step corrects its cost, and holds its key', async () => {
+    const now = clock(t.now), options = {limits: ['llm/acme'], costs: {llm: 500}};
+    let left = 1;
+    body = async (run) => {
+        const work = () => {
+            run.spend('llm', 100);
+            if (left-- > 0)
+                throw new Retry({after: 30, limit: 'llm'});
+            return now();
+        };
+        return [await run.step('s', work, options), await run.step('s', work, options)];
+    };
+    const job = await ask.options({retry_failed: 0}).delay();
+    await t.run();
+    assert.deepEqual((await t.client.limits()).flatMap((one) => one.held ? [one.limit] : []), ['llm/acme']);
+    assert.deepEqual(await job.result(), [30, 30]);
+    assert.equal((await t.client.limits({limit: 'llm/acme'}))[0].tasks_started, 300);
+});
+
+scenario('a declared limit belongs to one group', async () => {
+    body = () => 1;
+    await (await ask.options({limits: ['llm'], group: 'chat'}).delay()).result();
+    const job = await ask.options({limits: ['llm'], group: 'bulk'}).delay();
+    await t.run();
+    assert.equal((await job.status()).status, 'QUEUED');
+    assert.throws(() => limit('llm', {group: []}), /group must be/);
+});
+
 scenario('zero allows nothing, and none everything', async () => {
     await t.client.setLimit('t', {running: 0, weight: 4, hold: 5});
     body = () => 1;

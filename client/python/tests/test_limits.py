@@ -1,11 +1,25 @@
 # SPDX-License-Identifier: MIT
 """Limits in code, costs and holds, within testing()."""
+import asyncio
 import unittest
 from unittest import mock
 
 import stint
 from stint._functions.registry import registry
 from workflow_case import Case
+
+
+@stint.task(limits=["llm"], costs={"llm": 500})
+def ask(work):
+    return work()
+
+
+@stint.task(limits=["llm"])
+def refund(note):
+    undone.append(note)
+
+
+undone = []
 
 
 class Limits(Case):
@@ -67,6 +81,78 @@ class Limits(Case):
             left[:] = [stint.Retry(after=30, limit="llm")] * 2
             self.assertEqual(self.starts(body, 2, limits=["llm"],
                                          retry_failed=0), [0, 30, 60, 60])
+
+    def clock(self):
+        return round((self.t.now - self.start).total_seconds())
+
+    def test_a_step_has_the_limits_of_its_function(self):
+        stint.limit("llm", rate=1000, per=60)
+
+        def flow(run):
+            cheap = ask.options(costs={"llm": 0})
+            return [run.step("s", fn, self.clock)
+                    for fn in (ask, ask, cheap, ask, ask, ask)]
+
+        self.assertEqual(self.queue(flow).get(), [0, 0, 0, 60, 60, 120])
+
+    def test_a_step_corrects_its_cost_and_holds_its_key(self):
+        stint.limit("llm", rate=1000, per=60)
+        left = [stint.Retry(after=30, limit="llm")]
+        of_acme = ask.options(limits=["llm/acme"])
+
+        def work():
+            stint.current_run().spend("llm", 100)
+            if left:
+                raise left.pop()
+            return self.clock()
+
+        job = self.queue(lambda run: [run.step("s", of_acme, work)
+                                      for _ in range(3)], retry_failed=0)
+        self.t.run()
+        held = [one["limit"] for one in self.client.limits() if "held" in one]
+        self.assertEqual(held, ["llm/acme"])
+        self.assertEqual(job.get(), [30, 30, 30])
+        self.assertEqual(self.client.limits("llm/acme")[0]["tasks_started"],
+                         400)
+
+    def test_a_branch_goes_on_while_a_step_waits_for_its_limit(self):
+        stint.limit("llm", rate=500, per=60)
+
+        async def nap(run):
+            await run.sleep("nap", 10)
+            return await run.step("woken", self.clock)
+
+        async def flow(run):
+            return await asyncio.gather(
+                nap(run), *(run.step("s", ask, self.clock) for _ in range(3)))
+
+        job = self.queue(flow)
+        self.t.advance(1)
+        self.assertRegex(str(self.client.why(job.id)),
+                         "waits for limit llm.*Its step s#2 has found no room")
+        self.assertEqual(job.get(), [10, 0, 60, 120])
+
+    def test_a_limit_holds_an_undo(self):
+        stint.limit("llm", rate=500, per=60)
+        undone.clear()
+
+        def flow(run):
+            run.undo("s", refund, "s")
+            run.step("s", ask, self.clock)
+            run.step("t", ask, self.clock)
+
+        job = self.queue(flow)
+        self.t.advance(1)
+        self.client.stop_task(job.id)
+        self.t.advance(58)
+        self.assertEqual(undone, [])
+        self.t.advance(2)
+        self.assertEqual((undone, job.status()["status"]), (["s"], "STOPPED"))
+
+    def test_a_cost_at_no_limit_of_the_run_is_a_warning(self):
+        job = self.queue(lambda run: run.spend("lm", 5), limits=["llm"])
+        job.get()
+        self.assertIn("spend names lm, which is no limit", self.output(job))
 
     def test_zero_allows_nothing_and_none_everything(self):
         self.client.set_limit("t", running=0, weight=4, hold=5)

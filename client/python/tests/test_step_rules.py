@@ -165,8 +165,10 @@ class Timeouts(Case):
         self.assertEqual(done, [False, "boom", False, "boom", True, "boom"])
         self.assertEqual(self.passed(), 599 + 10)
         self.assertIn("without its options priority", self.output(job))
-        job = self.queue(lambda run: run.step("a", patient.options(timeout=1)))
-        self.assertIn("give them to its @task", self.failure(job).error)
+        job = self.queue(lambda run: run.step(
+            "a", patient.options(timeout=1, retry_failed=0),
+            lambda: self.t.skip(2)))
+        self.assertIn("timeout after 1 s", self.failure(job).error)
         for kind, n_tries in (KeyError, 2), (OSError, 1):
             done.clear()
             self.failure(self.queue(lambda run, kind=kind: run.step(

@@ -220,7 +220,7 @@ end
 -- Returns the limits that the task names itself, as a list.
 local function own_limits(r)
     local own = {}
-    for i, limit in ipairs(r.limits and limits.names(r.limits) or {}) do
+    for i, limit in ipairs(limits.names(limits.own(r) or '')) do
         if not find(r.inherited_limits or '', num(i), 1, true) then
             own[#own + 1] = limit
         end
@@ -237,7 +237,7 @@ end
 
 -- Returns the record as it would be without the function's options. The caller must not change it.
 function functions.own(r)
-    if not r.inherited and not r.inherited_limits then
+    if not r.inherited and not r.inherited_limits and not r.own_limits then
         return r
     end
     local own, names = {}, own_limits(r)
@@ -245,6 +245,7 @@ function functions.own(r)
         own[name] = value
     end
     drop_inherited(own)
+    own.costs, own.own_limits = select(2, limits.own(r)), nil
     own.limits, own.inherited_limits = names[1] and concat(names, '+'), nil
     return own
 end
@@ -315,9 +316,10 @@ end
 -- their slots.
 function functions.follow_declaration(base, id, r, new, fn)
     local line, places = functions.follow({base = base}, new, fn)
-    if line ~= r.limits and new.limits == functions.own(r).limits
+    local had = limits.own(r)
+    if line ~= had and new.limits == functions.own(r).limits
         and new.declines_limits == r.declines_limits then
-        functions.change_limits({base = base}, new, fn, r.limits)
+        functions.change_limits({base = base}, new, fn, had)
         new.inherited_limits = r.inherited_limits
     elseif not functions.fault_of(base, id, line) then
         functions.change_limits({base = base}, new, fn, line)

@@ -42,7 +42,8 @@ function leaked_slots.free_some(w, oldest)
             local texts = ids[1] and reads.fetch(w.base .. keys.STATE, ids)
             for i, id in ipairs(ids) do
                 local text = texts[i] or ''
-                if not find(text, ' limits=', 1, true) and not find(text, '^RUNNING ') then
+                if not find(text, ' limits=', 1, true) and not find(text, '^RUNNING ')
+                    and not find(id, '#', 1, true) then -- That is a step.
                     slot_return.give_back(w, id, name)
                     has_freed = true
                 end

@@ -16,8 +16,8 @@ end
 --   =LINE   this line, whose first task may have changed
 --   +LIMIT  this limit, which may have room for its lines
 --   *LINE   all lines whose names sort after LINE. A bare "*" means every line
--- :timers also has "-ID" for a parked holder, and the entries of features/limits/rounds.lua ("~")
--- and of features/limits/old_lines.lua ("#").
+-- :timers also has "-ID" for a parked holder or a workflow, and the entries of
+-- features/limits/rounds.lua ("~") and of features/limits/old_lines.lua ("#").
 function limit_state.touch(w, entry)
     local noted = w.limits or limit_state.new(w)
     local touched = noted.touched or {}

@@ -25,6 +25,7 @@ local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local walk = require 'task.walk'
 local limits = require 'features.limits.limits'
+local step_slots = require 'features.limits.step_slots'
 
 local concat, match, max, sub = table.concat, string.match, math.max, string.sub
 
@@ -222,10 +223,14 @@ local function count_running(c, base, budget)
         end
         local ids
         ids, at = ranges.some_of(base .. name, at, 100)
-        for _, text in ipairs(reads.fetch(base .. keys.STATE, ids)) do
-            local line = match(string.gsub(text or '', ' more=', ''), ' limits=(%S+)')
-            for t in pairs(totals_for(c, limits.names(line or ''))) do
-                t.running = t.running + 1
+        for i, text in ipairs(reads.fetch(base .. keys.STATE, ids)) do
+            local all = string.find(text or '', ' took=', 1, true) and step_slots.at_work(base, ids[i]) or {}
+            budget = budget - #all / RECORDS_EACH
+            all[#all + 1] = match(string.gsub(text or '', ' more=', ''), ' limits=(%S+)')
+            for _, line in ipairs(all) do
+                for t in pairs(totals_for(c, limits.names(line))) do
+                    t.running = t.running + 1
+                end
             end
         end
         budget = budget - 1 - #ids / RECORDS_EACH

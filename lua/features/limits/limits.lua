@@ -116,6 +116,14 @@ function limits.pairs_of(names, task_costs)
     return task_costs and text .. ' costs=' .. task_costs or text
 end
 
+-- Returns the limits and the costs of the task itself, without those of a step that it waits for.
+function limits.own(r)
+    if r.own_limits then
+        return r.own_limits ~= '-' and r.own_limits or nil, r.own_costs
+    end
+    return r.limits, r.costs
+end
+
 -- Gives a record other limits. Those that stay keep their costs.
 function limits.change(r, names)
     local given = {}

@@ -8,6 +8,7 @@
 --   line       the line, from limits.parse_line()
 --   id, score  the task, and its score in the line
 --   costs      its r.costs. If this is nil, the record is read when a rate needs it
+--   has_slot   for a step: the limits whose slots its workflow has, as a set
 --   at         the limit at which the line waits, if it does, and `rank`, its score there
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -202,10 +203,11 @@ local function obstacle_at(w, state, head, now)
     if held_until then
         return 'hold', held_until
     end
-    local n_free, n_kept, kept = count_free(w, state), 0, 0
+    local has_slot = head.has_slot and head.has_slot[name]
+    local n_free, n_kept, kept = has_slot and huge or count_free(w, state), 0, 0
     if n_free < 1 then
         return 'running'
-    elseif limit.running == 1 then
+    elseif limit.running == 1 and not has_slot then
         local ahead = not head.line.keeps_place and task_ahead(w, name, head.id, head.score)
         if ahead then
             return 'order', nil, ahead
@@ -270,10 +272,10 @@ function obstacles.is_out_of_order(w, id, r, score)
     return false
 end
 
-local function stops_holder(w, name, cost, now)
+local function stops_holder(w, name, cost, now, has_slot)
     local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
     return limit.closed_by or obstacles.held_until(w, name, now)
-        or limit.running and limit.running
+        or limit.running and not has_slot and limit.running
             <= redis.call('ZCOUNT', slots, '(0', '+inf') + limit_work.count_new_starts(w, name)
         or limit.rate and cost > 0 and rates.lacks(rates.of(w, name, limit, now), cost, 0)
 end
@@ -290,10 +292,20 @@ function obstacles.stop_holder(w, id, r, now)
     return obstacles.is_out_of_order(w, id, r, score)
 end
 
+-- The same for the step of `head`, which has a promise (features/limits/step_slots.lua).
+function obstacles.stop_step(w, head, now)
+    for i, name in ipairs(head.line) do
+        if stops_holder(w, name, costs.of(head.costs, i), now, head.has_slot[name]) then
+            return true
+        end
+    end
+    return false
+end
+
 -- Returns the id of a task that has a slot of the limit, or nil. It is a task that has not
 -- started, or else the one that has run longest.
 function obstacles.slot_holder(w, name)
-    return redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0', '0')[1]
+    return match(redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0', '0')[1] or '', '^[^#]+')
 end
 
 return obstacles

@@ -62,6 +62,9 @@ function slot_return.free_slots(w, id, r)
         end
     end
     slot_return.end_seeking(w, id, r)
+    if r.wanted_until then -- See features/limits/step_waits.lua.
+        put(w, 'ZREM', w.base .. keys.TIMERS, '-' .. id)
+    end
     slot_taking.clear_place(r)
     r.slot = nil
 end

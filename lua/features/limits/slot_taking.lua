@@ -74,16 +74,20 @@ function slot_taking.note_start(w, id, r, now)
     end
 end
 
+-- Gives `member` a slot of the limit, and keeps its cost free at the rate without booking it.
+function slot_taking.keep_free(w, member, name, cost)
+    local arguments = add_slot(w, name, num(-cost), member)
+    local noted = w.limits
+    arguments.n_promises = (arguments.n_promises or 0) + 1
+    noted.promised = noted.promised or {}
+    noted.promised[name] = (noted.promised[name] or 0) + math.max(cost, 1)
+end
+
 -- Makes a holder of a task that has come from its line with `score`. If it has to wait in a queue,
 -- r.slot is its place there. With `running`, that is the end, so that customers take turns.
 function slot_taking.promise(w, id, r, score, now)
-    local noted = w.limits or limit_state.new(w)
-    noted.promised = noted.promised or {}
     for i, name in ipairs(limits.names(r.limits)) do
-        local cost = r.is_waking and 0 or costs.of(r.costs, i)
-        local arguments = add_slot(w, name, num(-cost), id)
-        arguments.n_promises = (arguments.n_promises or 0) + 1
-        noted.promised[name] = (noted.promised[name] or 0) + math.max(cost, 1)
+        slot_taking.keep_free(w, id, name, r.is_waking and 0 or costs.of(r.costs, i))
         put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, r.keeps_place and '0' or score, id)
     end
     -- A 0 would read as no slot.

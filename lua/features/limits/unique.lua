@@ -351,7 +351,7 @@ local function keep_place(w, q, i, r, was, set)
                        turn = was.status == 'QUEUED' and turns.turn_in(set, id) or nil}
         r.turn = was.turn
     end
-    local stays = keeps and was.limits and was.limits == r.limits and not was.is_waking
+    local stays = keeps and was.limits and was.limits == r.limits and not (was.is_waking or was.own_limits)
     if stays and was.slot and was.status == 'QUEUED' then
         slot_return.end_seeking(w, id, was)
         r.slot, r.keeps_place = was.slot, was.keeps_place
@@ -406,6 +406,7 @@ function unique.take_key(w, q, i, r, now)
     end
     -- The run goes on, with its worker and its slots.
     r.limits, r.costs, r.slot, r.is_unbooked = was.limits, was.costs, was.slot, was.is_unbooked
+    r.has_taken = was.has_taken
     r.status, r.token, r.worker, r.next = was.status, was.token, was.worker, was.next
     r.start, r.has_live_output, r.renew_at = was.start, was.has_live_output, '0'
 end

@@ -200,7 +200,8 @@ end
 -- (features/workflows/workflows.lua).
 local function wake_listener(w, id, r, from, now)
     local due = r.status == 'QUEUED' and listener_due(w, r, from, now)
-    if due and due < r.next then
+    if due and (due < r.next or r.own_limits) then
+        r.wanted_until = r.own_limits and '0' -- See features/limits/step_waits.lua.
         local task = r.parked and redis.call('HGET', w.base .. keys.TASK, id)
             or reads.small_task(w.base, id)
         moves.leave(w, id, r, task)

@@ -181,7 +181,7 @@ function streams.on_requeue(w, id, r)
         add(w, s, format('"restart":true,"keep":%s}', num(s.kept)))
         s.marked, s.restarted = s.last, s.kept == 0 and s.fence or s.restarted
     end
-    s.n_kept = r.step_count and s.n_kept or 0 -- Only a workflow replays.
+    s.n_kept = (r.step_count or r.wanted_by) and s.n_kept or 0 -- Only a workflow replays.
     s.n_outside, s.generation = s.n_kept, tonumber(r.generation or 0)
     streams.save(w, r, s)
 end

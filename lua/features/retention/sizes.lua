@@ -48,6 +48,11 @@ function sizes.member(_, id)
 end
 
 -- A sorted set of other tasks.
+function sizes.taken(key)
+    local n = count('HLEN', key)
+    return of_entries(n, 2 * n * REFERENCE_BYTES, MEMBER_BYTES)
+end
+
 function sizes.references(key)
     local n = count('ZCARD', key)
     return of_entries(n, n * REFERENCE_BYTES, MEMBER_BYTES)
@@ -111,6 +116,9 @@ function sizes.of_task(w, id, r)
     end
     if r.step_count then
         bytes = bytes + sizes.journal(base .. keys.JOURNAL_OF .. id, id, r, w)
+    end
+    if r.has_taken then
+        bytes = bytes + sizes.taken(base .. keys.TAKEN_OF .. id, id, r, w)
     end
     if r.emitted then
         bytes = bytes + sizes.stream(base .. keys.STREAM_OF .. id, id, r, w)

@@ -14,6 +14,7 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local declared = require 'features.schedules.declared'
 local functions = require 'features.fleet.functions'
+local limits = require 'features.limits.limits'
 local owners = require 'features.schedules.owners'
 local pending = require 'features.schedules.pending'
 
@@ -176,8 +177,9 @@ function declarations.replace(w, id, task, new, now, now_us)
         or new.meaning and new.meaning == r.meaning
         or declared.without_defaults(task) == declared.without_defaults(new.task)
     new.has_other_work = new.has_other_work and not is_same_json
+    local own_limits, own_costs = limits.own(r)
     local is_same = is_same_json and not new.is_restarted
-        and r.limits == new.limits and r.costs == new.costs
+        and own_limits == new.limits and own_costs == new.costs
         and r.declared_disabled == new.declared_disabled
         and (has_same_rules(r, new) or has_same_rules(functions.own(r), functions.own(new)))
     local waits_already = described and described.is_comparable and described.fingerprint == r.pending

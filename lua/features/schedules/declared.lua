@@ -47,6 +47,7 @@ local journal = require 'features.workflows.journal'
 local schedules = require 'features.schedules.schedules'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
+local step_waits = require 'features.limits.step_waits'
 local steps = require 'features.workflows.steps'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
@@ -205,6 +206,9 @@ function declared.change_waiting(w, id, r, task, new, now)
     local old_name = payloads.asked_as(r, task)
     local turn = r.status == 'QUEUED' and turns.turn_in(placement.set_of(w.base, r, task), id)
     moves.leave(w, id, r, task)
+    if r.own_limits then -- The step will ask again.
+        step_waits.end_wait(w, id, r)
+    end
     if new.has_other_work then
         steps.restart(w, id, r)
     end

@@ -7,7 +7,8 @@
 --   cINDEX  its children, if it is a part that names any
 -- The fields are short and many, because Redis packs a hash whose values have at most 64 bytes.
 -- The fields `last` and `spans` are explained at set_stop() and note_span(), and `reopened` at
--- reopen(). The fields `calls` and `ending` belong to open_calls.lua and undo.lua.
+-- reopen(). The fields `calls` and `ending` belong to open_calls.lua and undo.lua. The field
+-- `limited` says that the first step was stored by release 0.5.0 or later.
 --
 -- The record's step_count says how many steps there are. cut() only lowers that count, so that
 -- its work is bounded. The steps beyond the count are *leftovers*. Nobody sees them, and each is
@@ -40,6 +41,12 @@ journal.ENDED = {COMPLETED = true, FAILED = true}
 
 function journal.key(base, id)
     return base .. keys.JOURNAL_OF .. id
+end
+
+-- Returns true if the limits of the workflow's steps count. Those of one that began earlier may be set
+-- in no group.
+function journal.has_limits(base, id, r)
+    return not r.step_count or redis.call('HGET', journal.key(base, id), 'limited') ~= false
 end
 
 -- ---- Reading ----------------------------------------------------------------------
@@ -242,6 +249,9 @@ function journal.add(w, id, r, name, kind, leftover)
         delete_leftover(w, id, index, leftover)
     end
     put(w, 'HSET', journal.key(w.base, id), index, format('%s %s', offset, name))
+    if index == '0' then
+        put(w, 'HSET', journal.key(w.base, id), 'limited', '1')
+    end
     r.step_count, r.journal_bytes = num(index + 1), format('%d', offset + #name)
     return {index = index, name = name, kind = kind, attempts = 0, stop = 0, deadline = 0}
 end

@@ -46,6 +46,7 @@ local journal = require 'features.workflows.journal'
 local open_calls = require 'features.workflows.open_calls'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
+local step_waits = require 'features.limits.step_waits'
 local steps = require 'features.workflows.steps'
 local undo = require 'features.workflows.undo'
 
@@ -86,10 +87,10 @@ local function listen(w, id, r, due)
     end
 end
 
--- Begins the wait of a workflow whose run has paused. Returns when the workflow is due.
-function workflows.pause(w, id, r, _, now)
+-- Begins the waits of the stored steps. Returns when the first of them ends, or `idle` if none does.
+local function begin_waits(w, id, r, now, idle)
     local step, retry_at = journal.at(w.base, id, r, r.waits_at), tonumber(r.retry_at)
-    local due = math.min(tonumber(r.wait_until or retry_at or now), retry_at or math.huge)
+    local due = math.min(tonumber(r.wait_until or retry_at or idle), retry_at or math.huge)
     local is_call, has_news = not step or step.kind == 'call', r.wait_until
     r.awaits, r.wait_until, r.has_paused = steps.TIME, nil, true
     r.is_waking = due ~= retry_at and r.limits and '1' or nil
@@ -97,7 +98,7 @@ function workflows.pause(w, id, r, _, now)
         -- await_children may have posted links to other parts. Have the worker deliver them now.
         w.posted = redis.call('EXISTS', w.base .. keys.MESSAGES) == 1
     end
-    if r.joins and (retry_at or not is_call or has_news and dependencies.wakes_early(r)) then
+    if r.joins and (retry_at or r.wanted or not is_call or has_news and dependencies.wakes_early(r)) then
         listen(w, id, r, due)
     end
     if not step or step.kind ~= 'signal' then
@@ -110,6 +111,15 @@ function workflows.pause(w, id, r, _, now)
     -- length, which they count from the pause.
     local is_endless = step.deadline == 0 and due > now + steps.DORMANT_MS
     return is_endless and now + workflows.NO_DEADLINE_MS or math.max(due, now)
+end
+
+-- Begins the wait of a workflow whose run has paused. Returns when the workflow is due.
+function workflows.pause(w, id, r, _, now)
+    if not r.wanted then
+        return begin_waits(w, id, r, now, now)
+    end
+    local due = begin_waits(w, id, r, now, now + workflows.NO_DEADLINE_MS)
+    return step_waits.pause(r, due < now + steps.DORMANT_MS and due or nil, now)
 end
 
 -- Lets the workflow go on at once, whatever its steps wait for. Returns when it is due, and true

@@ -36,6 +36,7 @@ local task_rules = require 'task.rules'
 local declared = require 'features.schedules.declared'
 local functions = require 'features.fleet.functions'
 local hooks = require 'features.hooks'
+local limits = require 'features.limits.limits'
 local unique = require 'features.limits.unique'
 
 local find, format = string.find, string.format
@@ -62,7 +63,8 @@ local function read_edit(argv, r, task, now)
         return nil
     end
     new.next, new.start_time = tonumber(start), new.start_time or start
-    new.limits, new.costs, new.disabled, new.meaning = r.limits, r.costs, r.disabled, nil
+    new.limits, new.costs = limits.own(r)
+    new.disabled, new.meaning = r.disabled, nil
     return new
 end
 

@@ -211,7 +211,7 @@ end
 -- it is queued again. It returns to the front of its line, where it waits for the hold.
 local function hold_limit(c, id, r, result, outcome)
     local w, ms, n_held = c.w, tonumber(sub(result.advice, 2)), tonumber(r.times_held or 0)
-    local is_own = limit_holds.by_run(w, r, result.held, ms, c.now)
+    local is_own = not r.step_has_held and limit_holds.by_run(w, r, result.held, ms, c.now)
     if n_held >= limit_holds.FREE_MAX or r.stopping or r.renew_at or r.copy_of or r.must_replay then
         return false
     end
@@ -219,7 +219,9 @@ local function hold_limit(c, id, r, result, outcome)
     measures.tally_requeued(w, r, result.fn, result.status)
     moves.add_to_history(w, id, r, result.status, c.now, outcome)
     r.times_held, r.has_held, r.trial, r.stop = num(n_held + 1), true, nil, c.now
-    moves.requeue(w, id, r, is_own and math.min(r.next, c.now) or c.now + ms)
+    -- A step that has held its own limit asks for it again, and waits for the hold then.
+    moves.requeue(w, id, r, r.step_has_held and r.retry_at and workflows.pause(w, id, r, result, c.now)
+                  or is_own and math.min(r.next, c.now) or c.now + ms)
     return true
 end
 
@@ -294,7 +296,7 @@ local function end_run(c, id, r, result, outcome)
         signals.drop_unread(w, id, r)
     end
     if not ended then
-        if r.retry_at and r.waits_at and result.has_failed and not r.has_outdated_state then
+        if r.retry_at and (r.waits_at or r.wanted) and result.has_failed and not r.has_outdated_state then
             due = workflows.pause(w, id, r, result, now)
         end
         run_again(c, id, r, result, outcome, due)

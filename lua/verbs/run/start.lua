@@ -25,6 +25,7 @@ local hooks = require 'features.hooks'
 local measures = require 'features.observing.measures'
 local obstacles = require 'features.limits.obstacles'
 local slot_taking = require 'features.limits.slot_taking'
+local step_waits = require 'features.limits.step_waits'
 
 local match, sub = string.match, string.sub
 
@@ -71,6 +72,9 @@ local function start(w, id, r, tally, now, paused_turn)
     end
     measures.tally(tally, r.next, now)
     r.status, r.start, r.stop = 'RUNNING', now, 0
+    if r.own_limits then
+        step_waits.wake(w, id, r)
+    end
     if r.limits then
         slot_taking.note_start(w, id, r, now)
     end

@@ -177,12 +177,31 @@ class Held {
         return this.#mustLeave && !this.#hasRetry && (frame.type !== 'again' || 'start_over' in frame);
     }
 
+    /** Does what worker/run/step_rules.c does, and answers a frame "take".
+     * @param {Record<string, any>} frame */
+    #slots({op, n, name, limits = [], costs: cost, spent, hold}) {
+        const rules = [...limits.map((one) => `limit=${limitStored(one)}`),
+                       ...Object.entries({cost, spent, hold}).flatMap(([kind, all]) => Object.entries(all ?? {})
+                           .map(([limit, number]) => `${kind}=${limitStored(limit)}:${number}`))];
+        let answer;
+        try {
+            answer = {verdict: this.#call('SLOTS', this.#name, op, name, rules.join(' '))};
+        } catch (err) {
+            const [, code, error] = /^(\S*) ?(.*)$/s.exec(err.message);
+            answer = {code, error};
+        }
+        if (op === 'take')
+            Run.stepped(this.run, {n, ...answer});
+    }
+
     /** @param {Record<string, any>} frame */
     #hear(frame) {
         const {type, text = '', percent = null, state} = frame;
         if (type === 'step') {
             this.#tick(frame);
-            if (!['begin', 'begin_call', 'abandon'].includes(frame.op)) {
+            if (frame.op === 'take' || frame.op === 'give') {
+                this.#slots(frame);
+            } else if (!['begin', 'begin_call', 'abandon'].includes(frame.op)) {
                 const answer = this.#step(frame);
                 if (this.#replays && answer.step !== undefined)
                     this.#leaveAfter(answer.step);
@@ -193,7 +212,8 @@ class Held {
         } else if (type === 'output') {
             this.#log(text);
         } else if (type === 'spend') {
-            this.#call('SPEND', this.#name, limitStored(frame.limit), frame.cost);
+            if (this.#call('SPEND', this.#name, limitStored(frame.limit), frame.cost))
+                warn(this.run, `spend names ${frame.limit}, which is no limit of the run, and so counts nothing.`);
         } else if (type === 'emit') {
             this.#call('EMIT', this.#name, this.#encode({value: frame.value}), frame.step ?? '',
                        Number(frame.new ?? 0));

@@ -15,6 +15,7 @@ const {parentsGuarded} = require('../runs/held_objects.js');
 const {markFinal} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches/outside_awaits.js');
 const {inside} = require('../workflows/steps/current.js');
+const {spendInStep} = require('../workflows/steps/slots.js');
 const {Journal, Trouble} = require('../workflows/journal/journal.js');
 const {OVERLAPS} = require('../workflows/branches/racing_waits.js');
 const {Replay} = require('../workflows/journal/replay.js');
@@ -194,7 +195,7 @@ class Run {
     spend(limit, cost) {
         if (!isLimit(limit) || !Number.isInteger(cost) || cost < 0)
             throw new RangeError('spend takes a limit and a whole number >= 0');
-        if (!this.#isOver)
+        if (!this.#isOver && !spendInStep(limit, cost))
             this.#send({type: 'spend', limit, cost: Math.min(cost, COST_MAX)});
     }
 

@@ -29,6 +29,7 @@ const {StepPromise} = require('./steps/promise.js');
 const {detailOf, raisedOption} = require('./steps/retries.js');
 const {StepRounds} = require('./steps/rounds.js');
 const {Undos} = require('./undo.js');
+const {withSlots} = require('./steps/slots.js');
 const {decoded, plainText, responseNote, typedText} = require('./values/step_values.js');
 const {Wait} = require('./waits/signals.js');
 const {Waits} = require('./waits/waits.js');
@@ -123,7 +124,7 @@ class Workflow {
     /** @type {(() => void)[]} what starts each step that has to follow those failures */
     #following = [];
     #withholds = false; // a failure, until a later run
-    /** The steps that wait for their retries, each with its error if it has failed in this run.
+    /** The steps that wait for their retries or their limits, each with its error if it has failed in this run.
      * @type {Map<string, Outcome | undefined> | undefined} */
     #retrying;
     #isReleasing = false; // the first of them waits for a turn
@@ -577,8 +578,8 @@ class Workflow {
             return;
         const [name] = this.#retrying.keys();
         if (this.#ending === undefined && 'value' in (this.#outcome ?? {}))
-            warn(this.run, `the function has returned while step ${name} waits for its retry. The ` +
-                'step is still tried again, even if it has lost a race, and the workflow ends ' +
+            warn(this.run, `the function has returned while step ${name} waits for its retry or its limits. The ` +
+                'step still runs, even if it has lost a race, and the workflow ends ' +
                 'after it.');
         const failure = this.retryFailure;
         this.#trouble ??= failure && new Trouble(failure.error);
@@ -711,6 +712,9 @@ class Workflow {
             throw this.#retryOf(name, step);
         }
         if (step === undefined || step.status === 'RETRYING') {
+            if (rules.limits !== undefined && rules.spent === undefined)
+                return withSlots(this, name, rules, (taken) => this.step(name, fn, schema, taken, timers),
+                                 () => this.#retrying ??= new Map());
             this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
             const startMs = performance.now(), {run} = this, {nCancelLooks} = this.journal;
             const within = {flow: this, name, rules, hasEnded: false, hasCompleted: false, onEnd: null};

@@ -29,6 +29,7 @@ from .._queueing.record import CARRIED
 if TYPE_CHECKING:
     from .._client.client import Client
     from .._client.job import Job
+    from .._tasks.delay import Call
     from .._workflows.method_types import (AwaitedSteps, Child, ChildOfOne,
                                            Item, P, T)
     from .._workflows.workflow import Workflow
@@ -402,11 +403,13 @@ class Run:
     def spend(self, limit: str, cost: int) -> None:
         """Says what the run has really cost at the rate of one of its limits.
         The calls of one run add up, and their sum replaces the task's `costs`
-        when the run ends."""
+        when the run ends. Within a step that has the limit, the same holds for
+        that step."""
         if not is_limit(limit) or type(cost) is not int or cost < 0:
             raise ValueError("spend takes a limit and a whole number >= 0")
-        self._send(self, {"type": "spend", "limit": limit,
-                          "cost": min(cost, COST_MAX)})
+        if not (self._flow and self._flow.spend(limit, cost)):
+            self._send(self, {"type": "spend", "limit": limit,
+                              "cost": min(cost, COST_MAX)})
 
     def log(self, text: str) -> None:
         """Adds a line to the run's output. If the task has `sync_output`,
@@ -461,14 +464,16 @@ class Run:
     @overload
     def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
              **vars: P.kwargs) -> T: ...
-    def step(self, name: str, fn: Callable[..., Any], /, *args: Any,
-             **vars: Any) -> Any:
+    @overload
+    def step(self, name: str, fn: Call[P, Any], /, *args: P.args,
+             **vars: P.kwargs) -> Any: ...
+    def step(self, name: str, fn: Any, /, *args: Any, **vars: Any) -> Any:
         """Calls the function with the arguments, and returns its value once
         Redis has it. Later runs get that value without a call. If the function
         raises, times out or crashes, the step is tried again, as `retry_failed`
         allows. After the last try it raises StepFailed. A function under @task
-        has its own timeout and retries. In an `async def`, await this method
-        and the next five."""
+        has its own timeout, retries and limits, also with `options`. In an
+        `async def`, await this method and the next five."""
         return self._steps.step_from(sys._getframe(1), name, fn, args, vars)
 
     @overload

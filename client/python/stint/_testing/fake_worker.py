@@ -137,8 +137,10 @@ class Held:
                 "percent": frame.get("percent"),
                 "text": frame.get("text", "")}))
         elif frame["type"] == "spend":
-            self._server.call("SPEND", self._name, limit_stored(frame["limit"]),
-                              frame["cost"])
+            if self._server.call("SPEND", self._name,
+                                 limit_stored(frame["limit"]), frame["cost"]):
+                warn(run, "spend names %s, which is no limit of the run, and "
+                     "so counts nothing." % frame["limit"])
         elif frame["type"] == "emit":
             self._server.call("EMIT", self._name,
                               self._encode(value=frame["value"]),
@@ -159,13 +161,30 @@ class Held:
             return
         asked = json.loads(text)
         self._tick(asked)
-        if n:
+        if asked["op"] in ("take", "give"):
+            run._flow.journal.hear({"n": n, **self._slots(asked)})
+        elif n:
             answer = self._step(asked)
             if self._replays and "step" in answer:
                 self._leave_after(answer["step"], asked["detail"])
             run._flow.journal.hear({"n": n, **answer})
         if self._time_left() == 0:  # only late steps are left
             self.check()
+
+    def _slots(self, asked: dict[str, Any]) -> dict[str, Any]:
+        """Does what worker/run/step_rules.c does, and returns the answer."""
+        rules = ["limit=" + limit_stored(one)
+                 for one in asked.get("limits", ())]
+        rules += ["%s=%s:%d" % (kind.removesuffix("s"), limit_stored(limit), n)
+                  for kind in ("costs", "spent", "hold")
+                  for limit, n in asked.get(kind, {}).items()]
+        try:
+            return {"verdict": self._server.call(
+                "SLOTS", self._name, asked["op"], asked["name"],
+                " ".join(rules))}
+        except ResponseError as why:
+            code, _, text = str(why).partition(" ")
+            return {"code": code, "error": text}
 
     def _leave_after(self, step: dict[str, Any], detail: str) -> None:
         """Acts as a shutdown does, if the function is about to get the outcome

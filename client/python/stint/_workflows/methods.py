@@ -18,6 +18,7 @@ from .._runs.run import Run
 from .branches.loop_closures import of_this_round
 from .children.children import Call, Callee, Children
 from .journal.journal import Line, Manner
+from .steps.retries import rules_from
 from .steps.work import do_step
 from .undo import Noted, Undos
 from .values.sorted_sets import needs_sorting
@@ -86,20 +87,23 @@ class Steps:
              **vars: Any) -> Any:
         return self.step_from(sys._getframe(1), name, fn, args, vars)
 
-    def step_from(self, caller: FrameType, name: str, fn: Callable[..., Any],
+    def step_from(self, caller: FrameType, name: str, fn: Any,
                   args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
+        rules = None
+        if not callable(fn) and hasattr(fn, "_declared"):  # It has options().
+            rules = rules_from(fn._handler, fn._declared)
+            fn = fn._handler.public
         if not callable(fn) and not callable(name):  # `begin` checks the name.
             raise refusal(TypeError(
                 "step %s needs a function, not %s" % (
-                    name, "options(): give them to its @task, or use run.call"
-                    if hasattr(fn, "delay") else
-                    "a Task of Django: use run.call"
+                    name, "a Task of Django: use run.call"
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
         if asyncio._get_running_loop():
             fn, args, vars = of_this_round(caller, fn, args, vars)
+        work = partial(do_step, self._flow, fn, args, vars)
         return self._flow.begin(
-            "step", name, partial(do_step, self._flow, fn, args, vars),
+            "step", name, partial(work, rules=rules) if rules else work,
             self._is_async)
 
     def sleep(self, name: str,

@@ -37,6 +37,7 @@ from .start_over import next_arguments
 from .steps.keys import step_key
 from .steps.names import StepNames
 from .steps.rounds import StepRounds
+from .steps.slots import spend
 from .steps.work import inside, is_of_first_release, try_of
 from .values.generated_values import GeneratedValues, arguments_generate
 from .waits.signals import LONG_AGO, StoredWaits, Wait
@@ -145,8 +146,8 @@ class Workflow:
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
         self._withholds = False  # a failure, until a later run
-        # The steps that wait for their retries, each with its error if it has
-        # failed in this run.
+        # The steps that wait for their retries or their limits, each with its
+        # error if it has failed in this run.
         self.retrying: dict[str, Exception | None] = {}
         self._races: lost_races.LostRaces | None = None  # once one is lost
         self._pause: Pause | None = None
@@ -716,7 +717,7 @@ class Workflow:
             return raised
         if self._has_returned:
             warn(self.run, "the function has returned while step %s waits for "
-                 "its retry. The step is still tried again, even if it has "
+                 "its retry or its limits. The step still runs, even if it has "
                  "lost a race, and the workflow ends after it." % name)
         if self._pause is None:
             raised = Paused(name)
@@ -849,6 +850,11 @@ class Workflow:
     def step_name(self) -> str | None:
         step = inside.get()
         return step[1] if step and step[0] is self else None
+
+    def spend(self, limit: str, cost: int) -> bool:
+        """Returns False unless the calling code is a step with that limit."""
+        step = inside.get()
+        return bool(step and step[0] is self and spend(step[2], limit, cost))
 
     def emitting_steps(self) -> list[str]:
         """Returns the steps that a value of the calling code may belong to.

@@ -179,6 +179,20 @@ class Journal {
         });
     }
 
+    /** Asks for the slots of a step.
+     * @param {string} name @param {string[]} limits @param {Record<string, number>} [costs]
+     * @returns {Promise<'OK' | 'WAITING' | 'IGNORED'>} */
+    async take(name, limits, costs) {
+        this.check();
+        return (await this.#exchange(JSON.stringify({op: 'take', name, limits, costs}).slice(1, -1))).verdict;
+    }
+
+    /** @param {string} name @param {Record<string, number>} spent @param {Record<string, number>} hold */
+    give(name, spent, hold) {
+        this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},${
+            JSON.stringify({op: 'give', name, spent, hold}).slice(1)}`);
+    }
+
     async load() {
         for (let from = '0'; from !== undefined;) {
             const {steps, next} = await this.#exchange(`"op":"load","detail":"${from}"`);

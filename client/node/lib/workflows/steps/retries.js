@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Reads the timeout and the retries that a step has of its own.
+// Reads the timeout, the retries and the limits that a step has of its own.
 'use strict';
 const {ASKED_RETRIES_MAX, TEN_YEARS_S} = require('../../base/generated.js');
 const {timeRead} = require('../../base/time.js');
@@ -11,13 +11,16 @@ const {inside} = require('./current.js');
 const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
 const SPAN_OPTIONS = ['timeout', 'retry_delay', 'retry_max_delay'];
 
-const RULE_OPTIONS = ['timeout', 'retry_on', ...RETRY_OPTIONS];
+const RULE_OPTIONS = ['timeout', 'retry_on', 'limits', 'costs', ...RETRY_OPTIONS];
 
 /** @typedef {object} Rules
  * @property {string} detail follows in the detail of a failure
  * @property {number} [timeoutMs]
  * @property {number} [retries]
- * @property {Function[]} [retryOn] */
+ * @property {Function[]} [retryOn]
+ * @property {string[]} [limits]
+ * @property {Record<string, number>} [costs]
+ * @property {Map<string, number>} [spent] once the step has its slots */
 
 /** @type {Rules} */
 const NO_RULES = {detail: ' retry=,,,'};
@@ -37,7 +40,7 @@ function secondsOf(span) {
 function rulesRead(name, options) {
     /** @type {Record<string, any>} */
     const own = {}, errors = {};
-    for (const key of ['timeout', ...RETRY_OPTIONS]) {
+    for (const key of ['timeout', 'limits', 'costs', ...RETRY_OPTIONS]) {
         const given = options[key] ?? undefined;
         const seconds = SPAN_OPTIONS.includes(key) && typeof given === 'string'
             ? secondsOf(given) : NaN;
@@ -46,12 +49,15 @@ function rulesRead(name, options) {
     const retryOn = options.retry_on == null ? undefined : [options.retry_on].flat();
     if (retryOn?.some((one) => typeof one !== 'function'))
         errors.retry_on = 'must be classes of errors, or functions';
+    const limits = own.limits?.length > 0 ? own.limits : undefined;
+    if (limits === undefined && Object.keys(own.costs ?? {}).length > 0)
+        errors.costs ??= 'need limits';
     for (const [key, text] of Object.entries(errors))
         throw new TypeError(`step ${name}: ${key}: ${text}`);
     const retries = own.retry_failed && Math.min(own.retry_failed, 1e14);
     const detail = ` retry=${
         [retries, msOf(own.retry_delay), own.retry_backoff, msOf(own.retry_max_delay)].join(',')}`;
-    return {detail, timeoutMs: msOf(own.timeout), retries, retryOn};
+    return {detail, timeoutMs: msOf(own.timeout), retries, retryOn, limits, costs: own.costs};
 }
 
 /** Returns the detail of a failure. A Retry chooses the delay.
@@ -77,9 +83,10 @@ function raisedOption(run, rules, isTimeout) {
  * @param {string} name of the task @param {Record<string, unknown>} defaults its options */
 function plainCallCheck(name, defaults) {
     const step = inside.getStore();
-    if (step?.rules === NO_RULES && !step.name.includes('#') && (defaults.timeout ?? defaults.retry_failed))
-        warn(step.flow.run, `step ${step.name} calls ${name} as a plain function, and so without its timeout ` +
-            'and retries. Pass these as options of the step, or use run.call.');
+    if (step?.rules === NO_RULES && !step.name.includes('#') &&
+        (defaults.timeout ?? defaults.retry_failed ?? defaults.limits))
+        warn(step.flow.run, `step ${step.name} calls ${name} as a plain function, and so without its timeout, ` +
+            'retries and limits. Pass these as options of the step, or use run.call.');
 }
 
 module.exports = {NO_RULES, RULE_OPTIONS, detailOf, plainCallCheck, raisedOption, rulesRead, secondsOf};

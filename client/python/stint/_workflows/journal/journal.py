@@ -342,6 +342,22 @@ class Journal:
                            if step["status"] == "FAILED")
         self.is_loaded = True
 
+    async def take(self, manner: Manner, name: str, limits: Sequence[str],
+                   costs: dict[str, int]) -> str:
+        """Asks for the slots of a step. Returns OK, WAITING or IGNORED."""
+        self.check()
+        verdict: str = (await self._exchange(manner, _json.dumps(
+            {"op": "take", "name": name, "limits": list(limits),
+             "costs": costs})[1:-1], True))["verdict"]
+        return verdict
+
+    def give(self, name: str, spent: dict[str, int],
+             hold: dict[str, int]) -> None:
+        if not self._run._is_over:
+            self._line.tell_step(self._run, f"{self._head}0," + _json.dumps(
+                {"op": "give", "name": name, "spent": spent,
+                 "hold": hold})[1:], None)
+
     async def catch_up(self, manner: Manner) -> None:
         """Waits until the answers to all earlier frames have come."""
         await self._exchange(manner, '"op":"load","detail":"%d"'

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""The timeout and the retries that a step has of its own, because its function
-is under @task."""
+"""The timeout, retries and limits that a step has of its own, because its
+function is under @task."""
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from ..._base.generated import ASKED_RETRIES_MAX, TEN_YEARS_S
@@ -23,6 +23,9 @@ class Rules(NamedTuple):
     retry_on: Errors | None = None
     detail: str = " retry=,,,"  # follows in the detail of a failure
     unused: tuple[str, ...] = ()  # the options that only a task can have
+    limits: tuple[str, ...] = ()
+    costs: dict[str, int] | None = None
+    spent: dict[str, int] | None = None  # once the step has its slots
 
 
 NONE = Rules()
@@ -42,15 +45,19 @@ def rules_of(fn: Callable[..., Any]) -> Rules:
     handler = getattr(call, "_handler", None)
     if not isinstance(handler, Handler):  # a mock has any attribute
         handler = task_replaced_by(fn)
-    if handler is None:
-        return NONE
-    given = {k: v for k, v in handler.defaults.items() if v is not None}
+    return NONE if handler is None else rules_from(handler, handler.defaults)
+
+
+def rules_from(handler: Handler, options: Mapping[str, Any]) -> Rules:
+    given = {k: v for k, v in options.items() if v is not None}
     own = each_read(given, {})  # @task has checked them
     retries, delay, backoff, max_delay = map(own.get, _RETRY_OPTIONS)
     return Rules(_ms(own.get("timeout", handler.settings.get("timeout"))),
                  retries, handler.retry_on,
                  _detail(retries, _ms(delay), backoff, _ms(max_delay)),
-                 tuple(sorted(given.keys() - {"timeout", *_RETRY_OPTIONS})))
+                 tuple(sorted(given.keys() - {"timeout", "limits", "costs",
+                                              *_RETRY_OPTIONS})),
+                 tuple(own.get("limits") or ()), own.get("costs"))
 
 
 def raised_option(run: Run, rules: Rules, is_timeout: bool) -> str:

@@ -25,6 +25,7 @@ from ..journal.journal import Leaves, Manner, Step, Waits, next_turn
 from ..values.step_values import codec_at, codec_of, decoded, stored_form
 from ..warn import warn
 from .retries import NONE, Rules, detail_of, raised_option, rules_of
+from .slots import with_slots
 
 if TYPE_CHECKING:
     from ..workflow import Workflow
@@ -85,18 +86,23 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
-                  vars: Mapping[str, Any], manner: Manner, name: str) -> Any:
+                  vars: Mapping[str, Any], manner: Manner, name: str,
+                  rules: Rules | None = None) -> Any:
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     threaded = threaded_by(fn, args) if args or type(fn) is partial else None
     inner = fn if threaded is None else threaded
     inner = inner.func if type(inner) is partial else inner
     may_be_task = hasattr(inner, "options") or testing_switch.active
-    rules = rules_of(inner) if may_be_task and uses_step_options() else NONE
+    if rules is None:
+        rules = rules_of(inner) if may_be_task and uses_step_options() else NONE
     if step is None or step["status"] == "RETRYING":
         if step is not None and step.get("until"):
             await journal.ask(manner, "sleep", name, "retry")
             raise _retry_of(flow, name, step)
+        if rules.limits and rules.spent is None:
+            return await with_slots(flow, manner, name, rules, partial(
+                do_step, flow, fn, args, vars, manner, name))
         if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
                          manner.loop):
             await next_turn()

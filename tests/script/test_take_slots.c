@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: MIT */
+/* take_slots and give_slots, and the wait of a workflow for a step's limits. */
+#include "flow.h"
+
+#define TAKE(verdict, name, rules)                                             \
+    EXPECT(verdict, "take_slots", "a", rules_ticket("a"), name, rules)
+#define GIVE(name, rules)                                                      \
+    EXPECT("OK", "give_slots", "a", rules_ticket("a"), name, rules)
+#define SLOTS(n, limit) REDIS(n, "ZCARD {stint:main}:slots:" limit)
+#define GETS(ids)       assert_string_equal(take(), ids)
+
+/* As a worker does, it asks again after lines were only moved. */
+static const char *take(void)
+{
+    const char *ids = "";
+    for (int i = 0; i < 3 && *ids == '\0'; i++)
+        ids = rules_assign("w1", 9, 0, "f");
+    return ids;
+}
+
+/* The task b has the only slot of llm, and the step s of a finds none. */
+static void begin_refused(const char *rules)
+{
+    ASK("set_limit", "llm", "running", "1");
+    rules_queue("b", "limit=llm");
+    GETS("b");
+    flow_start(rules);
+    TAKE("WAITING", "s", "limit=llm");
+}
+
+TEST(test_a_step_has_its_slots_until_it_gives_them_back)
+{
+    ASK("set_limit", "llm", "running", "2");
+    flow_start("");
+    TAKE("OK", "s", "limit=llm");
+    ASSERT_NO_WRITE(TAKE("OK", "s", "limit=llm"));
+    TAKE("OK", "t", "limit=llm");
+    rules_queue("b", "limit=llm");
+    GETS("");
+    DONE("s");
+    GIVE("s", "");
+    ASSERT_NO_WRITE(GIVE("s", ""));
+    TAKE("WAITING", "u", "limit=llm"); /* It is the turn of b. */
+    GETS("b");
+    EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    SLOTS("1", "llm");
+    REDIS("0", "EXISTS {stint:main}:taken:a");
+}
+
+TEST(test_a_rate_keeps_the_cost_free_and_books_it_when_the_step_begins)
+{
+    ASK("set_limit", "llm", "rate", "10", "per", "1000");
+    flow_start("");
+    TAKE("OK", "s", "limit=llm cost=llm:2");
+    GIVE("s", "spent=llm:8");
+    TAKE("WAITING", "t", "limit=llm cost=llm:6");
+    PAUSES();
+    rules_now += 999;
+    GETS("");
+    rules_now++;
+    GETS("a");
+    FIELD_IS("limits", "");
+    rules_queue("b", "limit=llm cost=llm:6");
+    rules_now += 400; /* the replay */
+    GETS("");
+    TAKE("OK", "t", "limit=llm cost=llm:6");
+    rules_now += 999;
+    GETS("");
+    rules_now++;
+    GETS("b");
+}
+
+TEST(test_a_prefetched_workflow_gets_the_promise_at_its_start)
+{
+    begin_refused("");
+    PAUSES();
+    rules_report("b", "COMPLETED");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
+    EXPECT("OK", "start", "w1", "a", rules_ticket("a"));
+    SLOTS("1", "llm");
+    TAKE("OK", "s", "limit=llm");
+    ENDS("COMPLETED");
+    SLOTS("0", "llm");
+}
+
+TEST(test_a_sleep_beside_it_ends_on_time_and_the_step_keeps_its_place)
+{
+    begin_refused("");
+    STEP_OK("sleep_step", "nap", "+500", "");
+    PAUSES();
+    rules_now += 499;
+    rules_queue("c", "limit=llm");
+    GETS("");
+    rules_now++;
+    GETS("a");
+    TAKE("WAITING", "s", "limit=llm");
+    STEP_OK("sleep_step", "nap", "+500", "");
+    PAUSES();
+    GETS("");
+    rules_report("b", "COMPLETED");
+    GETS("a");
+}
+
+TEST(test_a_signal_beside_it_wakes_the_workflow)
+{
+    begin_refused("");
+    STEP_OK("await_signal", "go", "", "");
+    PAUSES();
+    GETS("");
+    REDIS("0", "EXISTS {stint:main}:timers");
+    EXPECT("WOKEN", "signal_task", "a", "k", "{\"signal\":1}", "go");
+    GETS("a");
+}
+
+TEST(test_a_child_beside_it_wakes_the_workflow)
+{
+    begin_refused("");
+    flow_queue("main", "kid", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/kid");
+    PAUSES();
+    GETS("");
+    flow_run("main", "kid", "COMPLETED");
+    GETS("a");
+}
+
+TEST(test_a_step_with_other_limits_asks_again)
+{
+    begin_refused("");
+    ASK("set_limit", "api", "hold", "100");
+    TAKE("WAITING", "t", "limit=api");
+    PAUSES();
+    rules_now += 1000;
+    GETS("a");
+    TAKE("OK", "t", "limit=api");
+}
+
+TEST(test_a_limit_of_the_workflow_needs_no_second_slot)
+{
+    ASK("set_limit", "own", "running", "1", "rate", "2", "per", "1000");
+    flow_start("limit=own");
+    rules_queue("b", "limit=own cost=own:0");
+    TAKE("OK", "s", "limit=own");
+    SLOTS("1", "own");
+    GIVE("s", "");
+    TAKE("WAITING", "t", "limit=own");
+    PAUSES();
+    GETS(""); /* It keeps its place before b. */
+    rules_now += 1000;
+    GETS("a");
+    TAKE("OK", "t", "limit=own");
+    SLOTS("1", "own");
+    ENDS("COMPLETED");
+    GETS("b");
+}
+
+TEST(test_a_step_holds_only_its_key)
+{
+    ASK("set_limit", "api", "running", "9");
+    flow_start("");
+    TAKE("OK", "s", "limit=api/x");
+    STEP_OK("fail_step", "s", "1 holds retry=0,500,1,0", "{}");
+    GIVE("s", "hold=api:500");
+    ENDS("FAILED !500 &api");
+    FIELD_IS("failed", "");
+    GETS("a");
+    TAKE("WAITING", "s", "limit=api/x");
+    PAUSES();
+    rules_queue("x", "limit=api/x");
+    rules_queue("y", "limit=api/y");
+    GETS("y");
+}
+
+TEST(test_a_step_that_holds_another_limit_waits_for_that_time)
+{
+    ASK("set_limit", "api", "running", "9");
+    flow_start("");
+    TAKE("OK", "s", "limit=api");
+    STEP_OK("fail_step", "s", "1 holds retry=0,500,1,0", "{}");
+    GIVE("s", "hold=other:500");
+    ENDS("FAILED !500 &other");
+    DUE_IN(500);
+}
+
+TEST(test_a_waiting_workflow_can_be_disabled_and_stopped)
+{
+    ASK("set_limit", "own", "running", "5");
+    begin_refused("limit=own");
+    STEP_OK("sleep_step", "nap", "+500", "");
+    PAUSES();
+    FIELD_IS("limits", "llm+own");
+    ASK("disable_task", "a");
+    ASK("enable_task", "a");
+    REDIS("1", "ZCARD {stint:main}:timers");
+    ASK("stop_task", "a");
+    STATUS_IS("a", "STOPPED");
+    FIELD_IS("limits", "own");
+    REDIS("0", "EXISTS {stint:main}:timers {stint:main}:lines");
+}
+
+TEST(test_an_older_workflow_ignores_the_limits_of_its_steps)
+{
+    ASK("set_limit", "llm", "running", "zero");
+    flow_start("");
+    DONE("first");
+    TAKE("WAITING", "s", "limit=llm");
+    REDIS("1", "HDEL " JOURNAL " limited");
+    ASSERT_NO_WRITE(TAKE("IGNORED", "t", "limit=llm"));
+}
+
+TEST(test_refusals)
+{
+    flow_start("");
+    STEP_REFUSED("-INVALID", "take_slots", "s", "");
+    STEP_REFUSED("-INVALID", "take_slots", "s", "limit=a cost=b:1");
+    STEP_REFUSED("-INVALID", "take_slots", "s",
+                 "limit=a limit=b limit=c limit=d limit=e");
+    STEP_REFUSED("-INVALID", "give_slots", "s", "spent=a");
+    ASSERT_NO_WRITE(EXPECT("STALE", "take_slots", "a", "1 x", "s", "limit=a"));
+    ASSERT_NO_WRITE(EXPECT("STALE", "give_slots", "a", "1 x", "s", ""));
+    rules_redis("SET {stint:main}:parts 4");
+    assert_non_null(strstr(UNCHECKED("take_slots", "a", rules_ticket("a"), "s",
+                                     "limit=llm"),
+                           "make the step a child"));
+}
+
+RULES_MAIN()
