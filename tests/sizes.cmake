@@ -62,7 +62,7 @@ set(sanitized_long_tests "(system|sim|torture)/.*")
 include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
 list(APPEND unsanitized_tests "library/test_(calls|storm)" ".*_(long|many)"
-  "sim/.*_more" "torture/(busy_day|outbox|short_campaign|workflows)"
+  "sim/.*_more" "torture/(busy_day|outbox|short_campaign|undo|workflows)"
   "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|go|golden.*|guard|init)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"

@@ -7,6 +7,7 @@
  *   flow_journal.c   what Redis must answer about steps and named signals
  *   flow_waits.c     when a workflow goes on, if one or several steps wait
  *   flow_children.c  the tasks that workflows call: who is stopped, who is kept
+ *   flow_undo.c      workflows that end late, and undo their work
  *   act_flow.c       clients send named signals, and requeue from a step */
 #ifndef STINT_TESTS_SIM_FLOW_H
 #define STINT_TESTS_SIM_FLOW_H
@@ -21,6 +22,8 @@
 #define FLOW_SIGNALS_MAX  3  /* that a task gets */
 #define FLOW_NAME_CAP     12
 #define FLOW_SIGNAL       "go" /* the name for which workflows wait */
+#define FLOW_OWED         "#owed"
+#define FLOW_UNDO         "#undo"
 
 struct executor;
 struct json_t;
@@ -30,6 +33,7 @@ struct sim_call_view;
 struct sim_client;
 struct sim_run;
 struct sim_task;
+struct task_state;
 
 struct flow_step {
     char name[FLOW_NAME_CAP];
@@ -64,7 +68,7 @@ struct flow_waits {
 
 /* What Redis must have of a workflow's steps. */
 struct flow_journal {
-    struct flow_step steps[3 * FLOW_STEPS_MAX];
+    struct flow_step steps[5 * FLOW_STEPS_MAX];
     int n;
     int is_void;  /* the task starts over with this call */
     uint64_t key; /* from which the keys of its steps follow; 0: any */
@@ -80,6 +84,7 @@ struct flow_signals {
 /* What outlasts a task's journal. */
 struct flow_task {
     uint64_t last_key; /* of the last journal that had steps */
+    char ending[12];   /* the status with which it is to end */
     /* Of a child: */
     struct sim_task *caller;
     int64_t life;     /* of the caller, when it called */
@@ -87,6 +92,8 @@ struct flow_task {
     int is_cared_for; /* the caller was under way in that life at the last look */
     int is_left;      /* the caller has let go of it */
     int may_stop;     /* the caller has been over at some time */
+    int is_known;     /* the caller has heard of it */
+    int is_awaited;   /* the caller is ending, and must wait for it */
     int must_stop;    /* and the stop has yet to come */
     unsigned stopped; /* number of the call that stopped it for its caller */
 };
@@ -98,6 +105,7 @@ struct flow_run {
     struct json_t *answer; /* owned by the run's client */
     char start_over[48];   /* the arguments with which it starts over */
     int is_locked;         /* its worker could not decrypt a step */
+    int gives_up;          /* its error is the failure of a step */
 };
 
 /* The tasks that are set aside for one call. */
@@ -179,6 +187,20 @@ int flow_children_rest(const struct sim *s, const struct sim_task *t);
 /* Should prune yet delete this ended child? */
 int flow_child_lingers(const struct sim *s, const struct sim_task *t);
 void flow_children_end(struct sim *s);
+
+/* flow_undo.c */
+/* Is it waiting for its children, or undoing its work? */
+int flow_is_ending(const struct task_state *st);
+/* Does the function of this workflow store undos? */
+int flow_has_undos(const struct sim *s, const struct sim_task *t);
+/* Has the last run of the workflow ended with the failure of a step? */
+int flow_has_given_up(const struct sim_task *t);
+/* Called before the model stores a step. */
+void flow_undo_stored(struct sim *s, struct sim_task *t, const char *name);
+/* Lets a workflow that begins to end look as if it had ended, so that the rules for
+ * all tasks judge that move. flow_undo_changed takes this back. */
+void flow_undo_disguise(struct sim_task *t, const char *text);
+void flow_undo_changed(struct sim *s, struct sim_task *t);
 
 /* act_flow.c */
 void act_signal_named(struct sim_client *c);

@@ -4,7 +4,10 @@
  * children.
  * - A child is queued once, unless somebody has deleted it.
  * - A child is stopped if its caller is stopped, expires, is deleted, starts
- *   over or forgets the call, and for no other reason. One that is detached goes on.
+ *   over, gives up, completes or forgets the call, and for no other reason. One that
+ *   is detached goes on.
+ * - A caller that is stopped, expires or gives up waits for the children that it knows,
+ *   before it undoes anything or ends.
  * - A child is deleted if a user deletes its caller, unless it is detached.
  * - A child stays while its caller needs it, and is pruned afterwards. */
 #include <inttypes.h>
@@ -82,6 +85,8 @@ static const struct flow_step *call_of(const struct sim *s,
 static int is_abandoned(const struct sim *s, const struct sim_task *t)
 {
     return !has_caller(t) || call_of(s, t) == NULL ||
+           t->flow.caller->rec.is_ending ||
+           strstr(t->flow.caller->text, " undone=") != NULL ||
            has_status(t->flow.caller, "STOPPED") ||
            has_status(t->flow.caller, "EXPIRED");
 }
@@ -166,6 +171,21 @@ int flow_is_all_told(struct sim *s)
     return n == 0;
 }
 
+static void awaited_check(struct sim *s, struct sim_task *t, int is_over)
+{
+    struct flow_task *f = &t->flow;
+    const struct sim_task *caller = f->caller;
+    int is_live = t->ended == NULL && !t->options.detached && has_caller(t) &&
+                  call_of(s, t) != NULL && s->back_at_ms == 0 &&
+                  (t->changed != s->n_calls || strchr("QAR", *t->before.status));
+    f->is_awaited =
+        is_live && is_over && (f->is_awaited || (f->is_known && f->is_cared_for));
+    f->is_known = is_live && (f->is_known || flow_is_all_told(s));
+    if (f->is_awaited && !caller->rec.joins)
+        sim_fail(s, "%s does not wait for the end of its child %s: %s",
+                 caller->id, t->id, caller->text);
+}
+
 static void stop_check(struct sim *s, const struct sim_call_view *c,
                        struct sim_task *t)
 {
@@ -178,10 +198,11 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
         sim_is_held(&caller->before) && !sim_is_held(&caller->rec) &&
         caller->reported != NULL && caller->reported->outcome == RUN_COMPLETED;
     /* A child that comes after its caller has completed is stopped, too. */
-    f->may_stop |= is_over || !is_needed(t);
+    f->may_stop |= is_over || !is_needed(t) || flow_has_given_up(caller);
+    awaited_check(s, t, is_over);
     f->must_stop = is_over && (f->must_stop || f->is_cared_for) &&
                    !has_completed && !t->options.detached && t->ended == NULL &&
-                   !t->rec.stopping;
+                   !t->rec.stopping && !t->rec.is_ending;
     /* That holds even if the caller is requeued from a later step. */
     f->is_left |= has_caller(t) && !is_needed(t);
     /* A child that is requeued while its caller is over runs by itself. */

@@ -274,6 +274,9 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
         sim_fail(s, "%s of %s is answered %s", c->verb, c->argv[0], word);
     if (r->fate != FATE_NONE)
         return;
+    if (strcmp(c->argv[2], "run" FLOW_UNDO) == 0)
+        return; /* It is not stored. */
+    flow_undo_stored(s, r->task, c->argv[2]);
     struct ask a = {.s = s, .t = r->task, .r = r, .c = c};
     snprintf(a.detail, sizeof(a.detail), "%s", c->argv[3]);
     if (strstr(a.detail, " seen=") != NULL)

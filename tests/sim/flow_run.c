@@ -31,6 +31,7 @@ struct line {
     int is_any;      /* the wait takes another name, too */
     int own_retries; /* of a step; -1: those of its task */
     int has_delay;   /* of its own, although the retries are the task's */
+    int has_undo;
     int branch;
 };
 
@@ -39,6 +40,7 @@ struct source {
     struct line lines[FLOW_STEPS_MAX];
     int n;
     int is_race; /* it returns when one branch has ended, not when all have */
+    int has_bug; /* a failure of a step makes it raise another error */
     int starts_over; /* now and then, instead of returning */
 };
 
@@ -57,6 +59,7 @@ struct flow {
     json_t *steps; /* name -> step; owned */
     char caller[80];
     int64_t n_asks;
+    int is_undoing;
     int has_left;    /* a step did not begin, because the worker shuts down */
     int is_retrying; /* a step waits for its retry */
     int has_failed;  /* such a step has failed in this run */
@@ -117,6 +120,10 @@ static struct source source_draw(const struct sim *s, const struct sim_task *t)
             snprintf(l->name, sizeof(l->name), "%c",
                      (int)('a' + (l - fn.lines)));
     }
+    fn.has_bug = dice_chance(&dice, 400);
+    for (struct line *l = fn.lines; l < fn.lines + FLOW_STEPS_MAX; l++)
+        l->has_undo = dice_chance(&dice, 700) && flow_has_undos(s, t) &&
+                      (l->kind == LINE_STEP || l->kind == LINE_CALL);
     return fn;
 }
 
@@ -457,8 +464,18 @@ static void value_check(struct flow *f, const char *name, const json_t *step)
 static int defaults_draw(struct flow *f)
 {
     static const char name[] = "values#defaults0";
-    if (json_object_get(f->steps, name) != NULL ||
+    if (json_object_get(f->steps, name) != NULL || f->is_undoing ||
         !dice_chance(&f->c->dice, 80))
+        return 0;
+    return step_send(f, STEP_OP_PART, name, "", 1, NULL) != NULL ? 0 : -1;
+}
+
+/* Stores the undo of the line. Returns -1 if the run is to end. */
+static int undo_store(struct flow *f, const struct line *l)
+{
+    char name[FLOW_NAME_CAP];
+    snprintf(name, sizeof(name), "%c" FLOW_OWED, *l->name);
+    if (!l->has_undo || json_object_get(f->steps, name) != NULL)
         return 0;
     return step_send(f, STEP_OP_PART, name, "", 1, NULL) != NULL ? 0 : -1;
 }
@@ -469,7 +486,7 @@ static enum next line_do(struct flow *f, const struct line *l)
     int is_delayed = has_status(step, "RETRYING") &&
                      json_integer_value(json_object_get(step, "until")) != 0;
     f->has_left = 0;
-    if (!has_ended(step) && defaults_draw(f) < 0)
+    if (!has_ended(step) && (defaults_draw(f) < 0 || undo_store(f, l) < 0))
         return NEXT_RETRY;
     if (is_delayed)
         step = step_send(f, STEP_OP_SLEEP, l->name, "retry", 0, NULL);
@@ -548,10 +565,47 @@ static enum next branches_do(struct flow *f, const struct source *fn)
     return has_returned && end != NEXT_RETRY ? NEXT_LINE : end;
 }
 
+/* Returns the name of the newest undo whose index is below `*index`, and sets that to
+ * its index. Returns NULL if there is none. */
+static const char *owed_before(const struct flow *f, json_int_t *index)
+{
+    const char *name, *found = NULL;
+    json_int_t below = *index;
+    json_t *step;
+    json_object_foreach (f->steps, name, step) {
+        json_int_t at = json_integer_value(json_object_get(step, "index"));
+        if (strstr(name, FLOW_OWED) != NULL && at < below &&
+            (found == NULL || at > *index)) {
+            found = name;
+            *index = at;
+        }
+    }
+    return found;
+}
+
+static enum next undos_do(struct flow *f)
+{
+    struct source fn = {.n = 0};
+    json_int_t index = INT32_MAX;
+    const char *owed;
+    if (step_send(f, STEP_OP_PART, "run" FLOW_UNDO, "", 0, NULL) == NULL ||
+        journal_load(f) < 0)
+        return NEXT_RETRY;
+    while ((owed = owed_before(f, &index)) != NULL) {
+        struct line *l = &fn.lines[fn.n++];
+        *l = (struct line){.kind = LINE_STEP, .ms = 100, .own_retries = 2};
+        snprintf(l->name, sizeof(l->name), "%c" FLOW_UNDO, *owed);
+    }
+    return branches_do(f, &fn);
+}
+
 static enum next function_do(struct flow *f)
 {
     struct source fn = source_draw(f->s, f->r->task);
     const json_t *told = json_object_get(f->r->run->task, "workflow");
+    f->is_undoing = json_object_get(told, "undoing") != NULL;
+    if (f->is_undoing)
+        return undos_do(f);
     if (json_integer_value(json_object_get(told, "steps")) > 0 &&
         journal_load(f) < 0)
         return NEXT_RETRY;
@@ -589,9 +643,10 @@ static void flow_main(struct sim_client *c)
                                       : RUN_FAILED;
     r->again.is_pause = next == NEXT_PAUSE;
     r->again.has_left = next == NEXT_LEAVE;
-    if (next == NEXT_LINE)
+    if (next == NEXT_LINE && !f.is_undoing)
         start_over_draw(&f);
     r->is_final = next == NEXT_RAISE;
+    r->flow.gives_up = r->is_final && !source_draw(f.s, r->task).has_bug;
     r->signal = 0;
     sim_push(c->sim, c->sim->now_ms, sim_run_finish, r);
 }

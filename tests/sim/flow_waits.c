@@ -228,7 +228,8 @@ void flow_waits_look(struct sim *s, struct sim_task *t)
     struct flow_waits *w = &t->steps.journal.waits;
     w->ended |= ended_now(w);
     w->is_woken |= t->ended != NULL || (w->is_put_off && !t->rec.joins);
-    if (!t->exists || t->rec.status[0] != 'Q')
+    if (!t->exists || t->rec.status[0] != 'Q' || t->rec.is_ending ||
+        strstr(t->text, " clears=") != NULL)
         return;
     if (t->rec.joins && (!w->has_paused || w->due_ms != 0))
         sim_fail(s, "the children of %s hold up its %s: %s", t->id,

@@ -100,12 +100,17 @@ void sim_breaker_start(struct sim *s, struct sim_run *r)
         r->is_final = r->outcome == RUN_FAILED && dice_chance(dice, 200);
 }
 
+static int is_final(const char *status)
+{
+    return strstr(status, "!never") != NULL || strstr(status, "!final") != NULL;
+}
+
 /* Does the report tell of a failure that counts? */
 static int has_failure(const struct sim_call_view *c)
 {
     for (int i = 3; strcmp(c->verb, "report") == 0 && i < c->argc; i += 4)
         if (strstr(c->argv[i], " #") != NULL &&
-            strstr(c->argv[i], "!never") == NULL)
+            !is_final(c->argv[i]))
             return 1;
     return 0;
 }
@@ -113,7 +118,7 @@ static int has_failure(const struct sim_call_view *c)
 static int has_final_error(const struct sim_call_view *c)
 {
     for (int i = 3; strcmp(c->verb, "report") == 0 && i < c->argc; i += 4)
-        if (strstr(c->argv[i], "!never") != NULL)
+        if (is_final(c->argv[i]))
             return 1;
     return 0;
 }

@@ -99,6 +99,7 @@ static void run_deliver(struct sim *s, void *arg)
         result.signal = r->signal;
         if (r->is_final && r->outcome == RUN_FAILED && r->signal == 0)
             result.retry = RETRY_NEVER;
+        result.gives_up = result.retry == RETRY_NEVER && r->flow.gives_up;
     }
     if (run->collection !=
         NULL) /* a worker that was stopped has cancelled more */

@@ -189,7 +189,9 @@ void sim_family_look(struct sim *s, const struct sim_call_view *c)
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
         if (t->group != c->group || t->n_parents == 0 || !t->exists ||
-            t->rec.joins || (t->before.joins && t->changed == s->n_calls))
+            t->rec.joins || t->rec.is_ending ||
+            ((t->before.joins || t->before.is_ending) &&
+             t->changed == s->n_calls))
             continue;
         int has_waited = t->changed == s->n_calls &&
                          (t->before.waits > 0 || t->made == s->n_calls);

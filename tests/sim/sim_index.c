@@ -136,7 +136,7 @@ static void index_more(struct index_look *l, const char *id,
     char key[KEY_MAX], value[24];
     int is_held = sim_is_held(rec), is_queued = rec->status[0] == 'Q';
     if ((rec->late ? rec->late_stop_ms : rec->expire_ms) != 0 &&
-        (is_queued || rec->status[0] == 'A')) {
+        !rec->is_ending && (is_queued || rec->status[0] == 'A')) {
         l->n_expiring++;
         if (!index_has(index_key(l, ":expiry", "", key), id))
             index_fail(l, id, text, key);
@@ -155,7 +155,7 @@ static void index_more(struct index_look *l, const char *id,
         index_size(index_key(l, ":parents:", id, key)) !=
             (uint32_t)strtoul(value, NULL, 10))
         index_say(l, "%s waits for %s, but not for %s", id, value, key);
-    if (rec->stopping && !rec->cast &&
+    if (rec->stopping && !rec->cast && strstr(text, " gentle=") == NULL &&
         !index_has(index_key(l, ":stops:", rec->worker, key), id))
         index_fail(l, id, text, key);
     if ((is_held || strstr(text, " of=") != NULL) && !rec->cast &&

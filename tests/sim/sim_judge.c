@@ -150,6 +150,9 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         return (struct verdict){is_stopping ? "STOPPED" : "QUEUED", due_ms,
                                 due_ms};
     }
+    /* The stop has let its last step end, which it has to undo now. */
+    if (is_stopping && before->undos > 0)
+        return (struct verdict){.status = "STOPPED"};
     if (strcmp(status, "COMPLETED") == 0) {
         sim_steps_restart(t);
         t->n_run++;
@@ -260,6 +263,9 @@ int sim_check_is_settled(const struct sim *s, const struct sim_task *t)
         return t->deleted || !flow_child_lingers(s, t);
     if (!t->exists || !t->acked)
         return 0;
+    if (t->rec.is_ending)
+        return *t->rec.status == 'Q' &&
+               (t->disabled || (t->rec.joins && flow_children_rest(s, t)));
     if (t->is_to_stop)
         return 0; /* however long it would have gone on */
     const struct stint_task_options *o = &t->options;

@@ -252,7 +252,7 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
                              was.due_ms == p->due_ms))
         p->arrival = 0;
     /* A workflow gives up its place while it waits for children. */
-    int has_failed = has_run && is_retry(t) &&
+    int has_failed = has_run && is_retry(t) && !t->rec.is_ending &&
                      strstr(t->text, " listens=") == NULL &&
                      t->rec.times_failed > t->before.times_failed &&
                      t->rec.next_ms >= t->begin_ms && t->moved_ms == 0;

@@ -110,9 +110,12 @@ int sim_progress_is_tidy(struct sim *s)
         return 1;
     if (s->tidy_ms == 0)
         s->tidy_ms = s->now_ms;
-    for (int i = 0; i < s->n_tasks; i++)
-        if (is_live(&s->tasks[i]))
-            snprintf(left, sizeof(left), "%s", s->tasks[i].id);
+    for (struct sim_task *t = s->tasks; t < s->tasks + s->n_tasks; t++) {
+        if (is_live(t) && t->rec.is_ending && t->disabled && t->rec.undos > 0)
+            return 1; /* Its undos are held, and so is what waits for it. */
+        if (is_live(t))
+            snprintf(left, sizeof(left), "%s", t->id);
+    }
     if (!*left)
         find_left(s, left);
     if (*left && s->now_ms > s->tidy_ms + TIDY_MS)

@@ -251,7 +251,7 @@ static void check_taken(struct sim *s, const struct sim_call_view *c,
         sim_fail(s, "%s was taken after its stop_time", t->id);
     if (before->disabled || t->disabled)
         sim_fail(s, "%s was taken, but is disabled", t->id);
-    if (!sim_family_is_ready(t))
+    if (!sim_family_is_ready(t) && !t->rec.is_ending)
         sim_fail(s, "%s was taken, but waits for others", t->id);
     if (t->of != NULL && life != t->caster)
         sim_fail(s, "%s is not a part for %s", t->id, life->worker.name);
@@ -416,7 +416,7 @@ void sim_check_counters(struct sim *s, const struct sim_call_view *c,
 int sim_is_too_late(const struct sim_task *t, int64_t now_ms)
 {
     int64_t stop_ms = t->is_late ? t->rec.late_stop_ms : t->expire_ms;
-    return stop_ms != 0 && stop_ms < now_ms;
+    return stop_ms != 0 && stop_ms < now_ms && !t->rec.is_ending;
 }
 
 /* Too often is what somebody has set; else, three times by its own doing, of which
@@ -569,6 +569,14 @@ static int is_only_cut(const char *was, const char *text)
            strlen(text) == strlen(was) + strlen(flag);
 }
 
+/* Returns 1 for a move that flow_undo.c and flow_children.c judge. */
+static int is_late_end(const struct sim_task *t, const char *text)
+{
+    return t->before.is_ending || flow_is_ending(&t->rec) ||
+           (*t->before.status == 'Q' && *t->rec.status == 'Q' &&
+            (strstr(t->text, " clears=") || strstr(text, " clears=")));
+}
+
 void sim_record_check(struct sim *s, const struct sim_call_view *c,
                       struct sim_task *t, const char *text, size_t len)
 {
@@ -586,7 +594,9 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     t->changed = s->n_calls;
     t->starves_ms = 0;
     sim_breaker_record(s, t, text);
-    int stays = is_late_parent(c, t, text) || flow_child_is_moved(s, c, t);
+    flow_undo_disguise(t, text);
+    int stays = is_late_parent(c, t, text) || is_late_end(t, text) ||
+                flow_child_is_moved(s, c, t);
     memcpy(t->text, text, len + 1);
     if (!stays && !is_family(c, t) && !is_cast(t) && !fails_with_parent(c, t))
         check_move(s, c, t);
@@ -599,18 +609,23 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
         check_taken_back(s, c, t);
     if (!is_cast(t) && sim_is_held(before) && !sim_is_held(&t->rec)) {
         sim_check_fate(s, c, t, before);
-        if (strcmp(c->verb, "recover") == 0)
+        if (strcmp(c->verb, "recover") == 0 && !before->is_ending)
             check_lost(s, t);
-        check_cut_off(s, c, t);
+        if (!before->is_ending)
+            check_cut_off(s, c, t);
     }
     if (strcmp(before->status, "ASSIGNED") == 0 &&
         strcmp(t->rec.status, "RUNNING") == 0)
         check_started(s, t);
-    check_judged(s, c, t);
+    if (before->is_ending || (stays && t->judged == NULL))
+        t->judged = NULL;
+    else
+        check_judged(s, c, t);
+    flow_undo_changed(s, t);
     if (t->is_late && t->of == NULL && strcmp(c->verb, "report") == 0 &&
         strcmp(t->rec.status, "QUEUED") == 0 &&
         t->rec.times_failed > before->times_failed && !t->rec.cast &&
-        t->rec.late && t->rec.late_stop_ms == 0)
+        t->rec.late && t->rec.late_stop_ms == 0 && !t->rec.is_ending)
         sim_fail(s, "%s is retried after its stop_time without a deadline",
                  t->id);
     follow_stopped_run(c, t);

@@ -64,7 +64,7 @@ static int is_due(const struct sim *s, const struct sim_removal *r,
                 strcmp(t->ended, "TIMEOUT") == 0) &&
                (r->mark == 0 || t->rec.again != r->mark);
     return is_live &&
-           ((is_action(r, "stop") && !t->rec.stopping) ||
+           ((is_action(r, "stop") && !t->rec.stopping && !t->rec.is_ending) ||
             (is_action(r, "disable") && !t->rec.disabled) ||
             (is_action(r, "enable") && t->rec.disabled) ||
             (is_action(r, "priority") && t->rec.priority != r->o->priority));
@@ -195,7 +195,8 @@ void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done)
         const struct sim_task *t = &s->tasks[i];
         const struct removal_task *m = &r->tasks[i];
         int is_left = m->is_in && t->exists && t->n_lives == m->n_lives &&
-                      t->ended == NULL && strcmp(t->rec.status, "QUEUED") == 0;
+                      t->ended == NULL && strcmp(t->rec.status, "QUEUED") == 0 &&
+                      !t->rec.is_ending;
         if (m->is_due || (is_left && removal_freed(s, r, t)))
             sim_fail(s, "%s has matched throughout, but %s has missed it",
                      t->id, r->o->action);

@@ -37,7 +37,7 @@ static void report_note(struct sim *s, struct sim_task *t,
         sim_fail(s, "%s reports %s \"%s\"", worker, t->id, status);
     int is_stopped = t->judged == outcomes[RUN_STOPPED];
     t->is_missed = strstr(status, " !missed") != NULL;
-    t->is_final = strstr(status, " !never") != NULL;
+    t->is_final = strstr(status, " !never") || strstr(status, " !final");
     if (t->is_missed && r->start_ms != 0)
         sim_fail(s, "%s has begun a run of %s that it leaves out", worker,
                  t->id);
@@ -218,14 +218,15 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
         return;
     if (t->ended == NULL)
         sim_fail(s, "%s was requeued, but is %s", t->id, t->rec.status);
-    if (strcmp(c->argv[1], "1") == 0 ||
+    if (strcmp(c->argv[1], "1") == 0 || strstr(t->text, " undone=") != NULL ||
         (strcmp(t->ended, "COMPLETED") == 0 && *c->argv[1] != '='))
         t->steps = (struct sim_steps){0};
     flow_journal_requeued(t, c->argv[1]);
     t->ended = NULL;
     t->is_to_stop = 0;
     t->is_requeued = 1;
-    t->batched.waits = t->batched.is_lenient = t->options.after_batch != NULL;
+    t->batched.waits = t->batched.is_lenient =
+        t->options.after_batch != NULL && !t->rec.is_ending;
     t->batched.saw_good = t->batched.saw_bad = 0;
     t->turn = 0; /* when it came first counts no more */
     t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
@@ -245,6 +246,17 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
         if (p->group != t->group || (p->ended != NULL && change_is_again(c, p)))
             t->vague |= 1u << i;
     }
+}
+
+/* A stop queues a workflow that has failed, so that it runs its undos. */
+static void change_undoes(struct sim *s, struct sim_task *t)
+{
+    flow_journal_requeued(t, "0");
+    t->ended = NULL;
+    t->is_requeued = 1;
+    t->turn = 0;
+    t->batched.waits = 0;
+    sim_family_again(s, t);
 }
 
 static void change_deleted(struct sim *s, const struct sim_call_view *c,
@@ -269,6 +281,8 @@ void sim_words_change(struct sim *s, const struct sim_call_view *c)
     if (reply_n(c->reply) == 0 || t == NULL)
         return;
     if (strcmp(c->verb, "stop_task") == 0) {
+        if (t->ended != NULL && t->rec.undos > 0)
+            change_undoes(s, t);
         t->is_to_stop = 1;
         t->redo_ms = 0;
     } else if (strcmp(c->verb, "set_priority") == 0)

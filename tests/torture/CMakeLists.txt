@@ -86,6 +86,12 @@ stint_add_test(torture/workflows ENV ${python_env}
 stint_add_test(torture/workflows_long ENV ${python_env}
   COMMAND ${workflows} --workflows 1000)
 
+# Trees of workflows that are stopped at random, and undo their work.
+set(undo ${python} ${CMAKE_CURRENT_SOURCE_DIR}/undo.py $<TARGET_FILE:stint-cli>)
+stint_add_test(torture/undo ENV ${python_env}
+  COMMAND ${undo} --trees 30 --kills 3 --terms 2 --restarts 1)
+stint_add_test(torture/undo_long ENV ${python_env} COMMAND ${undo})
+
 # Tasks with max_crashes=1 and imported jobs, under partitions and restarts.
 set(once ${python} ${CMAKE_CURRENT_SOURCE_DIR}/once.py $<TARGET_FILE:stint-cli>)
 stint_add_test(torture/once ENV ${python_env} COMMAND ${once} --rounds 5)

@@ -90,3 +90,35 @@ def trip(order):
         step(run, number, "refund")
         return [payment, "undone after " + e.status]
     return [payment, "booked"]
+
+
+# ---- The trees of undo.py ----
+
+@task(**STURDY)
+def touch(what, tree, path, name):
+    """The effect lands late, as a request does that is under way."""
+    time.sleep(0.02)
+    note(what, tree, path, [name, stint.current_run().group])
+
+
+@task(**STURDY)
+def branch(tree, path, gives_up=False):
+    run = stint.current_run()
+    for name in "abc":
+        run.undo(name, touch, "undone", tree, path, name)
+        run.step(name, touch, "ran", tree, path, name)
+        if name == "b" and len(path) < 3:
+            group = "shipping" if len(path) == 1 else "main"
+            run.map("branches", twig.options(group=group),
+                    [[tree, path + side] for side in "01"])
+        elif name == "b":
+            run.sleep("rest", 0.2)
+    if gives_up:
+        raise stint.NoRetry("no luck")
+    if path == "r":
+        run.wait_for("never")
+
+
+@task(**STURDY)
+def twig(item):
+    branch(*item)
