@@ -128,6 +128,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:breakers", "group", KEY_KEPT},
         {"{stint:*}:failures", "group", KEY_KEPT},
         {"{stint}:format", "fleet", KEY_KEPT},
+        {"{stint}:seed", "fleet", KEY_KEPT},
         {"{stint}:workers", "fleet", KEY_KEPT},
         {"{stint}:leases", "fleet", KEY_KEPT},
         {"{stint}:hosts", "fleet", KEY_KEPT},

@@ -9,6 +9,7 @@
 #include <hiredis/hiredis.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "err.h"
 #include "redis/cluster/slots.h"
@@ -20,6 +21,37 @@
 #define POLICY_CAP     32
 #define POLICY_MS      2000 /* how long a node may take to tell its policy */
 #define NAMES_TRIED    (16 * SLOTS_N)
+
+/* ---- The hash seed ------------------------------------------------------- */
+
+static void on_seed(const struct redisReply *reply, const struct stint_err *err,
+                    void *arg)
+{
+    stint_worker *sw = arg;
+    (void)err;
+    if (reply != NULL && reply_n(reply) > 1)
+        snprintf(sw->hash_seed, sizeof(sw->hash_seed), "PYTHONHASHSEED=%lld",
+                 (long long)reply_i64(reply, 1));
+}
+
+/* Asks for the seed that gives a set of Python the same order in all processes. The
+ * worker proposes the one that it has, in case that Redis has lost it. */
+static void seed_ask(stint_worker *sw, struct script_caller *caller,
+                     script_done_fn done)
+{
+    const char *known = strchr(sw->hash_seed, '=');
+    uint32_t drawn = 0;
+    struct args a;
+    args_init(&a);
+    if (known != NULL)
+        args_add_str(&a, known + 1);
+    else if (getrandom(&drawn, sizeof(drawn), GRND_NONBLOCK) > 0 && drawn != 0)
+        args_add_i64(&a, drawn);
+    else
+        args_add_i64(&a, 1);
+    script_call(caller, SCRIPT_FLEET_SEED, NULL, &a, done, sw);
+    args_close(&a);
+}
 
 /* ---- Before it starts ---------------------------------------------------- */
 
@@ -96,6 +128,10 @@ static int redis_probe(stint_worker *sw, struct stint_err *err)
     script_caller_init(&caller, s, conf->name_space);
     script_load(&caller, NULL, on_probe, &why);
     s->ops->wait(s);
+    if (why.code == STINT_OK && sw->config->n_pools > 0) {
+        seed_ask(sw, &caller, on_seed);
+        s->ops->wait(s);
+    }
     int rc = *conf->eviction ? 0 : eviction_check(&caller, err);
     s->ops->close(s);
     sw->was_refused = why.code != STINT_OK;
@@ -280,6 +316,19 @@ static void on_load_ignored(const struct redisReply *reply,
     (void)reply, (void)err, (void)arg;
 }
 
+/* Starts the processes that have waited for Redis, unless it is away again. */
+static void on_seed_late(const struct redisReply *reply,
+                         const struct stint_err *err, void *arg)
+{
+    stint_worker *sw = arg;
+    on_seed(reply, err, sw);
+    int is_lost =
+        reply == NULL && !sw->w.redis.is_cluster &&
+        (err->code == STINT_UNREACHABLE || err->code == STINT_UNKNOWN);
+    if (!is_lost && sw->config->executors[EXECUTOR_CHILDREN] != NULL)
+        children_executor_begin(sw->config->executors[EXECUTOR_CHILDREN]);
+}
+
 static void on_load(const struct redisReply *reply, const struct stint_err *err,
                     void *arg)
 {
@@ -308,9 +357,9 @@ static void on_load(const struct redisReply *reply, const struct stint_err *err,
     for (int i = 0; sw->w.redis.is_cluster && i < sw->w.groups.n; i++)
         script_load(&sw->caller, sw->w.groups.at[i].name, on_load_ignored,
                     NULL);
-    if (sw->config->executors[EXECUTOR_CHILDREN] != NULL)
-        children_executor_begin(sw->config->executors[EXECUTOR_CHILDREN]);
     worker_on_connected(&sw->w, 1);
+    if (sw->config->executors[EXECUTOR_CHILDREN] != NULL)
+        seed_ask(sw, &sw->caller, on_seed_late);
     announce_ready(sw);
     settings_check(sw);
 }

@@ -82,6 +82,9 @@ struct stint_worker {
     /* How many files were open at the start, or 0 before they are counted. */
     int64_t files_open;
 
+    /* "PYTHONHASHSEED=N", or empty until Redis has told it: connections.c */
+    char hash_seed[32];
+
     /* Watched files: sources.c */
     int64_t sources_mono_ms; /* when to look next; 0 before the first look */
     uint64_t sources_sum;

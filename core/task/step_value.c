@@ -70,6 +70,24 @@ char *step_value_encode(const struct keyring *k, enum step_value kind,
     return text;
 }
 
+char *step_value_of_step(const char *state, size_t len, const char *step,
+                         size_t step_len)
+{
+    size_t cap = len + sizeof(",\"saver\":") + step_len;
+    char *text = malloc(cap);
+    if (text != NULL)
+        snprintf(text, cap, "%.*s,\"saver\":%.*s", (int)len, state,
+                 (int)step_len, step);
+    return text;
+}
+
+/* Returns -1 if memory has run out. */
+static int member_copy(json_t *to, const json_t *from, const char *member)
+{
+    json_t *value = json_object_get(from, member);
+    return value != NULL ? json_object_set(to, member, value) : 0;
+}
+
 int step_value_decode(const struct keyring *k, enum step_value kind,
                       const char *text, json_t *to, struct stint_err *err)
 {
@@ -85,7 +103,7 @@ int step_value_decode(const struct keyring *k, enum step_value kind,
     else if (json_object_get(o, member) == NULL)
         rc = err_set(err, STINT_INVALID, "%s has no member \"%s\"", name,
                      member);
-    else if (json_object_set(to, member, json_object_get(o, member)) < 0)
+    else if (member_copy(to, o, member) < 0 || member_copy(to, o, "saver") < 0)
         rc = err_set(err, STINT_NOMEM, "out of memory");
     json_decref(o);
     return rc;

@@ -20,7 +20,11 @@ int step_value_check(enum step_value kind, const char *json, size_t len,
  * memory. */
 char *step_value_encode(const struct keyring *k, enum step_value kind,
                         const char *id, const char *json, size_t len);
-/* Adds the member that such a text has to an object. k NULL: the keys of
+/* Returns what step_value_encode takes for a state that a step of a workflow has
+ * saved; free it. `step` is the name as JSON. NULL: out of memory. */
+char *step_value_of_step(const char *state, size_t len, const char *step,
+                         size_t step_len);
+/* Adds the members that such a text has to an object. k NULL: the keys of
  * STINT_KEY_FILE. Errors: INVALID, NOMEM. */
 int step_value_decode(const struct keyring *k, enum step_value kind,
                       const char *text, json_t *to, struct stint_err *err);

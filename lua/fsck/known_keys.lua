@@ -119,6 +119,7 @@ known_keys.KINDS = {
 }
 known_keys.FLEET = {
     {keys.FORMAT, 'string'},
+    {keys.SEED, 'string'},
     {keys.WORKERS, 'hash'},
     {keys.LEASES, 'zset'},
     {keys.HOSTS, 'zset'},

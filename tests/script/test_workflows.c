@@ -318,7 +318,7 @@ TEST(test_each_run_of_a_series_has_its_own_journal)
 static void declare(const char *verdict, const char *rules, const char *json)
 {
     EXPECT(verdict, "queue_task", "0", "a", "f", "+0", "",
-           rules_text("repeats=0 %sdeclare=+0", rules), json);
+           rules_text("%sdeclare=+0", rules), json);
 }
 
 TEST(test_it_is_declared_again_while_it_waits_for_children)

@@ -175,11 +175,12 @@ static void awaited_check(struct sim *s, struct sim_task *t, int is_over)
 {
     struct flow_task *f = &t->flow;
     const struct sim_task *caller = f->caller;
-    int is_live = t->ended == NULL && !t->options.detached && has_caller(t) &&
-                  call_of(s, t) != NULL && s->back_at_ms == 0 &&
-                  (t->changed != s->n_calls || strchr("QAR", *t->before.status));
-    f->is_awaited =
-        is_live && is_over && (f->is_awaited || (f->is_known && f->is_cared_for));
+    int is_live =
+        t->ended == NULL && !t->options.detached && has_caller(t) &&
+        call_of(s, t) != NULL && s->back_at_ms == 0 &&
+        (t->changed != s->n_calls || strchr("QAR", *t->before.status));
+    f->is_awaited = is_live && is_over &&
+                    (f->is_awaited || (f->is_known && f->is_cared_for));
     f->is_known = is_live && (f->is_known || flow_is_all_told(s));
     if (f->is_awaited && !caller->rec.joins)
         sim_fail(s, "%s does not wait for the end of its child %s: %s",

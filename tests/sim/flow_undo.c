@@ -99,10 +99,9 @@ int flow_has_given_up(const struct sim_task *t)
 static void end_check(struct sim *s, struct sim_task *t)
 {
     const struct flow_step *owed = owed_last(t);
-    int has_failed = t->before.is_ending && sim_is_held(&t->before) &&
-                     t->rec.is_ending &&
-                     (has_status(&t->rec, "FAILED") ||
-                      has_status(&t->rec, "TIMEOUT"));
+    int has_failed =
+        t->before.is_ending && sim_is_held(&t->before) && t->rec.is_ending &&
+        (has_status(&t->rec, "FAILED") || has_status(&t->rec, "TIMEOUT"));
     if (has_failed)
         return;
     if (owed != NULL && (t->before.is_ending || must_undo(t)))

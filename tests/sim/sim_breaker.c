@@ -109,8 +109,7 @@ static int is_final(const char *status)
 static int has_failure(const struct sim_call_view *c)
 {
     for (int i = 3; strcmp(c->verb, "report") == 0 && i < c->argc; i += 4)
-        if (strstr(c->argv[i], " #") != NULL &&
-            !is_final(c->argv[i]))
+        if (strstr(c->argv[i], " #") != NULL && !is_final(c->argv[i]))
             return 1;
     return 0;
 }

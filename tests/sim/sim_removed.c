@@ -195,8 +195,8 @@ void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done)
         const struct sim_task *t = &s->tasks[i];
         const struct removal_task *m = &r->tasks[i];
         int is_left = m->is_in && t->exists && t->n_lives == m->n_lives &&
-                      t->ended == NULL && strcmp(t->rec.status, "QUEUED") == 0 &&
-                      !t->rec.is_ending;
+                      t->ended == NULL &&
+                      strcmp(t->rec.status, "QUEUED") == 0 && !t->rec.is_ending;
         if (m->is_due || (is_left && removal_freed(s, r, t)))
             sim_fail(s, "%s has matched throughout, but %s has missed it",
                      t->id, r->o->action);

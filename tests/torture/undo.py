@@ -7,7 +7,8 @@
 A tree has seven workflows in two groups, each of which has several parts. Each
 effect of a workflow that has not completed must be undone, newest first, and
 after all that its children have done. No effect may follow its undo. A second
-round has no faults, and repeats no undo. The application is workflow_shop.py."""
+round has no faults, and repeats no undo. The application is workflow_shop.py.
+"""
 import argparse
 import collections
 import contextlib

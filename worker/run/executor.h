@@ -277,7 +277,10 @@ struct executor {
 struct executor_options {
     struct event_base *base;
     int64_t grace_ms;
-    const char *worker;        /* STINT_WORKER */
+    const char *worker; /* STINT_WORKER */
+    /* A variable for the processes of pools. The text may change, and may be
+     * empty. The pointer may be NULL. */
+    const char *hash_seed;
     struct children *children; /* Threads do not need it. */
     executor_done_fn on_done;
     executor_save_fn on_save;

@@ -17,6 +17,20 @@ scenario('a retry that can only replay a bad value warns', async () => {
     }
 });
 
+scenario('a state is for the retries of its step, and for no other', async () => {
+    const job = await queue(async (run) => {
+        for (const name of ['a', 'b']) {
+            await run.step(name, async () => {
+                if (done.push(run.state) === 1 && await run.save(5))
+                    throw new Error('once');
+            });
+        }
+        return run.state;
+    }, {retry_failed: 1});
+    assert.deepEqual([await job.result(), done], [5, [null, 5, null]]);
+    assert.match(await outputOf(job), /after another step has saved/);
+});
+
 scenario('a step that would go on from the state of another warns', async () => {
     for (const names of [['a'], ['a', 'b']]) {
         const job = await queue(async (run) => {

@@ -297,12 +297,12 @@ scenario('a failure beside an open child warns', async () => {
     assert.match(await outputOf(job), /while step book is open/);
 });
 
-scenario('a return or an error beside an open child warns', async () => {
-    for (const end of [() => 'cancelled', () => null.x]) {
+scenario('a return beside an open child warns, and a bug keeps the child', async () => {
+    for (const [end, warns] of [[() => 'cancelled', true], [() => null.x, false]]) {
         const job = await queue((run) => Promise.race(
             [run.call('book', 'nobody'), run.waitFor('cancel', {timeout: 1})]).then(end));
         await t.advance(5);
-        assert.match(await outputOf(job), /^.*step book is open.*detached/m);
+        assert.equal(/step book is open.*detached/.test(await outputOf(job)), warns);
     }
 });
 

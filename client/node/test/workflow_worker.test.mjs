@@ -286,7 +286,7 @@ test('workflows through a worker', async (context) => {
             await sleep(10);
     };
     await untilPaused();
-    await client.stopTask(far);
+    await client.stopTask(far, {now: true});
     await client.requeueTask(far);
     await untilPaused();
     await deliver((await client[GROUPS]()).caller, 'main'); // as a heartbeat does sooner or later

@@ -37,6 +37,22 @@ class Warnings(Case):
             self.assertEqual(self.output(job).count("has read run.state"),
                              n_warnings)
 
+    def test_a_state_is_for_the_retries_of_its_step_and_for_no_other(self):
+        def read(run):
+            note(run.state)
+            if len(done) == 1:
+                run.save(5)
+                raise OSError
+
+        def imports(run):
+            run.step("a", read, run)
+            run.step("b", read, run)
+            return run.state
+
+        job = self.queue(imports, retry_failed=1)
+        self.assertEqual((job.get(), done), (5, [None, 5, None]))
+        self.assertIn("after another step has saved", self.output(job))
+
     def test_a_step_that_would_go_on_from_the_state_of_another_warns(self):
         def imports(names, run):
             for name in names:

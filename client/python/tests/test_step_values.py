@@ -240,13 +240,13 @@ class Values(Case):
                 logging.getLogger("shop").info("%s", row)
             self.assertEqual(logs.records[0].message, note(f"{row}"))
             secret = run.step("user", SimpleNamespace, id=7, password="SECRET")
-            note(repr(secret))
+            self.assertNotIn("SECRET", repr(secret))
             run.sleep("s", 1)
             return str(secret)
 
         self.assertIn("the value of step user was not stored",
                       str(self.failure(self.queue(logs))))
-        self.assertEqual(done, ["namespace(id=7)", "<SimpleNamespace>"] * 2)
+        self.assertEqual(done, ["namespace(id=7)"] * 2)
 
     def test_a_later_step_may_return_a_stand_in(self):
         def passes_on(run):

@@ -172,6 +172,33 @@ class Workflows(WithWorker):
         self.assertEqual(self.result(job), "undone")
         self.assertEqual(path.read_text().split(), ["book", "undo", "undo"])
 
+    def test_a_stop_lets_the_step_end_and_then_undoes_it(self):
+        self.worker()
+        path = self.folder / "notes"
+        job = self.job("books_slowly", str(path))
+        self.until(path.exists)
+        self.assertEqual(self.client.stop_task(job.id), "STOPPING")
+        (self.folder / "notes.go").touch()
+        self.assertRaisesRegex(stint.TaskFailed, "STOPPED", self.result, job)
+        self.assertEqual(path.read_text().split(), ["begin", "book", "undo-1"])
+        self.assertIn("event=undo ", (self.folder / "log").read_text())
+
+    def test_a_step_does_not_get_the_state_of_another(self):
+        self.worker()
+        self.assertEqual(self.result(self.job("imports_two")), [5, None])
+
+    @mock.patch.dict(os.environ)
+    def test_all_workers_give_one_hash_seed_unless_the_user_sets_it(self):
+        def seed_in(group):
+            self.worker("--group", group)
+            id = self.client.queue_task("hash_seed", group=group)
+            return self.result(stint.Job(id, group=group, client=self.client))
+
+        os.environ.pop("PYTHONHASHSEED", None)
+        self.assertEqual(seed_in("one"), seed_in("two"))
+        os.environ["PYTHONHASHSEED"] = "0"
+        self.assertEqual(seed_in("three"), "0")
+
     def test_a_reset_of_many_leaves_the_children_to_their_workflows(self):
         self.worker()
         for name, reset in {
@@ -194,7 +221,7 @@ class Workflows(WithWorker):
         self.worker()
         job = self.job("calls", {"function": "double", "group": "far"}, 3)
         self.until_paused(job)
-        self.client.stop_task(job.id)
+        self.client.stop_task(job.id, now=True)
         self.client.requeue_task(job.id)
         self.until_paused(job)
         deliver(self.client._link, "main")  # as a heartbeat does

@@ -601,3 +601,38 @@ async def fails_twice():
     for names in "ab", "c":
         await asyncio.gather(*[current_run().step(name, fail, name)
                                for name in names], return_exceptions=True)
+
+
+@task
+def unbook(path):
+    note(path, "undo-%s" % current_run().undone_value)
+
+
+@task
+def books_slowly(path):
+    def book():
+        note(path, "begin")
+        while not os.path.exists(path + ".go"):
+            time.sleep(0.01)
+        return note(path, "book")
+
+    run = current_run()
+    run.undo("book", unbook, path)
+    run.step("book", book)
+    run.step("more", note, path, "more")
+
+
+@task(retry_failed=1, retry_delay=0)
+def imports_two():
+    def read(name):
+        if name == "a" and run.state is None and run.save(5):
+            raise OSError
+        return run.state
+
+    run = current_run()
+    return [run.step(name, read, name) for name in "ab"]
+
+
+@task
+def hash_seed():
+    return os.environ["PYTHONHASHSEED"]

@@ -184,7 +184,7 @@ function declarations.replace(w, id, task, new, now, now_us)
         and (has_same_rules(r, new) or has_same_rules(functions.own(r), functions.own(new)))
     local waits_already = described and described.is_comparable and described.fingerprint == r.pending
     local restarts = is_same and declarations.restarts(r.status, new, now)
-    if records.owes_undos(r) and (new.has_other_work or ENDED[r.status]) then
+    if records.owes_undos(r) and not described and (new.has_other_work or ENDED[r.status]) then
         if not is_same then -- The change would drop the steps.
             return {num(now_us), '0', 'STATE', 'id', format('belongs to a workflow, and %s', records.OWES_UNDOS)}
         end

@@ -295,10 +295,26 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
     member_answer(m, &r);
 }
 
+/* Passes on a state together with the name of the step that has saved it. */
+static void step_state_save(struct pool_run *e, const char *state, size_t len,
+                            const char *json)
+{
+    const struct executor_options *o = &e->pool->pools->o;
+    size_t step_len;
+    const char *step = frame_value(json, "step", &step_len);
+    char *text =
+        step != NULL ? step_value_of_step(state, len, step, step_len) : NULL;
+    if (text != NULL)
+        o->on_save(e->run, text, strlen(text), o->arg);
+    else
+        o->on_save(e->run, state, len, o->arg);
+    free(text);
+}
+
 void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
                       const char *json)
 {
-    (void)frame;
+    const json_t *step = json_object_get(frame, "step");
     const struct executor_options *o = &e->pool->pools->o;
     struct stint_err why = {0};
     size_t len;
@@ -307,6 +323,10 @@ void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
         resident_break(&e->place->resident, "a save without a state");
     else if (step_value_check(STEP_STATE, state, len, &why) < 0)
         resident_break(&e->place->resident, why.text);
+    else if (json_is_string(step) &&
+             journal_name_is_valid(json_string_value(step),
+                                   json_string_length(step)))
+        step_state_save(e, state, len, json);
     else
         o->on_save(e->run, state, len, o->arg);
 }

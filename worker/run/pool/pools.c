@@ -326,6 +326,7 @@ static int pools_init(struct pools *ps, struct stint_err *err)
                                    .grace_ms = o->grace_ms,
                                    .nursery = &ps->nursery,
                                    .env = env_child(o->worker),
+                                   .hash_seed = o->hash_seed,
                                    .on_text = place_on_text,
                                    .on_frame = place_on_frame,
                                    .on_silent = place_on_silent,

@@ -31,6 +31,7 @@ struct resident_home {
     struct nursery *nursery;             /* starts those that have no argv */
     char worker[STINT_NAME_LEN * 2 + 1]; /* as in STINT_WORKER */
     char **env;                          /* see env_child; owned */
+    const char *hash_seed;               /* see executor_options */
     uint64_t n_started;
     char scratch[FRAME_READ];
     /* A frame has come. Its type, object and text are borrowed. */

@@ -66,14 +66,24 @@ static void options_write(const struct resident *r, char text[OPTIONS_CAP])
              r->is_template ? ",\"preload\":true" : "");
 }
 
+/* Adds the hash seed to a list of variables, unless the user has set one. The list
+ * must have room for it. */
+static void seed_add(char **env, char *seed)
+{
+    while (*env != NULL && strncmp(*env, seed, strcspn(seed, "=") + 1) != 0)
+        env++;
+    if (*env == NULL && *seed != '\0')
+        *env = seed;
+}
+
 /* Its socket becomes descriptor 3, as PIPE_RESULT does for other programs. */
 static pid_t program_start(struct resident *r, const int theirs[N_PIPES],
                            const char **step)
 {
     const struct confine *confine = &r->how->confine;
     char *const *home = r->home->env;
-    char serve[] = "STINT_CHILD_SERVE=1", options[OPTIONS_CAP];
-    char **env = calloc(confine_env_max(confine, home) + ENV_CHILD_OWN + 3,
+    char serve[] = "STINT_CHILD_SERVE=1", options[OPTIONS_CAP], seed[32] = "";
+    char **env = calloc(confine_env_max(confine, home) + ENV_CHILD_OWN + 4,
                         sizeof(*env));
     char *path = child_path_find(r->how->argv[0], confine_path(confine));
     struct child c = {.argv = r->how->argv,
@@ -94,6 +104,9 @@ static pid_t program_start(struct resident *r, const int theirs[N_PIPES],
         if (r->how->reports)
             *rest++ = serve;
         confine_env(confine, home + ENV_CHILD_OWN, rest);
+        if (r->home->hash_seed != NULL)
+            snprintf(seed, sizeof(seed), "%s", r->home->hash_seed);
+        seed_add(rest, seed);
     }
     if (env != NULL && path != NULL)
         pid = child_start(&c, step);

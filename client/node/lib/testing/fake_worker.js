@@ -220,7 +220,7 @@ class Held {
         } else if (type === 'progress') {
             this.#call('PROGRESS', this.#name, this.#encode({progress: {percent, text}}));
         } else {
-            this.#call('SAVE', this.#name, this.#encode({state}));
+            this.#call('SAVE', this.#name, this.#encode({state, saver: frame.step}));
             Promise.resolve().then(() => Run.saved(this.run, Infinity, true));
         }
     }

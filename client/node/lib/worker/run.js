@@ -60,7 +60,7 @@ function progressFrame(percent, text) {
 class Run {
     #send;
     #answer;
-    /** @type {{value: unknown, isOld: boolean} | undefined} once `state` is watched */
+    /** @type {{value: unknown, isOld: boolean, step?: string} | undefined} once `state` is watched */
     #state;
     /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
     #abort;
@@ -124,10 +124,10 @@ class Run {
         this.#isStrict = frame.check === true;
         this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
-        if (task.workflow?.steps > 0) {
+        if (task.workflow?.steps > 0)
             this.#replay = new Replay(this);
-            this.#stateWatch();
-        }
+        if (this.#replay !== undefined || task.step?.saver !== undefined)
+            this.#stateWatch(task.step?.saver);
         this.signalData = task.step?.signal ?? null;
         this.parents = task.parents && typeof task.parents === 'object' ? parentsGuarded(task.parents) : {};
         if (typeof task.parents === 'string') // why there are no results
@@ -210,17 +210,19 @@ class Run {
     }
 
     // Notes from now on when the handler reads `state`.
-    #stateWatch() {
-        const known = this.#state = {value: this.state, isOld: false};
+    #stateWatch(step = undefined) {
+        const known = this.#state = {value: this.state, isOld: false, step};
         Object.defineProperty(this, 'state', {
             get: () => {
                 if (this.#replay !== undefined)
                     this.#replay.hasReadState = true;
+                if (this.#steps?.flow.hidesState(known.step))
+                    return null;
                 if (known.isOld)
                     this.#steps?.flow.oldStateNote();
                 return known.value;
             },
-            set: (value) => Object.assign(known, {value, isOld: false})});
+            set: (value) => Object.assign(known, {value, isOld: false, step: this.#steps?.flow.stepName()})});
         return known;
     }
 
@@ -228,9 +230,11 @@ class Run {
     // false if the run is cancelled or over.
     save(state) {
         this.#stepsCheck();
-        const text = stateText({type: 'save', run: this.runId}, state);
+        const step = this.#steps?.flow.stepName();
+        const text = stateText({type: 'save', run: this.runId, step}, state);
         const known = this.#state ?? this.#stateWatch();
         known.isOld = state !== known.value;
+        known.step = known.isOld ? known.step : step;
         this.#steps?.flow.saveNote();
         if (this.#replay?.holds('save', () => this.#saveSend(text)))
             return Promise.resolve(!this.#isOver && !this.isCancelled);

@@ -488,15 +488,29 @@ class Workflow {
         this.#saver = inside.getStore()?.name;
     }
 
-    oldStateNote() {
+    /** Returns the name of the step that the caller is in. */
+    stepName() {
+        const within = inside.getStore();
+        return within?.flow === this ? within.name : undefined;
+    }
+
+    /** Tells whether the caller is in another step than `saver`. @param {string} [saver] */
+    hidesState(saver) {
+        const isHidden = saver !== undefined && (this.stepName() ?? saver) !== saver;
+        if (isHidden)
+            this.oldStateNote(saver);
+        return isHidden;
+    }
+
+    oldStateNote(saver = this.#saver) {
         const {flow, name} = inside.getStore() ?? {};
-        if (this.#hasNotedOldState || (flow === this && (this.#saver ?? name) === name))
+        if (this.#hasNotedOldState || (flow === this && (saver ?? name) === name))
             return;
         this.#hasNotedOldState = true;
         warn(this.run, flow === this
-            ? 'a step reads run.state after another step has saved. A task has one state, so after ' +
-              'a pause, a retry or a deployment it would go on from that of the other. Make each of ' +
-              'them a child.'
+            ? 'a step reads run.state after another step has saved, and does not get that state. A ' +
+              'task has only one, so each of these steps loses its own to the other. If both have to ' +
+              'go on after a retry, make them children.'
             : 'run.state is read after run.save, but has only what an earlier run has saved. Keep ' +
               'the state in a variable.');
     }

@@ -24,10 +24,10 @@ Verb = Literal[
     "settle", "recover", "rewind", "prune", "trim", "sample", "messages",
     "deliver", "fleet_heartbeat", "fleet_list", "fleet_notice",
     "fleet_command", "fleet_reader", "fleet_session", "fleet_set_session",
-    "fleet_memory", "fleet_limit_home", "fleet_set_memory", "fleet_audit",
-    "fleet_add_audit", "fleet_owner", "fsck", "repair", "fsck_keys",
-    "repair_keys", "repair_parents", "fsck_batches", "repair_batch",
-    "quarantine"]
+    "fleet_memory", "fleet_limit_home", "fleet_seed", "fleet_set_memory",
+    "fleet_audit", "fleet_add_audit", "fleet_owner", "fsck", "repair",
+    "fsck_keys", "repair_keys", "repair_parents", "fsck_batches",
+    "repair_batch", "quarantine"]
 
 
 class StatsReply:

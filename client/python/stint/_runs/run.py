@@ -212,10 +212,22 @@ class Run:
     def _state(self) -> Any:
         return self.task.get("step", {}).get("state")
 
+    @functools.cached_property
+    def _state_step(self) -> str | None:
+        """The step of a workflow to which `_state` belongs."""
+        saver: str | None = self.task.get("step", {}).get("saver")
+        return saver
+
+    def _step_name(self) -> str | None:
+        return self._flow.step_name() if self._flow is not None else None
+
     @property
     def state(self) -> Any:
-        """The state that an earlier run has saved, or None."""
+        """The state that an earlier run has saved, or None. A step of a
+        workflow does not see what another step has saved."""
         self._has_read_state = True
+        if self._flow is not None and self._flow.hides_state(self._state_step):
+            return None
         if self._is_state_old and self._flow is not None:
             self._flow.note_old_state()
         return self._state
@@ -223,7 +235,7 @@ class Run:
     @state.setter
     def state(self, state: Any) -> None:
         self._state, self._has_read_state = state, True
-        self._is_state_old = False
+        self._is_state_old, self._state_step = False, self._step_name()
 
     @state.deleter
     def state(self) -> None:  # as mock.patch.object does
@@ -377,6 +389,10 @@ class Run:
             raise RuntimeError(NO_STEPS)
         frame = {"type": "save", "state": state_copy(without_models(state))}
         self._is_state_old = state is not self._state
+        if (step := self._step_name()) is not None:
+            frame["step"] = step
+        if not self._is_state_old:
+            self._state_step = step
         return frame if self._flow is None or self._flow.may_save() else None
 
     def _save(self, frame: dict[str, Any]) -> bool:

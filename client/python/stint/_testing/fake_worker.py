@@ -146,8 +146,9 @@ class Held:
                               self._encode(value=frame["value"]),
                               frame.get("step", ""), int("new" in frame))
         elif frame["type"] == "save":
+            saver = {"saver": frame["step"]} if "step" in frame else {}
             self._server.call("SAVE", self._name,
-                              self._encode(state=frame["state"]))
+                              self._encode(state=frame["state"], **saver))
             run._saved.put(True)
         else:
             self.end(answered(frame["value"], run, handlers[run.function]))

@@ -54,6 +54,11 @@ _NEW: Step = {}  # stands for a step that is not stored
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
 
+OTHER_STATE = (
+    "a step reads run.state after another step has saved, and does not get "
+    "that state. A task has only one, so each of these steps loses its own to "
+    "the other. If both have to go on after a retry, make them children.")
+
 
 class Undos(Protocol):
     """See undo.py."""
@@ -695,11 +700,14 @@ class Workflow:
                 "run.state is read after run.save, but has only what an "
                 "earlier run has saved. Keep the state in a variable.")
         elif self._saver not in (None, step[1]):
-            self.names.warn_once(
-                "a step reads run.state after another step has saved. A task "
-                "has one state, so after a pause, a retry or a deployment it "
-                "would go on from that of the other. Make each of them a "
-                "child.")
+            self.names.warn_once(OTHER_STATE)
+
+    def hides_state(self, saver: str | None) -> bool:
+        """Tells whether the caller is in another step than `saver`."""
+        is_hidden = saver is not None and self.step_name() not in (None, saver)
+        if is_hidden:
+            self.names.warn_once(OTHER_STATE)
+        return is_hidden
 
     def enforce_pause(self, raised: BaseException | None) -> None:
         """Raises what ends the run, if a step has decided that it ends."""
