@@ -17,7 +17,7 @@ add_executable(sim_fleet
   busy_answers.c busy_fleet.c busy_idle.c busy_ledger.c busy_load.c busy_turns.c
   act_flow.c flow_children.c flow_journal.c flow_run.c flow_undo.c flow_waits.c
   sim.c sim_actions.c sim_batch.c sim_bounds.c sim_bulk.c sim_cast.c sim_check.c sim_client.c sim_draw.c sim_events.c
-  sim_collect.c sim_declare.c sim_deploy.c sim_seal.c
+  sim_collect.c sim_declare.c sim_deploy.c sim_functions.c sim_seal.c
   sim_executor.c sim_family.c sim_faults.c sim_fleet.c sim_group.c sim_index.c sim_inputs.c sim_judge.c sim_kinds.c sim_limits.c sim_record.c
   sim_breaker.c sim_model.c sim_progress.c sim_difference.c sim_steps.c
   sim_probe.c sim_redis.c sim_refuse.c sim_removed.c sim_retention.c sim_rollback.c sim_server.c sim_shrink.c sim_starve.c sim_store.c sim_unique.c sim_words.c sim_worker.c
@@ -54,6 +54,10 @@ sim_test(workflows_long --workflows --from 51 --seeds 450)
 # Seeds in which workers declare schedules, and are deployed and rolled back.
 sim_test(deployments --deployments --features fleet --seeds 40)
 sim_test(deployments_long --deployments --from 41 --seeds 400)
+
+# Seeds in which tasks inherit the options of their function.
+sim_test(functions --functions --features limits,unique,requeue,delete,prefer --seeds 20)
+sim_test(functions_long --functions --from 21 --seeds 400)
 
 # Fleets with more work than slots.
 sim_test(busy --busy --seeds 20)

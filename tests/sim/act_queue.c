@@ -62,7 +62,7 @@ static stint_task *queue_build(const struct sim_client *c,
     o.on_dependency =
         k->anyway && (o.depends_on || o.after_batch) ? "run" : NULL;
     o.args = sim_seal_client(s, t);
-    stint_task *task = sim_task_new(&o, &errors, &err);
+    stint_task *task = sim_task_new(s, &o, &errors, &err);
     sim_seal_client(s, NULL);
     if (task == NULL)
         sim_fail(s, "a task that cannot be queued: %s", err.text);

@@ -346,7 +346,7 @@ static void child_queue(struct flow *f, const struct sim_task *t)
     o.stop_time = *k->stop ? k->stop : NULL;
     o.caller = f->caller;
     o.args = sim_seal_client(f->s, t);
-    stint_task *task = sim_task_new(&o, NULL, &err);
+    stint_task *task = sim_task_new(f->s, &o, NULL, &err);
     sim_seal_client(f->s, NULL);
     if (task == NULL)
         sim_fail(f->s, "a child that cannot be queued: %s", err.text);

@@ -3,6 +3,7 @@
  *           [--features LIST] [--twice] [--trace] [--fsck-every N] [--redis]
  *           [--large] [--shrink] [--probes PERMILLE] [--strict]
  *           [--find LIST] [--workflows] [--deployments] [--busy] [--idle]
+ *           [--functions]
  * Runs seeds until one fails or all are done. */
 #define _GNU_SOURCE /* sched_setaffinity */
 #include <getopt.h>
@@ -36,6 +37,7 @@ struct sim_options {
     const char *find_list;
     int is_twice, is_traced, fsck_every, is_real, is_large, is_to_shrink;
     int probes, probe_fails, has_flows, has_deployments, is_busy, is_idle;
+    int has_functions;
 };
 
 struct sim_totals {
@@ -173,6 +175,7 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->is_large = o->is_large;
     s->has_flows = o->has_flows;
     s->has_deployments = o->has_deployments;
+    s->has_functions = o->has_functions;
     s->probes = server->m != NULL && !o->is_busy ? o->probes : 0;
     server->is_whole = s->probes == 0; /* it is to go as with a real one */
     s->probe_fails = o->probe_fails;
@@ -253,7 +256,8 @@ static int options_usage(void)
             "                 [--large] [--shrink] [--probes PERMILLE] "
             "[--strict]\n"
             "                 [--find LIST] [--workflows] [--deployments] "
-            "[--busy] [--idle]\n");
+            "[--busy] [--idle]\n"
+            "                 [--functions]\n");
     options_show("faults (also: none, all; without the option by the seed):",
                  fault_words, SIM_FAULTS_N);
     options_show("features (the same; all leaves out parts, with which tasks "
@@ -280,6 +284,7 @@ static int options_read(struct sim_options *o, int argc, char **argv)
         {"large", no_argument, NULL, 'l'},
         {"workflows", no_argument, NULL, 'w'},
         {"deployments", no_argument, NULL, 'd'},
+        {"functions", no_argument, NULL, 'U'},
         {"busy", no_argument, NULL, 'y'},
         {"idle", no_argument, NULL, 'I'},
         {"probes", required_argument, NULL, 'p'},
@@ -320,6 +325,8 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->has_flows = 1;
         else if (c == 'd')
             o->has_deployments = 1;
+        else if (c == 'U')
+            o->has_functions = 1;
         else if (c == 'y')
             o->is_busy = 1;
         else if (c == 'I')

@@ -36,6 +36,7 @@
  *                   not run
  *   sim_kinds.c     the kinds of QUEUED tasks
  *   sim_declare.c   tasks get other options
+ *   sim_functions.c tasks inherit the options of their function
  *   sim_deploy.c    workers declare schedules: deployments and rollbacks
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
@@ -493,6 +494,7 @@ struct sim {
     const char *find_list;     /* asked for, NULL: none */
     int is_large;              /* many tasks, workers and heartbeats */
     int has_flows;             /* most tasks are workflows */
+    int has_functions;         /* a function has options */
     int has_deployments;       /* workers declare schedules */
     struct busy *busy;         /* owned; NULL without --busy */
     int features;              /* set of enum sim_feature */
@@ -660,7 +662,7 @@ void sim_worker_end(struct sim *s); /* frees all of the seed */
 /* sim_draw.c */
 /* Works like stint_task_new, but leaves the options unset that have their
  * default. */
-stint_task *sim_task_new(const struct stint_task_options *options,
+stint_task *sim_task_new(struct sim *s, const struct stint_task_options *options,
                          struct stint_errors *errors, struct stint_err *err);
 void sim_draw_plan(struct sim *s);
 /* What it is queued as next. */
@@ -963,6 +965,14 @@ int64_t sim_limits_cost(const struct sim_task *t, int limit);
 int64_t sim_limits_spent(const struct sim *s, const struct sim_limit *l);
 /* Returns 1 if the task has only moved between its line and its slots. */
 int sim_limits_is_gate(const struct sim_task *t);
+
+/* sim_functions.c */
+void sim_functions_configure(struct sim *s, struct task_type *type);
+void sim_functions_draw(struct sim *s, uint64_t *dice, struct sim_kind *k);
+/* Changes the options of a call so that its task gets `retries`, and the limits
+ * that `o` names. */
+void sim_functions_inherit(struct sim *s, struct stint_task_options *o,
+                           int64_t retries);
 
 /* sim_deploy.c */
 void sim_deploy_start(struct sim_life *life, int incarnation);

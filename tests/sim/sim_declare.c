@@ -51,7 +51,7 @@ static void declare_once(struct sim_client *c, struct stint_task_options *o,
 {
     struct stint_err err = {0};
     o->args = sim_seal_client(c->sim, c->tasks[0]);
-    stint_task *task = sim_task_new(o, NULL, &err);
+    stint_task *task = sim_task_new(c->sim, o, NULL, &err);
     sim_seal_client(c->sim, NULL);
     check(stint_task_declare(task, &err) == 0);
     while (declare_call(c, task, synchronizes, &err) &&

@@ -55,7 +55,7 @@ static struct stint_task_options options_with_defaults(void)
     if (!(o.member < usual.member || o.member > usual.member))                 \
     o.member = STINT_UNSET
 
-stint_task *sim_task_new(const struct stint_task_options *options,
+stint_task *sim_task_new(struct sim *s, const struct stint_task_options *options,
                          struct stint_errors *errors, struct stint_err *err)
 {
     struct stint_task_options o = *options, usual = options_with_defaults();
@@ -66,6 +66,7 @@ stint_task *sim_task_new(const struct stint_task_options *options,
     UNSET_DEFAULT(result_ttl_s);
     UNSET_DEFAULT(failed_ttl_s);
     UNSET_DEFAULT(discard_results);
+    sim_functions_inherit(s, &o, options->retry_failed);
     stint_task *task = stint_task_new(&o, errors, err);
     if (task != NULL)
         sim_limits_add_cost(task);
@@ -248,6 +249,7 @@ static void draw_kind(const struct draw *d, struct sim_task *t,
     if (dice_chance(dice, 650))
         draw_rules(dice, &k->options);
     draw_features(d, t, k);
+    sim_functions_draw(d->s, dice, k);
     int64_t repeats = k->options.repeats;
     k->repeats = repeats >= 0 ? repeats : k->cronline != NULL ? 0 : 1;
 }

@@ -217,10 +217,11 @@ static void fail_say(const struct sim *s)
 #undef SIM_SAY
     fprintf(stderr,
             ", features %s\n  again: tests/sim/run --seed %" PRIu64
-            "%s%s%s%s%s%s --probes %d --faults %s --features %s --trace\n  ",
+            "%s%s%s%s%s%s%s --probes %d --faults %s --features %s --trace\n  ",
             list + 1, s->seed, s->is_large ? " --large" : "",
             s->has_flows ? " --workflows" : "",
             s->has_deployments ? " --deployments" : "",
+            s->has_functions ? " --functions" : "",
             s->probe_fails ? " --strict" : "",
             s->find_list != NULL ? " --find " : "",
             s->find_list != NULL ? s->find_list : "", s->probes, faults,

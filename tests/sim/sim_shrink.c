@@ -16,7 +16,7 @@
 _Noreturn void sim_shrink_begin(const struct sim *s)
 {
     char seed[24], probes[24];
-    const char *argv[20] = {"sim_fleet", "--shrink", "--seed", seed};
+    const char *argv[21] = {"sim_fleet", "--shrink", "--seed", seed};
     int n = 4;
     snprintf(seed, sizeof(seed), "%" PRIu64, s->seed);
     if (s->fault_list != NULL) {
@@ -35,6 +35,8 @@ _Noreturn void sim_shrink_begin(const struct sim *s)
         argv[n++] = "--workflows";
     if (s->has_deployments)
         argv[n++] = "--deployments";
+    if (s->has_functions)
+        argv[n++] = "--functions";
     if (s->is_large)
         argv[n++] = "--large";
     if (s->probe_fails)

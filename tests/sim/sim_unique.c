@@ -100,7 +100,7 @@ static void replace_once(struct sim_client *c, int number)
     o.on_duplicate = "replace";
     o.tags = tags;
     o.args = sim_seal_client(c->sim, t);
-    stint_task *task = sim_task_new(&o, NULL, &err);
+    stint_task *task = sim_task_new(c->sim, &o, NULL, &err);
     check(task != NULL);
     int rc = (number % 2 ? stint_queue_tasks : stint_queue_tasks_again)(
         &c->s, &task, 1, NULL, NULL, NULL, NULL, &err);

@@ -116,6 +116,7 @@ static void worker_configure(struct sim_life *life)
                                   &err) == 0);
         c->types[c->n_types - 1].runs_on =
             i != 1 ? EXECUTOR_PROGRAM : EXECUTOR_THREAD;
+        sim_functions_configure(s, &c->types[c->n_types - 1]);
     }
     if (c->n_types == 0)
         check(config_add_function(c, "beta", worker_no_function, NULL, NULL,
