@@ -27,7 +27,7 @@ const ACTIONS = {
     },
     'enable': {
         verb: 'enable_task',
-        doneIn: [],
+        doneIn: ['COMPLETED', 'FAILED', 'TIMEOUT'],
     },
     'disable': {
         verb: 'disable_task',

@@ -25,7 +25,7 @@ ACTIONS = {
     'delete': Action(
         'delete_task', ('GONE',)),
     'enable': Action(
-        'enable_task', ()),
+        'enable_task', ('COMPLETED', 'FAILED', 'TIMEOUT')),
     'disable': Action(
         'disable_task', ()),
     'priority': Action(
