@@ -662,7 +662,8 @@ void sim_worker_end(struct sim *s); /* frees all of the seed */
 /* sim_draw.c */
 /* Works like stint_task_new, but leaves the options unset that have their
  * default. */
-stint_task *sim_task_new(struct sim *s, const struct stint_task_options *options,
+stint_task *sim_task_new(struct sim *s,
+                         const struct stint_task_options *options,
                          struct stint_errors *errors, struct stint_err *err);
 void sim_draw_plan(struct sim *s);
 /* What it is queued as next. */

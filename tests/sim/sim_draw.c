@@ -55,7 +55,8 @@ static struct stint_task_options options_with_defaults(void)
     if (!(o.member < usual.member || o.member > usual.member))                 \
     o.member = STINT_UNSET
 
-stint_task *sim_task_new(struct sim *s, const struct stint_task_options *options,
+stint_task *sim_task_new(struct sim *s,
+                         const struct stint_task_options *options,
                          struct stint_errors *errors, struct stint_err *err)
 {
     struct stint_task_options o = *options, usual = options_with_defaults();

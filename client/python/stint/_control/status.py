@@ -11,7 +11,8 @@ from typing import Any
 
 from .._base.errors import Error, TaskFailed
 from .._base.generated import COUNTS, FIELDS, SHOWN
-from .._base.ids import FUNCTION, id_time, limits_shown, release_of, unique_shown
+from .._base.ids import (FUNCTION, id_time, limits_shown, release_of,
+                         unique_shown)
 from .._base.stored_error import TAG
 from .._base.time import span, time_write
 from .._connection.routing import Link
