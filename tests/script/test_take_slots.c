@@ -223,4 +223,113 @@ TEST(test_refusals)
                            "make the step a child"));
 }
 
+/* ---- Random orders -------------------------------------------------------- */
+
+enum { N_FLOWS = 6, N_STEPS = 3, RUNNING_MAX = 2, RATE = 3, PER_MS = 100 };
+
+struct flow {
+    char id[2];
+    int n_done, is_at_work, was_refused;
+};
+
+struct world {
+    struct flow flows[N_FLOWS];
+    int64_t starts[RATE]; /* of the last steps, as a ring */
+    unsigned n_starts, dice;
+};
+
+static void step_ask(struct world *w, struct flow *f, const char *name)
+{
+    static const char *const rules[] = {"limit=llm", "limit=llm limit=own/a",
+                                        "limit=llm limit=own/b"};
+    const char *its = rules[(*f->id + f->n_done) % 3];
+    f->is_at_work = *ASK("take_slots", f->id, rules_ticket(f->id), name, its) == 'O';
+    f->was_refused = !f->is_at_work;
+    if (f->was_refused)
+        return;
+    int n = 0;
+    for (int i = 0; i < N_FLOWS; i++)
+        n += w->flows[i].is_at_work;
+    assert_in_range(n, 1, RUNNING_MAX);
+    int64_t *start = &w->starts[w->n_starts++ % RATE];
+    assert_true(*start + PER_MS <= rules_now);
+    *start = rules_now;
+}
+
+/* Does the next thing that the run of a workflow does. */
+static void run_on(struct world *w, struct flow *f)
+{
+    const char *name = rules_text("s%d", f->n_done), *ticket = rules_ticket(f->id);
+    if (f->is_at_work) {
+        ASK("complete_step", f->id, ticket, name, "0", "{}");
+        ASK("give_slots", f->id, ticket, name, "");
+        f->is_at_work = 0;
+        f->n_done++;
+    } else if (f->was_refused) {
+        if (*f->id % 2 == 0)
+            ASK("sleep_step", f->id, ticket, name + 1, "+40", "");
+        ASK("report", "w1", f->id, ticket, "CONTINUED !flow0", "0:");
+        f->was_refused = 0;
+    } else if (f->n_done == N_STEPS) {
+        ASK("report", "w1", f->id, ticket, "COMPLETED", "");
+    } else {
+        step_ask(w, f, name);
+    }
+}
+
+static void disturb(struct flow *f, int how)
+{
+    const char *status = rules_status(f->id);
+    if (*status == 'R' || *status == 'A') {
+        ASK("release", "w1", f->id, rules_ticket(f->id));
+        f->is_at_work = f->was_refused = 0;
+    } else if (*status == 'Q' && how == 0) {
+        ASK("disable_task", f->id);
+        ASK("enable_task", f->id);
+    } else if (*status == 'Q' && how == 1) {
+        ASK("set_priority", f->id, "1");
+    } else if (*status == 'Q') {
+        ASK("stop_task", f->id);
+        ASK("requeue_task", f->id, "0");
+    }
+}
+
+static void play(unsigned seed)
+{
+    struct world w = {.dice = seed};
+    rules_clean(NULL);
+    ASK("set_limit", "llm", "running", "2", "rate", "3", "per", "100");
+    ASK("set_limit", "own", "running", "1");
+    for (int i = 0; i < N_FLOWS; i++) {
+        *w.flows[i].id = (char)('a' + i);
+        rules_queue(w.flows[i].id, i % 3 == 0 ? "limit=own/a" : "");
+    }
+    for (int turn = 0, n_left = N_FLOWS; n_left > 0; turn++) {
+        assert_in_range(turn, 0, 3000);
+        rules_is_quick = turn % 8 != 0;
+        rules_now += rand_r(&w.dice) % 10;
+        struct flow *f = &w.flows[rand_r(&w.dice) % N_FLOWS];
+        int dice = rand_r(&w.dice) % 24;
+        char status = *rules_status(f->id);
+        if (dice < 3 && turn < 200) {
+            disturb(f, dice);
+        } else if (status == 'Q') {
+            rules_assign("w1", dice % 2, 1, "f");
+        } else if (status == 'A') {
+            ASK("start", "w1", f->id, rules_ticket(f->id));
+        } else if (status == 'R') {
+            run_on(&w, f);
+            n_left -= *rules_status(f->id) == 'C';
+        }
+    }
+    REDIS("0", "EXISTS {stint:main}:slots:llm {stint:main}:slots:own/a "
+               "{stint:main}:slots:own/b {stint:main}:lines");
+}
+
+TEST(test_in_any_order_no_limit_is_exceeded_and_all_complete)
+{
+    for (unsigned seed = 1; seed <= 6; seed++)
+        play(seed);
+}
+
 RULES_MAIN()
