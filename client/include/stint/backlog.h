@@ -33,6 +33,9 @@ struct stint_late {
     /* 0 if the numbers may be too small, because the count has not reached all
      * tasks. */
     int is_complete;
+    /* In the row of a limit, the function that a sample of its tasks mostly
+     * has. It is "" if that is not known. */
+    const char *function;
 };
 
 /* Receives one row of a backlog. Return non-zero to stop. */

@@ -23,6 +23,7 @@ enum { REASONS = sizeof(reasons) / sizeof(*reasons) };
 struct row {
     size_t reason;
     char name[LIMIT_TEXT_CAP];
+    char function[STINT_NAME_LEN + 1];
     struct stint_late pub;
 };
 
@@ -57,6 +58,18 @@ static int row_find(struct backlog *b, const char *word, const char *name,
     return 0;
 }
 
+/* Takes "FUNCTION LIMIT", which follows the row of that limit. */
+static void function_note(struct backlog *b, const char *text)
+{
+    int len = (int)strcspn(text, " ");
+    for (size_t i = 0; i < b->n && text[len] != '\0'; i++) {
+        struct row *row = &b->rows[i];
+        if (strcmp(reasons[row->reason], "limit") == 0 &&
+            strcmp(row->name, text + len + 1) == 0)
+            snprintf(row->function, sizeof(row->function), "%.*s", len, text);
+    }
+}
+
 static int part_add(stint *s, struct backlog *b, const char *part,
                     struct stint_err *err)
 {
@@ -65,12 +78,15 @@ static int part_add(stint *s, struct backlog *b, const char *part,
     int rc = 0;
     args_init(&a);
     args_add_str(&a, b->wants_held ? "1" : "0");
+    args_add_str(&a, b->wants_held ? "0" : "1");
     struct redisReply *r = client_call(s, SCRIPT_BACKLOG, part, &a, err);
     args_close(&a);
     if (r == NULL)
         return -1;
     for (size_t i = 1; i + ROW <= reply_n(r) && rc == 0; i += ROW) {
         struct row *row;
+        if (strcmp(reply_str(r, i, &len), "mostly") == 0)
+            function_note(b, reply_str(r, i + 1, &len));
         rc =
             row_find(b, reply_str(r, i, &len), reply_str(r, i + 1, &len), &row);
         if (row == NULL)
@@ -114,6 +130,7 @@ static int group_tell(stint *s, const char *group, struct backlog *b,
         row->pub.group_name = group;
         row->pub.reason = reasons[row->reason];
         row->pub.name = row->name;
+        row->pub.function = row->function;
         if (b->fn(&row->pub, b->arg) != 0)
             return 1;
     }

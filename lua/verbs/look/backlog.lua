@@ -2,11 +2,13 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [<held:0|1>]
---   ARGV[3] held  With 1, only limits that hold tasks back get rows. Otherwise so do those whose
---                 tasks only lack workers.
--- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent> <name> <tasks> <wait>
---        <age> <complete:0|1>]...
+-- Arguments: [<held:0|1> [<functions:0|1>]]
+--   ARGV[3] held       With 1, only limits that hold tasks back get rows. Otherwise so do those
+--                      whose tasks only lack workers.
+--   ARGV[4] functions  With 1, a row `mostly` with the name `FUNCTION LIMIT` may follow that of a
+--                      limit. A sample of its tasks has mostly that function.
+-- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent|mostly> <name> <tasks>
+--        <wait> <age> <complete:0|1>]...
 --   reason    What the tasks wait for: a free worker, the end of a pause, a worker that can run
 --             their function, a breaker, a limit, or their parents.
 --   name      A function, the NAME of a limit with all its keys, or NAME/KEY. It is empty for the
@@ -40,6 +42,7 @@ local NAMES_SHOWN = 20  -- how many functions, or names of limits, get a row for
 -- spaced runs of SLICE tasks. Single tasks at equal distances could all miss a function that takes
 -- turns with another.
 local SLICES, SLICE = 20, 10
+local LINE_SAMPLE = 5 -- how many tasks of a line stand for its function
 
 -- A *row* has the `tasks` and the longest `wait` of one `reason` and one `name`. The row with the
 -- name '' is the total of its reason. `rows` is a list, and also maps "REASON NAME" to each row.
@@ -109,10 +112,14 @@ local function read_all(queues, now)
     return ids, waits
 end
 
--- Adds a row for each of the functions that have most of the due tasks. A monitor gets none,
--- because it may not read tasks.
+-- Returns false for a monitor.
+local function may_read_tasks(base)
+    return not redis.acl_check_cmd or redis.acl_check_cmd('HMGET', base .. keys.TASK, '')
+end
+
+-- Adds a row for each of the functions that have most of the due tasks.
 local function add_functions(rows, base, now, reason, queues, total)
-    if redis.acl_check_cmd and not redis.acl_check_cmd('HMGET', base .. keys.TASK, '') then
+    if not may_read_tasks(base) then
         return
     end
     local ids, waits
@@ -203,11 +210,24 @@ local function find_bystanders(base, now, chosen)
     return is_bystander
 end
 
+-- Returns the function that most of some tasks from the middle of a line have, or nil. `n` of its tasks
+-- are due.
+local function function_of_line(base, line, n)
+    local from, counts, best = max(math.floor((n - LINE_SAMPLE) / 2), 0), {}, nil
+    for _, id in ipairs(redis.call('ZRANGE', base .. keys.LINE_OF .. line, num(from),
+                                   num(math.min(from + LINE_SAMPLE, n) - 1))) do
+        local fn = payloads.function_of(reads.small_task(base, id) or '')
+        counts[fn] = (counts[fn] or 0) + 1
+        best = fn ~= '' and counts[fn] > (counts[best] or 0) and fn or best
+    end
+    return best
+end
+
 -- Adds the tasks that wait for limits. The count `c` (features/limits/limit_totals.lua) may be some
 -- minutes old. It gives the totals and chooses the limits, whose own numbers are read anew. The
 -- total leaves out the tasks for which the limits have room, but the rows of the limits have them.
 -- With `wants_held`, a limit gets no row if that is so for all tasks of its chosen lines.
-local function add_limits(rows, base, now, c, n_startable, wants_held)
+local function add_limits(rows, base, now, c, n_startable, wants_held, wants_functions)
     local chosen, is_chosen, named = {}, {}, {}
     for _, top in ipairs({c.fullest, c.oldest}) do
         for _, entry in ipairs(top) do
@@ -236,6 +256,10 @@ local function add_limits(rows, base, now, c, n_startable, wants_held)
         if max(tasks, in_line) > 0 and not is_bystander[entry.limit] and holds[entry.limit] ~= false then
             add(named, 'limit', texts.limit_shown(entry.limit), max(tasks, in_line),
                 max(wait, line_wait))
+            local fn = wants_functions and in_line > 0 and function_of_line(base, line, in_line)
+            if fn then
+                add(named, 'mostly', string.format('%s %s', fn, texts.limit_shown(entry.limit)), in_line, 0)
+            end
         end
     end
     if most > 0 then
@@ -258,7 +282,7 @@ return function(KEYS, ARGV)
         add(rows, queue_reason, '', n_startable, wait)
         add_functions(rows, base, now, queue_reason, fronts, n_startable)
     end
-    add_limits(rows, base, now, c, n_startable, ARGV[3] == '1')
+    add_limits(rows, base, now, c, n_startable, ARGV[3] == '1', ARGV[4] == '1' and may_read_tasks(base))
     add_set(rows, 'parent', base .. keys.WAITING, now)
     local is_complete = {
         ['function'] = has_all_parked, breaker = has_all_parked,

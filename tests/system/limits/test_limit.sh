@@ -47,6 +47,8 @@ exits "another key goes on" 0 "$STINT" queue-task nap --args '[0]' --limit api/o
 for id in passed later; do
     contains "why names the pause" "waits for limit api/acme: it is paused" "$("$STINT" why "$id")"
 done
+contains "backlog names the function at a key" "api/acme nap" \
+    "$("$STINT" backlog | awk '{print $3, $NF}')"
 exits "fsck finds nothing in a pause" 0 "$STINT" fsck
 "$STINT" limit api --pause >/dev/null
 exits "--resume" 0 "$STINT" limit api/acme --resume

@@ -11,7 +11,8 @@ const char cmd_backlog_usage[] =
     "Counts the tasks that are due and have not started, by what they wait\n"
     "for. Below each total, it names the functions, limits and keys that\n"
     "hold most tasks, or hold them longest. The functions of a flood of over\n"
-    "200 tasks are estimated from a sample.\n"
+    "200 tasks are estimated from a sample. So is the column MOSTLY, which\n"
+    "names the function of the tasks at a limit.\n"
     "\n"
     "  --group G         Show only this group.\n"
     "\n"
@@ -60,6 +61,7 @@ static int row_add(const struct stint_late *l, void *arg)
     table_add(&g->table, l->reason);
     table_add(&g->table, *l->name ? l->name : "(all)");
     numbers_add(g, l);
+    table_add(&g->table, l->function);
     quality_note(g, l);
     return 0;
 }
@@ -118,8 +120,8 @@ int backlog_keys_print(stint *s, const char *group, const char *name,
 
 static int backlog_show(const struct common *common, const char *group)
 {
-    static const char *const heads[] = {"GROUP", "WAITS FOR", "NAME", "TASKS",
-                                        "LONGEST WAIT"};
+    static const char *const heads[] = {"GROUP", "WAITS FOR",    "NAME",
+                                        "TASKS", "LONGEST WAIT", "MOSTLY"};
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);
     if (!s)
