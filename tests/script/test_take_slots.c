@@ -218,9 +218,9 @@ TEST(test_refusals)
     ASSERT_NO_WRITE(EXPECT("STALE", "take_slots", "a", "1 x", "s", "limit=a"));
     ASSERT_NO_WRITE(EXPECT("STALE", "give_slots", "a", "1 x", "s", ""));
     rules_redis("SET {stint:main}:parts 4");
-    assert_non_null(strstr(UNCHECKED("take_slots", "a", rules_ticket("a"), "s",
-                                     "limit=llm"),
-                           "make the step a child"));
+    assert_non_null(strstr(
+        UNCHECKED("take_slots", "a", rules_ticket("a"), "s", "limit=llm"),
+        "make the step a child"));
 }
 
 /* ---- Random orders -------------------------------------------------------- */
@@ -243,7 +243,8 @@ static void step_ask(struct world *w, struct flow *f, const char *name)
     static const char *const rules[] = {"limit=llm", "limit=llm limit=own/a",
                                         "limit=llm limit=own/b"};
     const char *its = rules[(*f->id + f->n_done) % 3];
-    f->is_at_work = *ASK("take_slots", f->id, rules_ticket(f->id), name, its) == 'O';
+    f->is_at_work =
+        *ASK("take_slots", f->id, rules_ticket(f->id), name, its) == 'O';
     f->was_refused = !f->is_at_work;
     if (f->was_refused)
         return;
@@ -259,7 +260,8 @@ static void step_ask(struct world *w, struct flow *f, const char *name)
 /* Does the next thing that the run of a workflow does. */
 static void run_on(struct world *w, struct flow *f)
 {
-    const char *name = rules_text("s%d", f->n_done), *ticket = rules_ticket(f->id);
+    const char *name = rules_text("s%d", f->n_done),
+               *ticket = rules_ticket(f->id);
     if (f->is_at_work) {
         ASK("complete_step", f->id, ticket, name, "0", "{}");
         ASK("give_slots", f->id, ticket, name, "");

@@ -245,7 +245,8 @@ function functions.own(r)
         own[name] = value
     end
     drop_inherited(own)
-    own.costs, own.own_limits = select(2, limits.own(r)), nil
+    own.limits, own.costs = limits.own(r)
+    own.own_limits = nil
     own.limits, own.inherited_limits = names[1] and concat(names, '+'), nil
     return own
 end

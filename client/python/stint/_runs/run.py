@@ -29,7 +29,6 @@ from .._queueing.record import CARRIED
 if TYPE_CHECKING:
     from .._client.client import Client
     from .._client.job import Job
-    from .._tasks.delay import Call
     from .._workflows.method_types import (AwaitedSteps, Child, ChildOfOne,
                                            Item, P, T)
     from .._workflows.workflow import Workflow
@@ -481,7 +480,7 @@ class Run:
     def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
              **vars: P.kwargs) -> T: ...
     @overload
-    def step(self, name: str, fn: Call[P, Any], /, *args: P.args,
+    def step(self, name: str, fn: Child[P, Any], /, *args: P.args,
              **vars: P.kwargs) -> Any: ...
     def step(self, name: str, fn: Any, /, *args: Any, **vars: Any) -> Any:
         """Calls the function with the arguments, and returns its value once

@@ -9,7 +9,6 @@ from typing import Any, Protocol, TypeVar, overload
 from typing_extensions import ParamSpec
 
 from .._client.job import Job
-from .._tasks.delay import Call
 
 P = ParamSpec("P")
 A = TypeVar("A", contravariant=True)
@@ -44,7 +43,7 @@ class AwaitedSteps(Protocol):
     def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
              **vars: P.kwargs) -> Coroutine[Any, Any, T]: ...
     @overload
-    def step(self, name: str, fn: Call[P, T], /, *args: P.args,
+    def step(self, name: str, fn: Child[P, T], /, *args: P.args,
              **vars: P.kwargs) -> Coroutine[Any, Any, T]: ...
 
     async def sleep(self, name: str,
