@@ -51,7 +51,14 @@
 
 /* ---- Manual: a run -------------------------------------------------------- */
 
-#define RESULT_BYTES_MAX    (256 * 1024)  /* result */
+#define LARGE_BYTES_MAX     (64 * 1024 * 1024) /* result, or the value of a
+                                             step */
+#define RESULT_BYTES_MAX    (256 * 1024)  /* such a value that a status shows,
+                                             and the result of a broadcast: a
+                                             larger one is stored in pieces */
+#define TASK_LARGE_BYTES_MAX (128 * 1024 * 1024) /* all larger values of a task,
+                                             and likewise those of its
+                                             parents */
 #define STATE_BYTES_MAX     (256 * 1024)  /* saved state */
 #define SIGNAL_BYTES_MAX    (64 * 1024)   /* data of a signal */
 #define VALUE_BYTES_MAX     (64 * 1024)   /* a value that it emits */
@@ -65,7 +72,7 @@
                                              larger one, the class and the
                                              message stay */
 #define PROGRESS_BYTES_MAX  200           /* text of its progress */
-#define PARENTS_BYTES_MAX   (16 * 1024 * 1024) /* results of all its parents:
+#define PARENTS_BYTES_MAX   (16 * 1024 * 1024) /* other results of its parents:
                                              to write them holds a worker up for
                                              0.3 s */
 #define FRAME_BYTES_MAX     (4 * 1024 * 1024) /* these results and the task
@@ -78,10 +85,11 @@
                                              more for each 250 children: every
                                              run replays them */
 #define STEP_NAME_BYTES_MAX 100           /* name of a step or a signal */
-#define STEP_VALUE_BYTES_MAX (512 * 1024) /* what one step stores, after
-                                             encryption */
-#define JOURNAL_BYTES_MAX   (16 * 1024 * 1024) /* what all steps store: every
-                                             run loads it */
+#define STEP_VALUE_BYTES_MAX (512 * 1024) /* what a step stores beside a
+                                             large value, after encryption */
+#define JOURNAL_BYTES_MAX   (16 * 1024 * 1024) /* what all steps store beside
+                                             large values: every run loads
+                                             it */
 #define STEP_CACHE_BYTES_MAX (32 * 1024 * 1024) /* steps that a worker caches,
                                              of all its workflows: it reads
                                              the others from Redis again */
@@ -134,6 +142,8 @@
 #define SEAL_PLAIN_BYTES    2048
 /* The most that a payload may decompress to. No task or run has that much. */
 #define SEAL_BYTES_MAX      (4 * 1024 * 1024)
+/* A frame of a child that takes large values: it may have those of all parents. */
+#define LARGE_FRAME_BYTES_MAX (136 * 1024 * 1024)
 #define PARTS_SUFFIX_MAX    4             /* "~255" behind a group's name */
 #define STEP_CHILDREN_MAX   250           /* children that one step names */
 #define HELD_MAX            5000 /* all tasks that a worker holds */

@@ -32,7 +32,7 @@ set(of_celery test_celery_parts test_celery_tasks test_celery_workers
 set(of_testing test_annotations test_children test_event_order test_failed_gathers
   test_generated_defaults test_lost_races test_mocked_tasks test_races
   test_debugging test_inheritance test_limits test_open_branches
-  test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
+  test_large_values test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
   test_step_names test_step_retries test_step_rounds test_step_rules
   test_step_values test_steps_at_once test_testing test_testing_replay
   test_undo
@@ -94,7 +94,8 @@ set(of_testing event_order generated_defaults last_attempt mocked_tasks races re
   step_errors step_names step_retries step_rounds step_rules step_values
   step_warnings streams
   testing testing_replay undo workflow_recipes workflows)
-stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace)
+stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} large_values outbox
+  trace)
 foreach(name IN LISTS names)
   node_test(${name} ${name})
 endforeach()
@@ -104,6 +105,7 @@ endforeach()
 node_test(trace trace WITH opentelemetry-node outbox-node)
 node_test(outbox outbox WITH outbox-node outbox-orm-node node-testing
   UNDER ${databases})
+node_test(large_values large_values WITH node-testing node-zstd)
 node_test(seal_zstd seal WITH node-zstd)
 foreach(age old new)
   foreach(name client cluster)

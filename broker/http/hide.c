@@ -249,6 +249,14 @@ static void celery_find(const struct walk *w, json_t *o)
         celery_find(w, v);
 }
 
+bool hide_touches_results(const struct hide *h)
+{
+    for (size_t i = 0; i < h->n; i++)
+        if (!field_find(h->names[i]))
+            return true;
+    return hide_names(h, "result");
+}
+
 void hide_json(const struct hide *h, json_t *answer,
                hide_parameters_fn parameters, void *arg)
 {

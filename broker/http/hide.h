@@ -29,6 +29,8 @@ bool hide_names(const struct hide *h, const char *name);
  * NULL. */
 void hide_json(const struct hide *h, json_t *answer,
                hide_parameters_fn parameters, void *arg);
+/* Returns whether a result may have something to hide. */
+bool hide_touches_results(const struct hide *h);
 /* Returns whether the filter of this name can test hidden values. */
 bool hide_is_searched_by(const struct hide *h, const char *filter);
 

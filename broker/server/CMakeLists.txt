@@ -9,6 +9,7 @@ target_sources(stinthttp PRIVATE
   cors.c
   handle_follow.c
   handle_login.c
+  handle_result.c
   handle_root.c
   http_call.c
   proxy.c

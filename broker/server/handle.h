@@ -19,5 +19,7 @@ HANDLER(logout);
 
 /* handle_follow.c */
 int handle_follow(stint *s, struct http_call *c, struct stint_err *err);
+/* handle_result.c */
+int handle_result(stint *s, struct http_call *c, struct stint_err *err);
 
 #endif

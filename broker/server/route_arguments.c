@@ -57,6 +57,7 @@ const struct route_arguments route_arguments[] = {
     {"POST", "/api/v1/tasks/{id}/run-now", "group_name", ""},
     {"PATCH", "/api/v1/tasks/{id}", "group_name", NULL},
     {"POST", "/api/v1/tasks/{id}/copy", "group_name", NULL},
+    {"GET", "/api/v1/tasks/{id}/result", "group_name", NULL},
     {"GET", "/api/v1/tasks/{id}/timeline", "group_name", NULL},
     {"POST", "/api/v1/tasks/requeue", "", "ids reset dependents"},
     {"GET", "/api/v1/errors", "group_name function tag batch error from until by_group", NULL},

@@ -74,6 +74,7 @@ static const struct route routes[] = {
     {"PATCH", "/api/v1/tasks/{id}", ROLE_ADMIN, ROUTE_BODY, api_edit},
     {"GET", "/api/v1/tasks/{id}/wait", ROLE_READ, ROUTE_LONG, api_task_wait},
     {"GET", "/api/v1/tasks/{id}/follow", ROLE_READ, ROUTE_LONG, handle_follow},
+    {"GET", "/api/v1/tasks/{id}/result", ROLE_READ, ROUTE_LONG, handle_result},
     {"GET", "/api/v1/tasks/{id}/why", ROLE_READ, 0, api_task_why},
     {"GET", "/api/v1/tasks/{id}/graph", ROLE_READ, 0, api_task_graph},
     {"GET", "/api/v1/tasks/{id}/timeline", ROLE_READ, 0, api_task_timeline},

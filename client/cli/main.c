@@ -23,6 +23,7 @@ static const struct command commands[] = {
     COMMAND("schedules", schedules, "show or synchronize schedules"),
     COMMAND("backlog", backlog, "show what holds the tasks that are due"),
     COMMAND("wait", wait, "wait until tasks have ended"),
+    COMMAND("task-result", task_result, "print the result of a task"),
     COMMAND("follow", follow, "print the values that a task emits"),
     COMMAND("why", why, "say why a task does not run"),
     COMMAND("graph", graph, "show the dependencies around a task"),

@@ -90,12 +90,15 @@ func isPassing(err error) bool {
 	}
 }
 
-// call calls a public function, and reads its JSON into answer.
+// call calls a public function, and reads its JSON into answer. A *string gets the reply as it is.
 func (c *Client) call(ctx context.Context, function, key string, answer any, args ...any) error {
 	until := time.Now().Add(c.Timeout)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
 		text, err := c.redis.FCall(ctx, "stint_"+function, []string{key}, args...).Text()
-		switch {
+		switch raw, isRaw := answer.(*string); {
+		case err == nil && isRaw:
+			*raw = text
+			return nil
 		case err == nil:
 			return json.Unmarshal([]byte(text), answer)
 		case ctx.Err() != nil:

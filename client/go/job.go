@@ -37,11 +37,16 @@ func (c *Client) Job(group, id string) *Job[json.RawMessage] {
 type ending struct {
 	Status, Reason string
 	Ended          bool
-	Outcome        struct {
-		Result        json.RawMessage
-		Sealed, Error string
-		Class         string `json:"error_class"`
-	}
+	Outcome        outcome
+}
+
+// An outcome is what a run has left. If it is a reference, that is in Rest.
+type outcome struct {
+	Result        json.RawMessage
+	Sealed, Error string
+	Class         string       `json:"error_class"`
+	Large         *largeResult `json:"large_result"`
+	Rest          *outcome
 }
 
 // Wait returns the result when the task has completed, or a [*TaskError] when it has ended otherwise.
@@ -59,8 +64,14 @@ func (j *Job[R]) result(ctx context.Context, key string, a *ending) (result R, e
 			return a.Ended, err
 		})
 	}
+	if a.Outcome.Rest != nil && strings.HasPrefix(a.Outcome.Sealed, referenceKey) {
+		a.Outcome = *a.Outcome.Rest
+	}
 	if err == nil {
 		err = c.keys.open(a.Outcome.Sealed, &a.Outcome)
+	}
+	if large := a.Outcome.Large; err == nil && large != nil {
+		a.Outcome.Result, err = c.load(ctx, key, j.ID, "", large.Digest)
 	}
 	if err != nil {
 		return result, err
@@ -215,6 +226,7 @@ type Status struct {
 		Percent float64
 		Text    string
 	}
+	ResultBytes int       `json:"result_bytes"` // the size of a result that only [Job.Wait] loads
 	Group       string    `json:"group_name"`
 	TimesRun    int       `json:"times_run"`
 	TimesFailed int       `json:"times_failed"`

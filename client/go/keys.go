@@ -126,16 +126,27 @@ func (f *keyFile) open(sealed string, into any) error {
 	if sealed == "" {
 		return nil
 	}
+	body, err := f.decrypt(sealed, "")
+	if err == nil && json.Unmarshal(body, into) != nil {
+		return errDamaged()
+	}
+	return err
+}
+
+func errDamaged() error { return errorf("LOCKED", "encrypted, but damaged or the key is wrong") }
+
+// decrypt returns at least one byte, or an error.
+func (f *keyFile) decrypt(sealed, context string) ([]byte, error) {
 	k, err := f.load()
 	id, text, _ := strings.Cut(sealed, ".")
 	if err != nil {
-		return err
+		return nil, err
 	} else if k == nil || k.secrets[id] == nil {
-		return errorf("LOCKED", "encrypted with key %s, which STINT_KEY_FILE lacks", id)
+		return nil, errorf("LOCKED", "encrypted with key %s, which STINT_KEY_FILE lacks", id)
 	}
 	var body []byte
 	if box, err := base64.StdEncoding.DecodeString(text); err == nil && len(box) > 16 {
-		body, _ = k.cipher(id, box[:16]).Open(nil, noNonce[:], box[16:], nil)
+		body, _ = k.cipher(id, box[:16]).Open(nil, noNonce[:], box[16:], []byte(context))
 	}
 	if header := (zstd.Header{}); header.Decode(body) == nil && header.HasFCS {
 		if z, err := expander(); err == nil {
@@ -144,8 +155,8 @@ func (f *keyFile) open(sealed string, into any) error {
 			}
 		}
 	}
-	if json.Unmarshal(body, into) != nil {
-		return errorf("LOCKED", "encrypted, but damaged or the key is wrong")
+	if len(body) == 0 {
+		return nil, errDamaged()
 	}
-	return nil
+	return body, nil
 }

@@ -84,7 +84,7 @@ func (r *Run) perform() {
 	r.loadSteps()
 	result, err := r.session.functions[r.Function].invoke(r.ctx, r.Args, r.Vars)
 	if err == nil {
-		result, err = marshal(result, resultBytesMax)
+		result, err = marshal(result, largeBytesMax)
 		err = Permanent(err)
 	}
 	if answer = (object{"type": "done", "result": result}); err != nil {

@@ -27,6 +27,7 @@ type frame struct {
 	Step        *step
 	Steps       []*step
 	Next        *string
+	Result      json.RawMessage
 	Error, Code string
 }
 
@@ -55,7 +56,7 @@ func readFrame(r io.Reader) (f frame, err error) {
 		return f, err
 	}
 	size := binary.BigEndian.Uint32(head[:])
-	if size > frameBytesMax {
+	if size > largeFrameBytesMax {
 		return f, fmt.Errorf("stint: the worker has sent a frame of %d bytes", size)
 	}
 	text := make([]byte, size)
@@ -71,7 +72,7 @@ func readFrame(r io.Reader) (f frame, err error) {
 
 // send takes a frame whose values from users have passed marshal or clean.
 func (s *session) send(f object) error {
-	text, err := marshalAny(f, frameBytesMax)
+	text, err := marshalAny(f, largeFrameBytesMax)
 	if err == nil {
 		select {
 		case s.out <- text:

@@ -74,7 +74,7 @@ func (w *Worker) hello() (hello object, functions map[string]Served, err error) 
 	if len(functions) == 0 || len(w.Schedules) > 0 && w.Owner == "" {
 		return nil, nil, errorf("INVALID", "a worker needs functions, and its schedules need an Owner")
 	}
-	return object{"type": "hello", "protocol": 1, "name": "Go", "concurrent": true, "limits": limits,
+	return object{"type": "hello", "protocol": 1, "name": "Go", "concurrent": true, "large": true, "limits": limits,
 		"functions": slices.Sorted(maps.Keys(functions)), "settings": settings}, functions, nil
 }
 

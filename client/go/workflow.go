@@ -37,6 +37,7 @@ type step struct {
 	Result                    json.RawMessage
 	Until                     int64
 	Timeout                   bool
+	Large                     *largeResult `json:"large_result"`
 }
 
 // workflow is the part of a run that its steps use. Only the holder of isBusy touches the plain fields.
@@ -100,8 +101,8 @@ func (r *Run) loadSteps() {
 }
 
 // doStep returns the stored outcome of a step. If there is none, work gets the name with its count,
-// and returns the step as Redis has it then.
-func doStep[T any](ctx context.Context, kind, name string, work func(*Run, string) *step) (value T, s *step, err error) {
+// and returns the step as Redis has it then. It loads no value for a blob.
+func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work func(*Run, string) *step) (value T, s *step, err error) {
 	r := RunOf(ctx)
 	if r == nil {
 		return value, nil, errorf("STATE", "the %s %s is outside of a run", kind, name)
@@ -142,7 +143,11 @@ func doStep[T any](ctx context.Context, kind, name string, work func(*Run, strin
 	if s.Status == "FAILED" {
 		return value, s, &StepError{name, s.Error, s.Class, s.Timeout}
 	}
-	if value, err = unmarshal[T](s.Result); err != nil {
+	result := s.Result
+	if result == nil && s.Large != nil && !isBlob {
+		result = r.ask(object{"op": "value", "name": name, "detail": s.Large.Digest}).Result
+	}
+	if value, err = unmarshal[T](result); err != nil {
 		r.exit(failure(Permanent(fmt.Errorf("the value of %s: %w", name, err))))
 	}
 	return value, s, nil
@@ -155,7 +160,13 @@ func doStep[T any](ctx context.Context, kind, name string, work func(*Run, strin
 // Step, [Sleep] and [WaitFor] end a run with [runtime.Goexit], so deferred calls run at every pause.
 // Call them one at a time, on the goroutine of the function.
 func Step[T any](ctx context.Context, name string, work func(context.Context) (T, error)) (T, error) {
-	value, _, err := doStep[T](ctx, "step", name, func(r *Run, name string) *step {
+	value, _, err := doStep[T](ctx, "step", name, false, stepWork(ctx, work, false))
+	return value, err
+}
+
+// stepWork returns what doStep calls for a step that is not stored.
+func stepWork[T any](ctx context.Context, work func(context.Context) (T, error), isBlob bool) func(*Run, string) *step {
+	return func(r *Run, name string) *step {
 		if r.mustLeave.Load() {
 			r.exit(object{"type": "again", "workflow": true, "left": true})
 		}
@@ -169,13 +180,13 @@ func Step[T any](ctx context.Context, name string, work func(context.Context) (T
 		} else if err != nil {
 			return r.failStep(name, took, err)
 		}
-		s := r.ask(object{"op": "complete", "name": name, "detail": took, "value": object{"result": result}}).Step
-		if s.Result == nil { // The answer leaves out the value that was sent.
+		s := r.ask(object{"op": "complete", "name": name, "detail": took, "value": object{"result": result},
+			"large": isBlob || len(result) > resultBytesMax}).Step
+		if s.Result == nil && !isBlob { // The answer leaves out the value that was sent.
 			s.Result = result
 		}
 		return s
-	})
-	return value, err
+	}
 }
 
 func attempt[T any](ctx context.Context, work func(context.Context) (T, error)) (result json.RawMessage, err error) {
@@ -188,7 +199,7 @@ func attempt[T any](ctx context.Context, work func(context.Context) (T, error)) 
 	if err != nil {
 		return nil, err
 	}
-	result, err = marshal(value, resultBytesMax)
+	result, err = marshal(value, largeBytesMax)
 	return result, Permanent(err)
 }
 
@@ -240,7 +251,7 @@ func StepKey(ctx context.Context) string {
 
 // Sleep pauses the workflow, which holds no worker meanwhile. The first call fixes the end.
 func Sleep(ctx context.Context, name string, d time.Duration) error {
-	_, _, err := doStep[any](ctx, "sleep", name, func(r *Run, name string) *step {
+	_, _, err := doStep[any](ctx, "sleep", name, false, func(r *Run, name string) *step {
 		return r.ask(object{"op": "sleep", "name": name, "detail": fmt.Sprintf("+%d", max(d.Milliseconds(), 0))}).Step
 	})
 	return err
@@ -252,7 +263,7 @@ const Forever = time.Duration(1<<63 - 1)
 // WaitFor pauses the workflow until it has a signal with this name, and returns the signal's data.
 // After the timeout it returns [ErrNoSignal].
 func WaitFor[T any](ctx context.Context, name string, timeout time.Duration) (T, error) {
-	value, s, err := doStep[T](ctx, "signal", name, func(r *Run, name string) *step {
+	value, s, err := doStep[T](ctx, "signal", name, false, func(r *Run, name string) *step {
 		detail := ""
 		if timeout != Forever {
 			detail = fmt.Sprintf("+%d", max(timeout.Milliseconds(), 0))

@@ -137,6 +137,10 @@ stint_queue_and_wait(stint *s, const struct stint_task_options *o,
     if (id != NULL)
         snprintf(id, STINT_ID_LEN + 1, "%s", t->id);
     struct stint_status *status = queue_and_wait(s, t, timeout_s, errors, err);
+    if (status != NULL && status_load_result(s, status, err)) {
+        stint_status_free(status);
+        status = NULL;
+    }
     if (id != NULL)
         snprintf(id, STINT_ID_LEN + 1, "%s", stint_task_id(t));
     stint_task_free(t);

@@ -20,13 +20,14 @@ const {outbox} = require('./lib/outbox/outbox.js');
 const {outboxTable} = require('./lib/outbox/table.js');
 const {serve} = require('./lib/worker/process.js');
 const {testing} = require('./lib/testing/testing.js');
+const {Blob} = require('./lib/workflows/steps/blobs.js');
 
 function defaultClient() {
     return defaultClientOf(Client);
 }
 
 // Node.js finds the names for `import` in this text, so it has to stay a plain list.
-module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
+module.exports = {Blob, Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
                   TaskFailed, around, configure, currentRun, defaultClient, idFor, limit, logFields,
                   onQueue, onStart, onStop, outbox, outboxTable, remote, serve, setDefaultClient,
                   startWorker, syncSchedules, task, testing, useSentry};

@@ -69,6 +69,13 @@ export interface Run {
         options: Spelled<StepOptions> & {result: S}): Promise<Output<S>>;
     step<T>(name: string, fn: (step: {key: string; signal: AbortSignal}) => T,
         options?: Spelled<StepOptions>): Promise<Stored<Awaited<T>>>;
+    /** Does what `step` does, but resolves to a handle, whose `get()` loads the value. A replay
+     * does not load it, and children can get the handle as an argument. */
+    blob<S extends Schema>(name: string,
+        fn: (step: {key: string; signal: AbortSignal}) => Input<S> | Promise<Input<S>>,
+        options: Spelled<StepOptions> & {result: S}): Promise<Blob<Output<S>>>;
+    blob<T>(name: string, fn: (step: {key: string; signal: AbortSignal}) => T,
+        options?: Spelled<StepOptions>): Promise<Blob<Stored<Awaited<T>>>>;
     /** Lets the workflow go on after so many seconds, after a span such as `'90s'` or `'2h'`,
      * or at that time. Meanwhile it occupies no worker. */
     sleep(name: string, until: number | string | Date): Promise<void>;
@@ -133,6 +140,19 @@ export interface Run {
     answer(value?: unknown): void;
 }
 
+/** The handle of a value that `run.blob` has stored. A workflow can pass it to its children. It
+ * lasts as long as the steps of the workflow. */
+export class Blob<T = unknown> {
+    private constructor();
+    /** Identifies the value. */
+    readonly digest: string;
+    /** The size of the value's JSON, in bytes. */
+    readonly size: number;
+    /** Loads the value, each time anew. Throws NOTFOUND if the workflow has been deleted, or no
+     * longer has this value for the step. A child gets the JSON, without the step's schema. */
+    get(): Promise<T>;
+}
+
 /** What a step can have of its own. They mean the same as for a task, and the workflow's
  * options are their defaults. */
 export interface StepOptions extends Pick<TaskOptions, 'retry_failed' | 'retry_backoff' | 'limits' | 'costs'> {
@@ -180,6 +200,8 @@ export interface Step {
     timed_out: boolean;
     /** Its value, or the data of its signal. */
     result: any;
+    /** The size of a value that is stored in pieces. `result` is null then. */
+    result_bytes?: number;
     error: string | null;
     error_class: string | null;
     /** Why its value cannot be decrypted, or null. */
@@ -788,9 +810,13 @@ export interface TaskStatus {
     /** How far the run says it is, as `percent` and `text`. It is there only while a run
      * reports its progress, and between the runs of a workflow. */
     progress?: {percent: number | null; text: string};
-    /** The result of the last run, or null. It is there only if you ask for the
-     * output. */
+    /** The result of the last run, or null. It is also null if `result_bytes` is there.
+     * It is there only if you ask for the output. */
     result?: any;
+    /** The size of the result's JSON. `get()`, `stint task-result` and the result's route
+     * load it. It is there only if you ask for the output, and the result has more than
+     * 256 KiB. */
+    result_bytes?: number;
     /** What the last run has printed, or null. It is there only if you ask for the
      * output. */
     output?: string | null;

@@ -3,7 +3,7 @@
 // once if its settings are wrong.
 import './lib/base/esm_bundle.mjs';
 
-export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError, TaskFailed, around,
+export {Blob, Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError, TaskFailed, around,
         configure, currentRun, idFor, limit, logFields, onQueue, onStart, onStop, outbox, outboxTable,
         remote, serve, setDefaultClient, startWorker, syncSchedules, task, testing,
         useSentry} from './index.cjs';

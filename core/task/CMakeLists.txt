@@ -9,6 +9,7 @@ target_sources(stintcore PRIVATE
   journal.c
   keyed_digest.c
   keyring.c
+  large.c
   option_table.c
   seal.c
   step_value.c

@@ -630,6 +630,8 @@ _Static_assert((int64_t)TAGS_MAX == 16, "TAGS_MAX");
 _Static_assert((int64_t)TASK_LIMITS_MAX == 4, "TASK_LIMITS_MAX");
 _Static_assert((int64_t)COST_MAX == 1000000000, "COST_MAX");
 _Static_assert((int64_t)RESULT_BYTES_MAX == 262144, "RESULT_BYTES_MAX");
+_Static_assert((int64_t)LARGE_BYTES_MAX == 67108864, "LARGE_BYTES_MAX");
+_Static_assert((int64_t)LARGE_FRAME_BYTES_MAX == 142606336, "LARGE_FRAME_BYTES_MAX");
 _Static_assert((int64_t)OUTPUT_BYTES_MAX == 65536, "OUTPUT_BYTES_MAX");
 _Static_assert((int64_t)ERROR_BYTES_MAX == 1000, "ERROR_BYTES_MAX");
 _Static_assert((int64_t)CAUSE_BYTES_MAX == 65536, "CAUSE_BYTES_MAX");

@@ -21,6 +21,13 @@ static void value_put(const struct task_json *how, json_t *o, const char *name,
                      : json_of_value(json));
 }
 
+/* Only a large result has its size shown. */
+static void size_put(json_t *o, int64_t result_bytes)
+{
+    if (result_bytes > 0)
+        json_put(o, "result_bytes", json_of_number(result_bytes));
+}
+
 /* ---- A signal ------------------------------------------------------------ */
 
 const char *signal_word(int what)
@@ -61,6 +68,7 @@ json_t *step_json(const struct stint_step *t, const struct task_json *how)
     json_put(o, "until", json_of_time(t->until_ms));
     json_put(o, "timed_out", json_boolean(t->timed_out));
     value_put(how, o, "result", t->result);
+    size_put(o, t->result_bytes);
     json_put(o, "error", json_of_text(t->error));
     json_put(o, "error_class", json_of_text(t->error_class));
     json_put(o, "locked", json_of_text(t->locked));
@@ -161,6 +169,7 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     progress_put(o, t);
     if (how->flags & STINT_WITH_OUTPUT) {
         value_put(how, o, "result", t->result);
+        size_put(o, t->result_bytes);
         json_put(o, "output", json_of_text(t->output));
         json_put(o, "error_class", json_of_text(t->error_class));
         if (t->state)

@@ -134,6 +134,11 @@ static enum fault box_read(struct box *b, const char *base64)
 
 static enum fault members_add(json_t *o, const char *json, size_t len)
 {
+    if (*json == SEAL_PIECE_MARK)
+        return json_object_set_new(o, "piece",
+                                   json_stringn_nocheck(json + 1, len - 1))
+                   ? FAULT_NOMEM
+                   : FAULT_NONE;
     json_t *members = json_read(json, len, 0, NULL);
     enum fault fault = FAULT_NONE;
     if (!json_is_object(members))
@@ -147,7 +152,7 @@ static enum fault members_add(json_t *o, const char *json, size_t len)
 static enum fault body_read(const struct box *b, json_t *o)
 {
     const char *body = (const char *)b->at + SALT;
-    if (*body == '{')
+    if (*body == '{' || *body == SEAL_PIECE_MARK)
         return members_add(o, body, b->body_len);
     unsigned long long len = ZSTD_getFrameContentSize(body, b->body_len);
     if (len == 0 || len > SEAL_BYTES_MAX) /* also: no frame, no size */
@@ -193,8 +198,33 @@ static int sealed_open(const struct keyring *k, const char *context, json_t *o,
     return -1;
 }
 
+/* Returns the rest of a reference, or NULL if o is something else. */
+static json_t *rest_of(const json_t *o)
+{
+    const char *text = json_string_value(json_object_get(o, "sealed"));
+    json_t *rest = json_object_get(o, "rest");
+    return text != NULL && json_is_object(rest) &&
+                   key_id_read(text, '.') == SEAL_REFERENCE_KEY
+               ? rest
+               : NULL;
+}
+
+/* Returns -1 without memory. */
+static int reference_open(json_t *o)
+{
+    json_t *rest = json_incref(rest_of(o));
+    if (rest == NULL)
+        return 0;
+    json_object_del(o, "sealed");
+    json_object_del(o, "rest");
+    int rc = json_object_update(o, rest);
+    json_decref(rest);
+    return rc;
+}
+
 int64_t seal_lacked_key(const struct keyring *k, const json_t *o)
 {
+    o = rest_of(o) != NULL ? rest_of(o) : o;
     const char *text = json_string_value(json_object_get(o, "sealed"));
     int64_t id = text != NULL ? key_id_read(text, '.') : 0;
     return id != 0 && keyring_find(k, id) == NULL ? id : 0;
@@ -204,6 +234,11 @@ int seal_open(const struct keyring *k, const char *context, json_t *o,
               char why[static KEYRING_WHY])
 {
     struct keyring own;
+    if (reference_open(o) < 0) {
+        snprintf(why, KEYRING_WHY, "out of memory");
+        errno = ENOMEM;
+        return -1;
+    }
     if (json_object_get(o, "sealed") == NULL)
         return 0;
     if (k != NULL)

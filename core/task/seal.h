@@ -11,6 +11,12 @@
 
 #include "keyring.h"
 
+/* A reference to a large value looks as if this key encrypted it. So a reader
+ * that does not know references takes none for a value. */
+#define SEAL_REFERENCE_KEY 999999999
+/* A piece of a large value begins with this, where other texts have a brace. */
+#define SEAL_PIECE_MARK '='
+
 /* Encrypts the JSON of an object with the first key. Returns a new object whose
  * only member is "sealed"; NULL: out of memory. context: the function for a
  * task, "" for all else; opening needs the same. id: of the task, so that equal
@@ -20,7 +26,8 @@ json_t *seal_make(const struct keyring *k, const char *context, const char *id,
 
 /* Replaces the member "sealed" of o by the members in it. Does nothing if there
  * is none, or o is NULL. k NULL: the keys of STINT_KEY_FILE. -1: why, and errno
- * is ENOMEM or 0. */
+ * is ENOMEM or 0. A reference gets the members of its rest, among them
+ * "large_result" (large.h), and a piece becomes the member "piece". */
 int seal_open(const struct keyring *k, const char *context, json_t *o,
               char why[static KEYRING_WHY]);
 

@@ -7,6 +7,7 @@ target_sources(stintcore PRIVATE
   json_flat.c
   json_plain.c
   json_read.c
+  json_scan.c
   json_text.c
   json_write.c
   last_line.c

@@ -26,7 +26,8 @@ fields.KEYS = {
     'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'spent', 'owner',
     'arrives', 'move', 'leaves', 'pending', 'began', 'failing', 'trials', 'woke',
     'wasat', 'held', 'unbooked', 'took', 'stepheld', 'want', 'wantcost', 'wantby',
-    'wantsince', 'wanttill', 'ownlimits', 'owncosts', 'unsent', 'refused', 'emitted'
+    'wantsince', 'wanttill', 'ownlimits', 'owncosts', 'unsent', 'refused', 'emitted',
+    'result', 'values'
 }
 
 -- The names, in the same order.
@@ -63,7 +64,8 @@ fields.NAMES = {
     'arrives_from', 'move_generation', 'leaves_for', 'pending', 'first_failure',
     'was_failing', 'failed_trials', 'woke', 'former_slot', 'times_held', 'is_unbooked',
     'has_taken', 'step_has_held', 'wanted', 'wanted_costs', 'wanted_by', 'wanted_since',
-    'wanted_until', 'own_limits', 'own_costs', 'unsent_since', 'refused_rows', 'emitted'
+    'wanted_until', 'own_limits', 'own_costs', 'unsent_since', 'refused_rows',
+    'emitted', 'result_bytes', 'values_bytes'
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.

@@ -25,6 +25,7 @@ local events = require 'features.observing.events'
 local indexes = require 'features.observing.indexes'
 local kept_ids = require 'features.retention.kept_ids'
 local journal = require 'features.workflows.journal'
+local large = require 'features.retention.large'
 local limit_work = require 'features.limits.limit_work'
 local lines = require 'features.limits.lines'
 local measures = require 'features.observing.measures'
@@ -267,6 +268,10 @@ end
 
 -- Called when a task is deleted. The caller deletes the keys that the task owns.
 function hooks.on_erase(w, id, r)
+    if r.result_bytes or r.values_bytes then
+        large.drop_result(w, id, r)
+        large.drop_steps(w, id, r)
+    end
     if r.undos and not r.is_waived then
         w.owing = w.owing or {}
         table.insert(w.owing, id)
@@ -385,11 +390,14 @@ function hooks.after_write(w, now)
     end
 end
 
--- Writes the measures, the wake-ups for waiting clients, and the events. These writes come last
--- because they only inform. If one of them fails, no task suffers.
+-- Writes the measures, the wake-ups for waiting clients, and the events, and deletes dropped pieces.
+-- These writes come last, because no task suffers if one of them fails.
 function hooks.after_flush(w, now)
     if w.tallies or w.untimed then
         measures.count_runs(w, now)
+    end
+    if w.sweeps then
+        large.sweep(w)
     end
     if w.watched then
         watch.wake(w)

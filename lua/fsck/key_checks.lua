@@ -7,6 +7,7 @@ local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local large = require 'features.retention.large'
 local breaker = require 'features.limits.breaker'
 local damage = require 'features.ending.damage'
 local limit_totals = require 'features.limits.limit_totals'
@@ -148,6 +149,10 @@ local function check_group_key(f, name, key)
         return not is_walked(f, kind, rest)
     elseif kind == 'turns' or kind == 'claims' or kind == 'peers' then
         limit_checks.check_key(f, kind, key, rest)
+    elseif kind == 'piece' then
+        if not large.is_listed(f.base, rest) then
+            faults.orphan(f, key, 'is a piece of no value')
+        end
     elseif row.owner == 'worker' then
         check_worker(f, key, f.base .. keys.WORKERS, rest)
     elseif kind == 'batch' or kind == 'after' or kind == 'children' and find(rest, '^@') then

@@ -150,7 +150,7 @@ options.STATUS_ORDER = {
     'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability',
     'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique',
     'unique_for', 'on_duplicate', 'caller', 'detached', 'failed_ttl', 'costs', 'progress',
-    'result', 'output', 'state', 'unread_signals', 'error', 'error_class', 'runs'
+    'result', 'result_bytes', 'output', 'state', 'unread_signals', 'error', 'error_class', 'runs'
 }
 
 -- The counts of a status, and their fields in a record.

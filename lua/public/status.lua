@@ -5,6 +5,7 @@ local time_in_id = require('base.queued').time_in_id
 local records = require 'base.records'
 local texts = require 'base.texts'
 local kind = require 'task.kind'
+local large = require 'features.retention.large'
 local options = require 'public.options'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -14,7 +15,7 @@ local quote = syntax.quote
 
 local LOCKED = '"it is encrypted, and only a client that has the key can read it"'
 local LONG = 2048 -- bytes of an outcome
-local NOT_LISTED = {result = true, output = true, error_class = true, progress = true}
+local NOT_LISTED = {result = true, result_bytes = true, output = true, error_class = true, progress = true}
 
 local status = {}
 
@@ -114,7 +115,7 @@ end
 -- outcome of a completed run it comes first, and only the output may follow (worker/held/outcome.c).
 local function read_outcome(r, outcome, budget)
     if r.status ~= 'COMPLETED' or r.broadcast or #outcome < LONG or not match(outcome, '^{"result":') then
-        return syntax.members(outcome, budget)
+        return syntax.members(large.rest_of(outcome), budget)
     end
     local at, last = string.sub(outcome, -2) == '"}' and 1, nil
     while at do
@@ -183,6 +184,7 @@ local function write(group, id, reply, budget, left_out)
         worker = quote(r.worker == '-' and '' or r.worker),
         reason = status.reason(r, fn, not reply.last and last.error, now),
         result = last.result or 'null', output = last.output or 'null', state = saved.state,
+        result_bytes = last.large_result and match(last.large_result, '"bytes":(%d+)'),
         error = last.error or 'null', error_class = last.error_class or 'null'}
     add_times(fields, id, r)
     for name, field in pairs(options.COUNTS) do

@@ -75,6 +75,12 @@ function moves.erase(w, id, record)
     if r.emitted then
         put(w, 'UNLINK', base .. keys.STREAM_OF .. id)
     end
+    if r.result_bytes then
+        put(w, 'UNLINK', base .. keys.RESULT_OF .. id)
+    end
+    if r.values_bytes then
+        put(w, 'UNLINK', base .. keys.VALUES_OF .. id)
+    end
     if r.open_parents then
         put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
     end

@@ -59,14 +59,16 @@ local function fail_late_steps(run, value)
     end
 end
 
--- after: "retry" or "after" of the child's last frame, or ''. signal: 'signal', 'flow', 'over' or
--- ''. With TIMEOUT, `state` is the value for the steps that are late.
+-- after: "retry" or "after" of the child's last frame, 'large' for a large result, or ''. signal:
+-- 'signal', 'flow', 'over' or ''. With TIMEOUT, `state` is the value for the steps that are late.
 function commands.END(name, status, payload, why, after, signal, state, limit)
     local advice = ''
     if status == 'TIMEOUT' then
         fail_late_steps(held[name], state)
     end
-    if status == 'CONTINUED' then
+    if after == 'large' then
+        advice = ' !large'
+    elseif status == 'CONTINUED' then
         advice = ' !' .. signal .. ms_of(tonumber(after) or signal == 'signal' and NO_DEADLINE_S or 0)
         payload = #state .. ':' .. state .. payload
     elseif (status == 'FAILED' or status == 'TIMEOUT') and after ~= '' then
@@ -160,6 +162,17 @@ function commands.STEP(name, op, step, detail, ...)
     return call(STEP_VERBS[op], run.base, run.id, run.record.ticket, step, detail, ...)
 end
 
+function commands.PUT_PIECE(name, place, digest, k, n, size, piece)
+    local run = held[name]
+    call('put_piece', run.base, run.id, run.record.ticket, place, digest, k, n, size, '0', run.fn, piece)
+end
+
+-- parent: as for PARENT, which must have found it, or '' for the run's own task.
+function commands.GET_PIECE(name, parent, place, digest, k)
+    local owner = parent == '' and held[name] or held[name].parents[parent]
+    return call('get_piece', owner.base, owner.id, place, digest, k)
+end
+
 function commands.PROGRESS(name, payload)
     local run = held[name]
     call('progress', run.base, WORKER, run.id, run.record.ticket, payload)
@@ -181,6 +194,7 @@ function commands.PARENT(name, parent)
             and call('task_status', base, 'outcomes', id)
         if got and got[3] ~= '' then
             local status = string.match(got[2], '^%u+') or 'QUEUED'
+            run.parents[parent] = {base = base, id = id}
             return {status, (got[3] == '+' and status == 'COMPLETED' or run.record.anyway
                 or record_read(got[2]).discard) and got[5] or false}
         end
@@ -209,7 +223,7 @@ local function assign(taken, base, how, names)
     local reply = call('assign', base, WORKER, 't' .. n_tokens, how, '0', unpack(names))
     for i = 4, #reply, 3 do
         local r = record_read(reply[i + 1])
-        local run = {base = base, id = reply[i], record = r, n_saves = 0, open = {}}
+        local run = {base = base, id = reply[i], record = r, n_saves = 0, open = {}, parents = {}}
         run.fn, run.json = string.match(reply[i + 2], '^(%S+) (.*)$')
         if r.dropped == r.next then
             report(run, 'STOPPED', ' !missed', '{"error":"skipped, because it was stopped"}')

@@ -7,6 +7,8 @@
 
 #include "bounds.h"
 #include "run/result.h"
+#include "text/json_scan.h"
+#include "text/json_text.h"
 #include "text/utf8.h"
 
 static void is_clean(const char *text, size_t len)
@@ -15,6 +17,17 @@ static void is_clean(const char *text, size_t len)
     must(s != NULL);
     must(memchr(text, '\0', len) == NULL || len == 0);
     json_decref(s);
+}
+
+/* json_scan accepts just what the parser accepts. */
+static void scan_check(const char *text, size_t len)
+{
+    const char *fault;
+    if (memchr(text, '\0', len) != NULL || json_text_is_deeper(text, len, 1000))
+        return;
+    json_t *v = json_loadb(text, len, JSON_DECODE_ANY, NULL);
+    must((json_scan(text, len, &fault) && fault == NULL) == (v != NULL));
+    json_decref(v);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -45,7 +58,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(pieces.len == whole.len &&
          (whole.len == 0 || memcmp(pieces.data, whole.data, whole.len) == 0));
     if (result_fault(text, len) == NULL)
-        must(len <= RESULT_BYTES_MAX && len > 0);
+        must(len <= LARGE_BYTES_MAX && len > 0);
+    scan_check(text, len);
     buf_close(&whole);
     buf_close(&again);
     buf_close(&pieces);

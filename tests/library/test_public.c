@@ -149,6 +149,14 @@ SHOWS(on_schedule, stint_schedule)
 
 static struct stint_following following;
 
+static const struct stint_status without_result = {.id = "there"};
+
+static int on_piece(const char *text, size_t len, void *arg)
+{
+    (void)text, (void)len, (void)arg;
+    return 0;
+}
+
 static int on_first(const struct stint_status *t, void *arg)
 {
     (void)t, (void)arg;
@@ -325,6 +333,8 @@ static int is_missing(int kind)
                                              N(notes), O(NULL), E))            \
     X(stint_follow, stint_follow(N(s), O("g"), N("there"), N(&following), 0,   \
                                  N(on_entry), O(NULL), E))                     \
+    X(stint_task_result,                                                       \
+      stint_task_result(N(s), N(&without_result), N(on_piece), O(NULL), E))    \
     X(stint_follow_task,                                                       \
       stint_follow_task(N(s), O("g"), N("there"), 0, N(on_first), O(NULL), E)) \
     X(stint_sync_schedules,                                                    \

@@ -216,9 +216,10 @@ static int is_public(const char *verb)
 {
     return !strcmp(verb, "add") || !strcmp(verb, "show") ||
            !strcmp(verb, "counts") || !strcmp(verb, "find") ||
-           !strcmp(verb, "follow") || !strcmp(verb, "explain") ||
-           !strcmp(verb, "act") || !strcmp(verb, "queue") ||
-           !strcmp(verb, "result") || !strcmp(verb, "workers");
+           !strcmp(verb, "follow") || !strcmp(verb, "piece") ||
+           !strcmp(verb, "explain") || !strcmp(verb, "act") ||
+           !strcmp(verb, "queue") || !strcmp(verb, "result") ||
+           !strcmp(verb, "workers");
 }
 
 double call(const char *verb, int n, const char *const *args)

@@ -133,6 +133,23 @@ static void large_values(void)
     stream_fill("65536");
 }
 
+#define DIGEST "1111111111111111111111111111111111111111"
+
+static char piece[256 * KIB - 62];
+
+/* Task r1 runs, and has a result of 40 pieces. */
+static void large_result(void)
+{
+    char k[8];
+    make((struct some){"r", 1, RUNNING, ":running:w1", 10, 0});
+    memset(piece, '=', sizeof(piece) - 1);
+    for (int i = 0; i < 40; i++) {
+        snprintf(k, sizeof(k), "%d", i);
+        CALL("put_piece", "r1", "5 t", "", DIGEST, k, "40", "9", "0", "f",
+             piece);
+    }
+}
+
 static void stopped_journal(void)
 {
     long_journal();
@@ -710,6 +727,15 @@ static const struct one ones[] = {
      .args = {"r1", "0", "77"}},
     {"follow", "values of 64 KiB", .prepare = large_values,
      .args = {"r1", "0", "77"}},
+    {"put_piece", "in place of a large result", .prepare = large_result,
+     .args = {"r1", "5 t", "", DIGEST, "0", "2", "9", "0", "f", piece}},
+    {"get_piece", "of 256 KiB", .prepare = large_result,
+     .args = {"r1", "", DIGEST, "1"}},
+    {"piece", "of 256 KiB", .prepare = large_result,
+     .args = {"r1", "", DIGEST, "1"}},
+    {"large_values", "of one function", .prepare = large_result},
+    {"report", "that drops a large result", .prepare = large_result,
+     .args = {"w1", "r1", "5 t", "COMPLETED @f", ""}},
     {"load_state", "of a task of 1 MiB",
      .has = {"r", 1, RUNNING, ":running:w1", LARGEST, 0},
      .args = {"r1", "5 t"}},

@@ -187,7 +187,7 @@ class Run:
                 "traceback": f"traceback {word}\n"}
 
     def do_large(self):
-        return {"result": "x" * 300000}
+        return {"result": 2**64}
 
     def perform(self):
         task = self.frame.get("runs", [self.frame])[0]["task"]

@@ -103,6 +103,9 @@ def prepare(redis):
     take("assigned-1", "0 1")
     redis.call("report", f"w1 failed-1 '{tickets['failed-1']}' "
                "'FAILED #0123456789ab @other' {}")
+    take("large-1", "1 0")
+    redis.call("put_piece", f"large-1 '{tickets['large-1']}' '' "
+               f"{'0123456789' * 4} 0 1 4 0 mail =true")
     queue("queued-1", "+60000")
     queue("stopped-1", rules="repeats=0")
     redis.call("stop_task", "stopped-1")

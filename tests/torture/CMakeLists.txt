@@ -97,6 +97,10 @@ set(once ${python} ${CMAKE_CURRENT_SOURCE_DIR}/once.py $<TARGET_FILE:stint-cli>)
 stint_add_test(torture/once ENV ${python_env} COMMAND ${once} --rounds 5)
 stint_add_test(torture/once_long ENV ${python_env} COMMAND ${once})
 
+# Large values, while workers are killed and Redis loses its last writes.
+stint_add_test(torture/large_values ENV ${python_env} COMMAND ${python}
+  ${CMAKE_CURRENT_SOURCE_DIR}/large_values.py $<TARGET_FILE:stint-cli> 1)
+
 # The outbox on PostgreSQL, while senders, workers and Redis are killed.
 function(outbox_test name)
   stint_add_test(torture/${name} WITH outbox-python outbox-node

@@ -365,9 +365,13 @@ static void assert_result(const char *text, const char *expected,
     capture_close(&c);
 }
 
+#define TOO_LARGE                                                              \
+    "the result is larger than 67108864 bytes: keep it in your own storage, "  \
+    "and return a reference to it"
+
 TEST(test_result)
 {
-    char *big = malloc(RESULT_BYTES_MAX + 4);
+    char *big = malloc(LARGE_BYTES_MAX + 4);
 
     assert_result("", NULL, "");
     assert_result(" \n", NULL, "");
@@ -382,12 +386,12 @@ TEST(test_result)
     assert_result("18446744073709551615", NULL,
                   "the result holds an integer of more than 64 bits");
     assert_result("\"\xFF\"", NULL, "the result is not JSON");
-    memset(big, 'x', RESULT_BYTES_MAX + 1);
-    big[0] = big[RESULT_BYTES_MAX] = '"';
-    big[RESULT_BYTES_MAX + 1] = '\0';
-    assert_result(big, NULL, "the result is larger than 262144 bytes");
-    big[RESULT_BYTES_MAX - 1] = '"';
-    big[RESULT_BYTES_MAX] = '\0';
+    memset(big, 'x', LARGE_BYTES_MAX + 1);
+    big[0] = big[LARGE_BYTES_MAX] = '"';
+    big[LARGE_BYTES_MAX + 1] = '\0';
+    assert_result(big, NULL, TOO_LARGE);
+    big[LARGE_BYTES_MAX - 1] = '"';
+    big[LARGE_BYTES_MAX] = '\0';
     assert_result(big, big, "");
     free(big);
 }
@@ -401,10 +405,12 @@ TEST(test_result_pieces)
     add(&c, PIPE_RESULT, "[1,");
     add(&c, PIPE_RESULT, "2]\n");
     assert_memory_equal(judge(&c, 0, error).result, "[1,2]", 5);
-    for (int i = 0; i < RESULT_BYTES_MAX / 8 + 10; i++)
-        add(&c, PIPE_RESULT, "        ");
+    static char blanks[4096 + 1];
+    memset(blanks, ' ', 4096);
+    for (int i = 0; i < LARGE_BYTES_MAX / 4096 + 1; i++)
+        add(&c, PIPE_RESULT, blanks);
     assert_null(judge(&c, 0, error).result);
-    assert_string_equal(error, "the result is larger than 262144 bytes");
+    assert_string_equal(error, TOO_LARGE);
     capture_close(&c);
 }
 

@@ -200,7 +200,6 @@ TEST(result_that_is_none_fails_the_run_only)
     static const struct {
         const char *function, *args, *error;
     } cases[] = {
-        {"large", "[262145]", "the result is larger than 262144 bytes"},
         {"raw", "[\"\\\"\\\\u0000\\\"\"]", "the result holds text with a NUL"},
         {"raw", "[\"123456789012345678901234567890\"]",
          "the result holds an integer of more than 64 bits"}};
@@ -216,9 +215,9 @@ TEST(result_that_is_none_fails_the_run_only)
         assert_null(j.result);
         job_free(&j);
     }
-    job_run(&f, &j, "large", "[262144]");
+    job_run(&f, &j, "large", "[2000000]");
     assert_int_equal(j.r.outcome, RUN_COMPLETED);
-    assert_int_equal(strlen(j.result), 262144);
+    assert_int_equal(strlen(j.result), 2000000);
     job_free(&j);
     job_run(&f, &after, "pid", "[]");
     assert_string_equal(before.result, after.result);

@@ -49,7 +49,7 @@ TEST(frame_comes_byte_by_byte)
 TEST(frame_of_no_bytes_or_too_many_is_refused)
 {
     static const char *const heads[] = {"\0\0\0\0", "\xff\xff\xff\xff",
-                                        "\0\x40\0\x01", "HTTP"};
+                                        "\x08\x80\0\x01", "HTTP"};
     for (size_t i = 0; i < 4; i++) {
         struct stint_err err = {STINT_OK, ""};
         struct frames f;
@@ -61,7 +61,7 @@ TEST(frame_of_no_bytes_or_too_many_is_refused)
         add(&f, heads[i] + 3, 1);
         assert_int_equal(frames_next(&f, &text, &len, &err), -1);
         if (i == 2)
-            assert_string_equal(err.text, "a frame of 4194305 bytes");
+            assert_string_equal(err.text, "a frame of 142606337 bytes");
         frames_close(&f);
     }
 }

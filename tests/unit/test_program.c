@@ -722,9 +722,9 @@ TEST(test_result)
     assert_string_equal(f.error, "the result is not JSON");
     run_sh(&f, "printf '\\173\"a\":1,\"a\":2\\175' >&3", 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
-    run_sh(&f, "head -c 300000 /dev/zero | tr '\\0' 1 >&3", 60000);
+    run_sh(&f, "head -c 67110000 /dev/zero >&3", 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
-    assert_string_equal(f.error, "the result is larger than 262144 bytes");
+    assert_non_null(strstr(f.error, "is larger than 67108864 bytes"));
     run_sh(&f, "printf false >&3", 60000);
     assert_int_equal(f.outcome, RUN_COMPLETED);
     assert_string_equal(f.result, "false");

@@ -192,12 +192,12 @@ static int bad_result(stint_run *run, void *arg)
 
 static int big_result(stint_run *run, void *arg)
 {
-    char *text = malloc(RESULT_BYTES_MAX + 2);
+    char *text = malloc(LARGE_BYTES_MAX + 2);
     int rc;
 
     (void)arg;
-    memset(text, '1', RESULT_BYTES_MAX + 1);
-    text[RESULT_BYTES_MAX + 1] = '\0';
+    memset(text, '1', LARGE_BYTES_MAX + 1);
+    text[LARGE_BYTES_MAX + 1] = '\0';
     rc = stint_run_set_result(run, text);
     free(text);
     return rc == -1 ? 0 : 1;
@@ -270,7 +270,7 @@ TEST(test_ends)
     assert_int_equal(f.retry, RETRY_NEVER);
     run_one(&f, big_result, NULL, 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
-    assert_string_equal(f.error, "the result is larger than 262144 bytes");
+    assert_non_null(strstr(f.error, "is larger than 67108864 bytes"));
     for (size_t i = 0; i < sizeof(small) / sizeof(*small); i++) {
         run_one(&f, any_result, (void *)(uintptr_t)small[i], 60000);
         assert_int_equal(f.outcome, RUN_COMPLETED);

@@ -17,6 +17,7 @@ target_sources(stintworker PRIVATE
   namesakes.c
   offer.c
   parent_results.c
+  pieces.c
   record.c
   slow_link.c
   state.c

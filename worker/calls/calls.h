@@ -77,6 +77,22 @@ int64_t steps_tick(struct worker *w, int64_t now_ms);
 int steps_have_room(const struct worker *w);
 /* Sends a call. It must be needed, and in no list. */
 void call_step(struct worker *w, struct step_call *call);
+/* Ends a call that Redis has refused, and has any other one repeated. */
+void step_call_fail(struct worker *w, struct step_call *call,
+                    const struct stint_err *err);
+/* pieces.c. Does what call_step does, while step_call_has_pieces. */
+void call_piece(struct worker *w, struct step_call *call);
+/* These two send all pieces again, because Redis has lost some. */
+void step_call_restart(struct worker *w, struct step_call *call);
+void call_result_again(struct worker *w, struct held *h);
+void call_get_piece(struct worker *w, const char *part,
+                    const struct piece_name *name, script_done_fn fn,
+                    void *arg);
+/* Adds the piece in a reply of get_piece to the value. Returns 1 if the value is
+ * whole then, 0 if more pieces follow, or -1. */
+int piece_take(const struct worker *w, struct large_value *v,
+               struct piece_name name, const struct redisReply *reply,
+               struct stint_err *err);
 /* emit.c. Does what steps_tick does, for the values that runs emit. */
 int64_t emit_tick(struct worker *w, int64_t now_ms);
 /* steps.c. Returns 1 if Redis would refuse the same call again. */
@@ -85,9 +101,9 @@ int call_is_refused(enum stint_code code);
  * replicas. */
 int64_t steps_confirm_tick(struct worker *w, int64_t now_ms);
 /* step_answer.c. Returns the answer for the run, a JSON object that the caller
- * frees. If the worker lacks a key for it, this notes the key in the task. */
+ * frees. If the worker lacks a key for it, this notes the key in the task. `reference` is the one that the call has sent, or NULL. */
 char *step_answer_write(const struct worker *w, struct held *h,
-                        const struct redisReply *reply);
+                        const struct redisReply *reply, const char *reference);
 /* Does the same for a load with the detail `from`. It first brings the cached
  * steps, whose version the call has sent, up to date with the reply. */
 char *step_page_write(const struct worker *w, struct held *h,

@@ -85,6 +85,10 @@ static void on_chunk(const struct redisReply *reply,
         }
         if (reply == NULL) {
             held_move(&w->held, h, is_start ? HELD_ASSIGNED : HELD_DONE);
+        } else if (h->large_result != NULL &&
+                   strcmp(reply_str(reply, (size_t)i + 1, &len), "MISSING") ==
+                       0) {
+            call_result_again(w, h);
         } else if (!is_start) {
             held_free(w, h);
         } else if (strcmp(reply_str(reply, (size_t)i + 1, &len), "OK") == 0) {

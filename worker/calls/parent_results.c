@@ -6,7 +6,10 @@
  *
  * If results are gone, or too large together, run.parents is not an object but
  * a text that says why. A run that reads it fails; a task that only wanted to
- * run later than its parents is not harmed. */
+ * run later than its parents is not harmed.
+ *
+ * Large results are loaded last, piece by piece. They stay text, and run.parents
+ * has no "result" for them. */
 #include "calls/calls.h"
 
 #include <jansson.h>
@@ -57,12 +60,30 @@ static size_t result_size(const json_t *result)
     return json_dumpb(result, NULL, 0, JSON_COMPACT | JSON_ENCODE_ANY);
 }
 
+/* Notes that the parent `name` has the large result of this outcome. */
+static void large_note(const struct question *a, const char *name,
+                       const json_t *outcome)
+{
+    struct held_parents *p = &a->held->parents;
+    const char *slash = strchr(name, '/');
+    if (p->large == NULL)
+        p->large = json_object();
+    check(
+        json_object_set_new(p->large, name,
+                            json_pack("{s:s, s:s, s:s, s:I}", "part", a->group,
+                                      "id", slash != NULL ? slash + 1 : name,
+                                      "digest", large_digest(outcome), "bytes",
+                                      (json_int_t)large_bytes(outcome))) == 0);
+}
+
 /* Reads a parent from its five elements. Leaves "result" out if that is gone;
  * but a task that runs however its parents end gets null. "locked" says why it
  * cannot be decrypted. */
-static json_t *parent_read(const struct worker *w, struct held *h,
+static json_t *parent_read(const struct question *a, const char *name,
                            const struct redisReply *reply, size_t at)
 {
+    const struct worker *w = a->worker;
+    struct held *h = a->held;
     struct task_state st;
     size_t len, task_len;
     const char *record = reply_str(reply, at, &len);
@@ -85,7 +106,9 @@ static json_t *parent_read(const struct worker *w, struct held *h,
                   !st.discard && !h->record.anyway;
     json_object_set_new(one, "status",
                         json_string(is_known || is_there ? st.status : "GONE"));
-    if (!is_gone)
+    if (!is_gone && large_digest(payload) != NULL)
+        large_note(a, name, payload);
+    else if (!is_gone)
         json_object_set(one, "result", result != NULL ? result : json_null());
     if (result != NULL)
         h->parents.given += result_size(result);
@@ -100,10 +123,11 @@ static void on_task_status(const struct redisReply *reply,
     struct worker *w = a->worker;
     struct held *h = a->held;
     size_t n_read = reply != NULL ? (reply_n(reply) - 1) / 5 : 0;
-    for (size_t i = 0; i < n_read && i < json_array_size(a->names); i++)
-        json_object_set_new(h->run.parents,
-                            json_string_value(json_array_get(a->names, i)),
-                            parent_read(w, h, reply, 1 + 5 * i));
+    for (size_t i = 0; i < n_read && i < json_array_size(a->names); i++) {
+        const char *name = json_string_value(json_array_get(a->names, i));
+        json_object_set_new(h->run.parents, name,
+                            parent_read(a, name, reply, 1 + 5 * i));
+    }
     if (n_read < json_array_size(a->names))
         h->parents.withheld += (size_t)reply_i64(reply, 1 + 5 * n_read);
     if (reply == NULL) {
@@ -251,7 +275,8 @@ static void parents_judge(struct held *h)
     json_object_foreach (h->run.parents, name, one) {
         const char *is = json_string_value(json_object_get(one, "status"));
         const char *locked = json_string_value(json_object_get(one, "locked"));
-        if (locked == NULL && json_object_get(one, "result") != NULL)
+        if (locked == NULL && (json_object_get(one, "result") != NULL ||
+                               json_object_get(h->parents.large, name) != NULL))
             continue;
         if (locked != NULL)
             parents_refuse(h, "the result of %s is %s", name, locked);
@@ -276,6 +301,98 @@ static int parents_are_open(const struct held *h)
     return 0;
 }
 
+/* ---- Large results ------------------------------------------------------- */
+
+/* Returns the first large result that has not been loaded, or NULL. */
+static json_t *large_next(const struct held *h, struct piece_name *next)
+{
+    const char *name;
+    json_t *one;
+    if (json_is_string(h->run.parents) || h->is_stopping)
+        return NULL;
+    json_object_foreach (h->parents.large, name, one) {
+        if (json_object_get(one, "text") != NULL)
+            continue;
+        *next = (struct piece_name){
+            .id = json_string_value(json_object_get(one, "id")),
+            .place = "",
+            .digest = json_string_value(json_object_get(one, "digest")),
+            .k = h->parents.loading->k};
+        return one;
+    }
+    return NULL;
+}
+
+static void large_take(struct worker *w, struct held *h,
+                       const struct redisReply *reply,
+                       const struct stint_err *err)
+{
+    struct large_value *v = h->parents.loading;
+    struct stint_err why = reply == NULL ? *err : (struct stint_err){0};
+    struct piece_name name;
+    json_t *one = large_next(h, &name);
+    if (one == NULL)
+        return;
+    int rc = reply != NULL ? piece_take(w, v, name, reply, &why) : -1;
+    if (rc > 0) {
+        json_t *text = json_stringn_nocheck(v->text.data, v->text.len);
+        check(json_object_set_new(one, "text", text) == 0);
+        buf_clear(&v->text);
+        v->k = 0;
+    } else if (rc < 0 && (reply != NULL || why.code == STINT_NOT_FOUND)) {
+        parents_refuse(h, "the parent %s: %s", name.id, why.text);
+    } else if (rc < 0) {
+        w->redis.parents_mono_ms = w->clock.mono_ms() + BACK_OFF_MS;
+    }
+}
+
+static void on_piece(const struct redisReply *reply,
+                     const struct stint_err *err, void *arg)
+{
+    struct question a = *(struct question *)arg;
+    free(arg);
+    a.held->parents.stage = PARENTS_WANTED;
+    if (a.held->is_lost)
+        held_free(a.worker, a.held);
+    else
+        large_take(a.worker, a.held, reply, err);
+    worker_wake(a.worker);
+}
+
+/* Asks for the next piece, or else begins the run. */
+static void large_load(struct worker *w, struct held *h)
+{
+    struct piece_name name;
+    const json_t *one = large_next(h, &name);
+    h->parents.stage = one != NULL ? PARENTS_ASKED : PARENTS_KNOWN;
+    if (one == NULL) {
+        held_run(w, h);
+        return;
+    }
+    struct question *a = malloc(sizeof(*a));
+    check(a != NULL);
+    *a = (struct question){.worker = w, .held = h};
+    call_get_piece(w, json_string_value(json_object_get(one, "part")), &name,
+                   on_piece, a);
+}
+
+static void large_begin(const struct worker *w, struct held *h)
+{
+    const char *name;
+    json_t *one;
+    json_int_t bytes = 0;
+    json_object_foreach (h->parents.large, name, one)
+        bytes += json_integer_value(json_object_get(one, "bytes"));
+    if (bytes > TASK_LARGE_BYTES_MAX)
+        parents_refuse(h,
+                       "its parents returned %lld bytes, and a run is given %d "
+                       "at most: let them return names of files",
+                       (long long)bytes, TASK_LARGE_BYTES_MAX);
+    h->parents.loading = large_value_new(w, NULL, 0);
+}
+
+/* ---- The rounds ---------------------------------------------------------- */
+
 static void round_end(struct worker *w, struct held *h)
 {
     if (h->is_lost) {
@@ -292,8 +409,9 @@ static void round_end(struct worker *w, struct held *h)
         }
         parents_judge(h);
     }
-    h->parents.stage = PARENTS_KNOWN;
-    held_run(w, h);
+    if (h->parents.large != NULL)
+        large_begin(w, h);
+    large_load(w, h);
 }
 
 /* All that the task depends on, without answers. */
@@ -321,6 +439,10 @@ void call_task_status(struct worker *w, struct held *h)
     }
     if (w->stop.n_asked > 0)
         return; /* it is about to be released */
+    if (h->parents.loading != NULL) {
+        large_load(w, h);
+        return;
+    }
     if (h->parents.has_doubted &&
         (w->fleet.is_beating || w->fleet.due_mono_ms == 0))
         return; /* that reply comes first */

@@ -8,6 +8,7 @@
 
 #include "err.h"
 #include "task/journal.h"
+#include "task/seal.h"
 #include "text/json_text.h"
 
 /* A page of the journal ends after so many bytes: values grow when they are
@@ -21,6 +22,7 @@ struct answer {
     struct buf text;
     struct stint_err err;
     int64_t lacked_key;
+    int takes_large;
 };
 
 static int name_add(struct buf *to, const char *name)
@@ -62,6 +64,12 @@ static int value_add(struct answer *a, const char *text, size_t len)
     json_t *o = journal_value_read(a->keys, text, len, &a->lacked_key, &a->err);
     if (o == NULL)
         return -1;
+    if (!a->takes_large && large_digest(o) != NULL) {
+        json_decref(o);
+        a->lacked_key = SEAL_REFERENCE_KEY;
+        return err_set(&a->err, STINT_STATE,
+                       "its value is large, and needs a newer package");
+    }
     char *json = json_write(o, JSON_COMPACT);
     check(json != NULL);
     int rc = members_add(&a->text, json, strlen(json));
@@ -123,10 +131,15 @@ static int word_add(struct buf *to, const char *key, const char *word)
 }
 
 /* The reply is <now> OK <head> <value> <children> <caller>. */
-static int one_add(struct answer *a, const struct redisReply *reply)
+static int one_add(struct answer *a, const struct redisReply *reply,
+                   const char *reference)
 {
     struct step_row row = row_read(reply, 2);
     size_t len;
+    if (reference != NULL && row.value_len == 0) {
+        row.value = reference;
+        row.value_len = strlen(reference);
+    }
     return buf_add_str(&a->text, "{\"step\":") || step_add(a, &row) ||
            word_add(&a->text, "caller", reply_str(reply, 5, &len));
 }
@@ -168,9 +181,9 @@ static int page_add(struct answer *a, const struct cached_journal *j,
     return buf_add_str(&a->text, "]") || word_add(&a->text, "next", next);
 }
 
-static struct answer answer_begin(const struct worker *w)
+static struct answer answer_begin(const struct worker *w, const struct held *h)
 {
-    struct answer a = {.keys = &w->keys};
+    struct answer a = {.keys = &w->keys, .takes_large = h->run.takes_large};
     buf_init(&a.text, FRAME_BYTES_MAX - AROUND_BYTES);
     return a;
 }
@@ -190,17 +203,17 @@ static char *answer_end(struct answer *a, struct held *h, int has_failed)
 }
 
 char *step_answer_write(const struct worker *w, struct held *h,
-                        const struct redisReply *reply)
+                        const struct redisReply *reply, const char *reference)
 {
-    struct answer a = answer_begin(w);
-    return answer_end(&a, h, one_add(&a, reply));
+    struct answer a = answer_begin(w, h);
+    return answer_end(&a, h, one_add(&a, reply, reference));
 }
 
 char *step_page_write(const struct worker *w, struct held *h,
                       struct cached_journal *j, const char *from,
                       const struct redisReply *reply)
 {
-    struct answer a = answer_begin(w);
+    struct answer a = answer_begin(w, h);
     size_t len;
     return answer_end(&a, h,
                       page_keep(&a, j, reply) ||

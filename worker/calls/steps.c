@@ -60,8 +60,8 @@ static void journal_return(struct worker *w, struct step_call *call)
     call->journal = NULL;
 }
 
-static void step_failed(struct worker *w, struct step_call *call,
-                        const struct stint_err *err)
+void step_call_fail(struct worker *w, struct step_call *call,
+                    const struct stint_err *err)
 {
     struct step_calls *steps = &w->steps;
     journal_return(w, call);
@@ -71,7 +71,12 @@ static void step_failed(struct worker *w, struct step_call *call,
     }
     if (err->code != STINT_INVALID && err->code != STINT_TOO_BIG)
         call_failed(w, NULL, err, "step");
-    if (call_is_refused(err->code)) {
+    /* Like its report, a result waits for a Redis that refuses it for now. */
+    int is_result = call->ask.op == STEP_OP_RESULT;
+    if (call_is_refused(err->code) &&
+        !(is_result && (err->code == STINT_AUTH || err->code == STINT_REDIS))) {
+        if (is_result)
+            held_refuse_result(w, call->caller->held, err);
         if (call->ask.op != STEP_OP_GIVE)
             call->answer = step_error_write(err);
         step_call_end(call);
@@ -128,6 +133,11 @@ static void step_heard(struct worker *w, struct step_call *call,
     struct held *h = call->caller->held;
     size_t len;
     int is_awaited = step_call_is_awaited(call);
+    if (call->large != NULL &&
+        strcmp(reply_str(reply, 1, &len), "MISSING") == 0) {
+        step_call_restart(w, call);
+        return;
+    }
     if (call->ask.op == STEP_OP_FAIL)
         failure_log(w, call, reply);
     if (is_awaited && call->journal == NULL &&
@@ -145,7 +155,8 @@ static void step_heard(struct worker *w, struct step_call *call,
         call->answer =
             step_page_write(w, h, call->journal, call->ask.detail, reply);
     else if (is_awaited)
-        call->answer = step_answer_write(w, h, reply);
+        call->answer = step_answer_write(
+            w, h, reply, call->large != NULL ? call->value : NULL);
     journal_return(w, call);
     if (call->answer != NULL && call->caller->replicas > 0)
         step_list_add(&w->steps.durable.answered, call);
@@ -164,7 +175,7 @@ static void on_step(const struct redisReply *reply, const struct stint_err *err,
     if (reply != NULL)
         step_heard(w, call, reply);
     else
-        step_failed(w, call, err);
+        step_call_fail(w, call, err);
 }
 
 /* ---- The call ------------------------------------------------------------ */
@@ -222,6 +233,10 @@ static void args_add_load(struct args *a, struct worker *w,
 void call_step(struct worker *w, struct step_call *call)
 {
     const struct held *h = call->caller->held;
+    if (step_call_has_pieces(call)) {
+        call_piece(w, call);
+        return;
+    }
     /* Part 0 has the same name as its group, so only the detail tells whether
      * the child process has named parts or groups. */
     char *placed = call->ask.op == STEP_OP_JOIN && call->ask.children != NULL &&
@@ -250,12 +265,8 @@ void call_step(struct worker *w, struct step_call *call)
 int64_t steps_tick(struct worker *w, int64_t now_ms)
 {
     struct step_calls *steps = &w->steps;
-    while (steps->failed.first != NULL && now_ms >= steps->again_mono_ms) {
-        struct step_call *call = step_list_take(&steps->failed);
-        step_list_add(call->caller->replicas > 0 ? &steps->durable.unsent
-                                                 : &steps->unsent,
-                      call);
-    }
+    while (steps->failed.first != NULL && now_ms >= steps->again_mono_ms)
+        step_call_make_due(w, step_list_take(&steps->failed));
     int64_t next = steps->durable.unsent.first != NULL
                        ? steps_confirm_tick(w, now_ms)
                        : INT64_MAX;

@@ -5,6 +5,7 @@ target_sources(stintworker PRIVATE
   execute.c
   gathering.c
   held.c
+  large_values.c
   outcome.c
   sealed.c
   step.c

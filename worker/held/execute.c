@@ -28,12 +28,16 @@ static char *held_parse(struct held *h)
                                 strlen(h->queued), &h->record);
     if (h->run.task == NULL)
         return NULL;
-    if (h->run.parents != NULL)
+    int has_large = h->parents.large != NULL && json_is_object(h->run.parents);
+    if (h->run.parents != NULL && !has_large)
         json_object_set(h->run.task, "parents", h->run.parents);
     if (h->step.given != NULL)
         json_object_set(h->run.task, "step", h->step.given);
     char *json = json_write(h->run.task, JSON_COMPACT);
     check(json != NULL);
+    if (has_large)
+        json = held_add_parents(h, json);
+    held_forget_large(h);
     return json;
 }
 

@@ -270,6 +270,8 @@ void held_free(struct worker *w, struct held *h)
     free(h->locked);
     free(h->payload);
     free(h->limits);
+    if (h->large_result != NULL || h->parents.large != NULL)
+        held_forget_large(h);
     free(h->limit_words);
     free(h->doubt);
     held_put_away(&w->held, h);

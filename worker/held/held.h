@@ -117,6 +117,29 @@ void held_await_key(const struct worker *w, struct held *h,
  * returns NULL. */
 char *held_seal(const struct worker *w, const struct held *h, char *json);
 
+/* ---- large_values.c: values that are stored in pieces -------------------- */
+
+/* Copies the JSON of a value that is to be stored. If `text` is NULL, it returns
+ * an empty value, into which one is to be loaded. */
+struct large_value *large_value_new(const struct worker *w, const char *text,
+                                    size_t len);
+void large_value_free(struct large_value *v);
+/* Frees its large result, and those of its parents. */
+void held_forget_large(struct held *h);
+/* Returns the reference to a value, as Redis keeps it. `rest` is the object that
+ * has the value as its result, and is taken. The caller frees the text. */
+char *held_refer(const struct worker *w, const struct held *h,
+                 const struct large_value *v, struct json_t *rest);
+/* Fills h->payload for a large result, and has its pieces sent. */
+void held_keep_result(struct worker *w, struct held *h,
+                      const struct run_result *r);
+/* Fails the run after all, because Redis does not take its large result. */
+void held_refuse_result(struct worker *w, struct held *h,
+                        const struct stint_err *why);
+/* Takes the JSON of a task, and returns it with the results of its parents, of
+ * which some are large. */
+char *held_add_parents(const struct held *h, char *task);
+
 /* ---- step.c: the state of a task ----------------------------------------- */
 
 /* Returns 1 if its state or signal must be loaded before it runs. */
@@ -155,6 +178,13 @@ void held_on_step(struct run *run, const struct step_ask *ask, void *arg);
  * borrowed. */
 void held_add_step_call(struct worker *w, struct held *h,
                         const struct step_ask *ask);
+/* Queues the call that stores the pieces of h->large_result. */
+void held_add_result_call(struct worker *w, struct held *h);
+/* Returns 1 if the call has to send or to load a piece next. */
+static inline int step_call_has_pieces(const struct step_call *call)
+{
+    return call->large != NULL && call->large->stage != LARGE_STORED;
+}
 /* Puts a call that is in no list among those to be sent. */
 void step_call_make_due(struct worker *w, struct step_call *call);
 /* Queues the failures that were held back, as step_ask.is_doubted says. */

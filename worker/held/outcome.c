@@ -120,6 +120,13 @@ static const char *again_word(const struct held *h, const struct run_again *a)
                             : "";
 }
 
+/* Returns 1 if the run's result is stored in pieces. */
+static int has_large_result(const struct held *h, const struct run_result *r)
+{
+    return r->result_len > RESULT_BYTES_MAX && r->outcome == RUN_COMPLETED &&
+           !h->record.discard;
+}
+
 static void status_write(struct held *h, const struct run_result *r)
 {
     const char *word = outcome_word(r->outcome);
@@ -135,6 +142,8 @@ static void status_write(struct held *h, const struct run_result *r)
     else if (h->is_missed)
         len += (size_t)snprintf(h->status + len, cap - len, " !%s",
                                 r->retry == RETRY_NEVER ? "skipped" : "missed");
+    else if (has_large_result(h, r))
+        len += (size_t)snprintf(h->status + len, cap - len, " !large");
     else if (r->outcome == RUN_CONTINUED)
         len += (size_t)snprintf(h->status + len, cap - len, " !%s%" PRId64,
                                 again_word(h, &r->again), r->again.after_ms);
@@ -221,7 +230,8 @@ static char *payload_copy(const struct run_result *r)
 {
     static const char head[] = "{\"result\":";
     if (r->outcome != RUN_COMPLETED || r->result == NULL || r->output_len > 0 ||
-        r->error != NULL || !json_is_plain(r->result, r->result_len))
+        r->result_len > RESULT_BYTES_MAX || r->error != NULL ||
+        !json_is_plain(r->result, r->result_len))
         return NULL;
     char *text = malloc(sizeof(head) + r->result_len + 1);
     check(text != NULL);
@@ -233,7 +243,7 @@ static char *payload_copy(const struct run_result *r)
 static char *payload_write(const struct held *h, const struct run_result *r)
 {
     json_t *o = json_object();
-    if (r->result != NULL)
+    if (r->result != NULL && r->result_len <= RESULT_BYTES_MAX)
         json_object_set_new(
             o, "result",
             json_loadb(r->result, r->result_len, JSON_DECODE_ANY, NULL));
@@ -267,8 +277,10 @@ void held_set_outcome(struct worker *w, struct held *h,
                       const struct run_result *result)
 {
     held_set_status(w, h, result);
-    if (result->result != NULL || result->output_len > 0 ||
-        result->error != NULL || result->has_exit != 0)
+    if (has_large_result(h, result))
+        held_keep_result(w, h, result);
+    else if (result->result != NULL || result->output_len > 0 ||
+             result->error != NULL || result->has_exit != 0)
         held_set_payload(w, h, result);
     if (result->outcome == RUN_CONTINUED)
         held_add_state(w, h, &result->again);

@@ -75,12 +75,15 @@ int step_call_is_awaited(const struct step_call *call)
 int step_call_is_needed(const struct step_call *call)
 {
     const struct held *h = call->caller->held;
-    return call->ask.op == STEP_OP_LOAD ? step_call_is_awaited(call)
-                                        : h != NULL && !h->is_lost;
+    return call->ask.op == STEP_OP_LOAD || call->ask.op == STEP_OP_VALUE
+               ? step_call_is_awaited(call)
+               : h != NULL && !h->is_lost;
 }
 
 static void step_call_drop(struct step_call *call)
 {
+    if (call->ask.op != STEP_OP_RESULT)
+        large_value_free(call->large);
     free(call->ask.children);
     free(call->value);
     free(call->error);
@@ -92,6 +95,7 @@ static void step_call_free(struct step_call *call)
 {
     struct step_caller *caller = call->caller;
     caller->bytes -= call->bytes;
+    caller->large_bytes -= call->ask.large_len;
     if (--caller->n_calls == 0 && caller->held == NULL)
         free(caller);
     step_call_drop(call);
@@ -134,8 +138,8 @@ static void held_refuse_step(struct held *h, int64_t n)
     struct stint_err err = {0};
     err_set(&err, STINT_TOO_BIG,
             "a run may have at most %d steps, of %d bytes together, that wait "
-            "to be stored",
-            JOURNAL_STEPS_MAX, JOURNAL_BYTES_MAX);
+            "to be stored. Their large values may have %d bytes more",
+            JOURNAL_STEPS_MAX, JOURNAL_BYTES_MAX, TASK_LARGE_BYTES_MAX);
     char *answer = step_error_write(&err);
     held_answer(h, n, answer);
     free(answer);
@@ -187,8 +191,10 @@ static char *error_copy(const struct worker *w, const struct held *h,
 
 void step_call_make_due(struct worker *w, struct step_call *call)
 {
-    step_list_add(call->caller->replicas > 0 ? &w->steps.durable.unsent
-                                             : &w->steps.unsent,
+    /* Replicas that have a reference also have the pieces before it. */
+    int is_durable = call->caller->replicas > 0 && step_call_is_needed(call) &&
+                     !step_call_has_pieces(call);
+    step_list_add(is_durable ? &w->steps.durable.unsent : &w->steps.unsent,
                   call);
     worker_wake(w);
 }
@@ -212,8 +218,15 @@ void held_add_step_call(struct worker *w, struct held *h,
     struct step_call *call = malloc(sizeof(*call));
     check(call != NULL);
     *call = (struct step_call){.caller = caller, .ask = *ask, .bytes = bytes};
-    call->value = held_seal(w, h, text_copy(ask->value, ask->value_len));
-    call->ask.value = NULL;
+    if (ask->large != NULL || ask->op == STEP_OP_VALUE)
+        call->large = large_value_new(w, ask->large, ask->large_len);
+    call->value =
+        ask->large != NULL
+            ? held_refer(w, h, call->large,
+                         json_read(ask->value, ask->value_len, 0, NULL))
+            : held_seal(w, h, text_copy(ask->value, ask->value_len));
+    call->ask.value = call->ask.large = call->ask.rest = NULL;
+    caller->large_bytes += ask->large_len;
     call->ask.children = text_copy(ask->children, children_len(ask));
     if (ask->op == STEP_OP_FAIL || ask->is_doubted)
         call->error = error_copy(w, h, ask);
@@ -225,6 +238,16 @@ void held_add_step_call(struct worker *w, struct held *h,
         step_call_queue(w, call);
     }
     caller->bytes += call->bytes;
+}
+
+void held_add_result_call(struct worker *w, struct held *h)
+{
+    struct step_call *call = malloc(sizeof(*call));
+    check(call != NULL);
+    *call = (struct step_call){.caller = caller_get(w, h),
+                               .ask.op = STEP_OP_RESULT,
+                               .large = h->large_result};
+    step_call_queue(w, call);
 }
 
 void held_count_doubted_steps(struct worker *w, struct held *h)
@@ -241,7 +264,8 @@ void held_on_step(struct run *run, const struct step_ask *ask, void *arg)
     size_t bytes = caller->bytes + ask->value_len + children_len(ask);
     int is_for_redis = ask->op < STEP_OP_BEGIN;
     if (is_for_redis &&
-        (caller->n_calls >= JOURNAL_STEPS_MAX || bytes > JOURNAL_BYTES_MAX))
+        (caller->n_calls >= JOURNAL_STEPS_MAX || bytes > JOURNAL_BYTES_MAX ||
+         caller->large_bytes + ask->large_len > TASK_LARGE_BYTES_MAX))
         held_refuse_step(h, ask->n);
     else if (is_for_redis || (ask->is_doubted && bytes <= JOURNAL_BYTES_MAX))
         held_add_step_call(w, h, ask);

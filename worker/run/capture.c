@@ -81,7 +81,7 @@ void capture_init(struct capture *c, int may_clear)
     memset(c, 0, sizeof(*c));
     c->may_clear = may_clear;
     buf_init(&c->head, HALF);
-    buf_init(&c->result, RESULT_BYTES_MAX + RESULT_SPACE);
+    buf_init(&c->result, LARGE_BYTES_MAX + RESULT_SPACE);
     buf_init(&c->tail, STDERR_SHOWN);
     c->rest.cap = HALF;
     c->errors.cap = STDERR_BYTES;
@@ -340,7 +340,7 @@ static const char *result_find(const struct capture *c, struct run_result *r)
     if (n == 0 && !c->result_cut)
         return NULL;
     /* If it was cut it is too large, even if much of it was white space. */
-    why = result_fault(at, c->result_cut ? RESULT_BYTES_MAX + 1 : n);
+    why = result_fault(at, c->result_cut ? LARGE_BYTES_MAX + 1 : n);
     if (why)
         return why;
     r->result = at;

@@ -8,12 +8,14 @@
 
 #include "ending.h"
 #include "err.h"
+#include "frame.h"
 #include "result.h"
 
 /* Each task stores so much of the call's output, or its equal share of
  * OUTPUT_BYTES_MAX. All of it could be 64 MiB for one call. */
 #define SHARED_BYTES_LEAST 2000
-#define ANSWER_BYTES_MAX   (2 * RESULT_BYTES_MAX) /* of a program's line */
+#define ANSWER_BYTES_MAX                                                       \
+    (LARGE_BYTES_MAX + RESULT_BYTES_MAX) /* of a program's line */
 
 static char *text_copy(const char *text, size_t len)
 {
@@ -300,8 +302,7 @@ void collection_show(struct collection *c, struct stint_run *call)
 static const char *answer_take(struct collection *c, const char *line,
                                size_t len)
 {
-    json_t *o =
-        json_loadb(line, len, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    json_t *o = frame_tree(line, len);
     struct member *m =
         collection_find(c, json_string_value(json_object_get(o, "id")));
     const char *why = !json_is_object(o) ? "is not a JSON object"

@@ -184,6 +184,7 @@ struct run {
     int may_clear; /* Its task has sync_output, so "!clear!" counts. */
     /* The executor gives it back as "unrun" if it cannot begin in WAIT_MS. */
     int may_go_back;
+    int takes_large; /* Its process knows large values. */
     int is_recalled; /* It is cancelled because the worker shuts down. */
     int must_leave;  /* The worker shuts down, so it must begin no new step. */
 };

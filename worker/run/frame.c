@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "text/json_scan.h"
 #include "text/json_text.h"
 
 /* memory that is kept for the next frames */
@@ -16,8 +17,9 @@
 
 void frames_init(struct frames *f)
 {
-    buf_init(&f->bytes, FRAME_HEAD + FRAME_BYTES_MAX + FRAME_READ);
+    buf_init(&f->bytes, FRAME_HEAD + LARGE_FRAME_BYTES_MAX + FRAME_READ);
     f->at = 0;
+    f->most = FRAME_BYTES_MAX;
 }
 
 void frames_close(struct frames *f)
@@ -56,7 +58,7 @@ int frames_next(struct frames *f, const char **json, size_t *len,
     if (left < FRAME_HEAD)
         return 0;
     size_t n = head_read(f->bytes.data + f->at);
-    if (n == 0 || n > FRAME_BYTES_MAX)
+    if (n == 0 || n > f->most)
         return err_set(err, STINT_STATE, "a frame of %zu bytes", n);
     if (left - FRAME_HEAD < n)
         return 0;
@@ -66,11 +68,52 @@ int frames_next(struct frames *f, const char **json, size_t *len,
     return 1;
 }
 
+char *frame_without(const char *json, size_t len, struct frame_text member)
+{
+    struct buf rest;
+    const char *after = member.text + member.len;
+    buf_init(&rest, SIZE_MAX / 2);
+    if (buf_add(&rest, json, (size_t)(member.text - json)) < 0 ||
+        buf_add_str(&rest, "null") < 0 ||
+        buf_add(&rest, after, (size_t)(json + len - after)) < 0)
+        buf_close(&rest);
+    return buf_take(&rest);
+}
+
+static json_t *whole_parse(const char *json, size_t len)
+{
+    const size_t flags = JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL;
+    return len <= FRAME_BYTES_MAX ? json_loadb(json, len, flags, NULL) : NULL;
+}
+
+/* The tree of a large value would hold up the worker's heartbeats. */
+static json_t *long_parse(const char *json, size_t len)
+{
+    static const char *const keys[] = {"result", "value"};
+    struct frame_text found[2];
+    const char *fault;
+    if (*json != '{' || !json_scan(json, len, &fault))
+        return whole_parse(json, len);
+    frame_values(json, 2, keys, found);
+    struct frame_text large = found[found[1].len > found[0].len];
+    if (large.text == NULL)
+        return whole_parse(json, len);
+    char *rest = frame_without(json, len, large);
+    json_t *o = rest != NULL ? whole_parse(rest, strlen(rest)) : NULL;
+    free(rest);
+    return o;
+}
+
+struct json_t *frame_tree(const char *json, size_t len)
+{
+    return len > RESULT_BYTES_MAX ? long_parse(json, len)
+                                  : whole_parse(json, len);
+}
+
 struct json_t *frame_parse(const char *json, size_t len, const char **type,
                            struct stint_err *err)
 {
-    json_t *o =
-        json_loadb(json, len, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    json_t *o = frame_tree(json, len);
     *type = json_string_value(json_object_get(o, "type"));
     if (*type != NULL)
         return o;
@@ -169,11 +212,17 @@ int frame_begin(struct buf *to)
 int frame_end(struct buf *to)
 {
     size_t n = to->len - FRAME_HEAD;
-    if (n > FRAME_BYTES_MAX)
+    if (n > LARGE_FRAME_BYTES_MAX)
         return -1;
     for (int i = 0; i < FRAME_HEAD; i++)
         to->data[i] = (char)(unsigned char)(n >> (8 * (FRAME_HEAD - 1 - i)));
     return 0;
+}
+
+void frame_forget(struct buf *sent)
+{
+    if (sent->cap > FRAME_BYTES_MAX)
+        buf_close(sent);
 }
 
 int frame_write(struct buf *to, struct json_t *object)

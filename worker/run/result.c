@@ -10,6 +10,7 @@
 #include "frame.h"
 #include "names/key_text.h"
 #include "text/json_plain.h"
+#include "text/json_scan.h"
 #include "text/json_text.h"
 #include "text/last_line.h"
 #include "text/utf8.h"
@@ -18,12 +19,16 @@
 
 const char *result_fault(const char *s, size_t len)
 {
-    static_assert(RESULT_BYTES_MAX == 262144, "the text below names it");
+    static_assert(LARGE_BYTES_MAX == 67108864, "the text below names it");
     json_error_t why;
     json_t *value;
+    const char *fault;
 
+    if (len > LARGE_BYTES_MAX)
+        return "is larger than 67108864 bytes: keep it in your own storage, "
+               "and return a reference to it";
     if (len > RESULT_BYTES_MAX)
-        return "is larger than 262144 bytes";
+        return json_scan(s, len, &fault) ? fault : "is not JSON";
     if (json_is_plain(s, len))
         return NULL;
     /* jansson would skip a NUL after a number. */

@@ -7,7 +7,7 @@
 #include "executor.h"
 
 /* Why a text cannot be the result of a run, as "is not JSON" (a constant).
- * NULL: it can; it is one JSON value of at most RESULT_BYTES_MAX bytes. */
+ * NULL: it can; it is one JSON value of at most LARGE_BYTES_MAX bytes. */
 const char *result_fault(const char *s, size_t len);
 
 /* What the frames "done" (its text, a JSON object) and "failed" say. The result

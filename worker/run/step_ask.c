@@ -9,6 +9,7 @@
 
 #include "err.h"
 #include "frame.h"
+#include "result.h"
 #include "step_rules.h"
 #include "task/journal.h"
 #include "text/buf.h"
@@ -25,12 +26,24 @@ static const char *const ops[STEP_OP_N] = {
     [STEP_OP_JOIN] = "join",         [STEP_OP_LOAD] = "load",
     [STEP_OP_BEGIN] = "begin",       [STEP_OP_BEGIN_CALL] = "begin_call",
     [STEP_OP_TAKE] = "take",         [STEP_OP_GIVE] = "give",
-    [STEP_OP_ABANDON] = "abandon"};
+    [STEP_OP_ABANDON] = "abandon",   [STEP_OP_VALUE] = "value"};
 
-enum { N, OP, NAME, DETAIL, TIMEOUT_MS, BRIEF, VALUE, CHILDREN, N_MEMBERS };
+enum {
+    N,
+    OP,
+    NAME,
+    DETAIL,
+    TIMEOUT_MS,
+    BRIEF,
+    VALUE,
+    CHILDREN,
+    LARGE,
+    N_MEMBERS
+};
 
-static const char *const keys[N_MEMBERS] = {
-    "n", "op", "name", "detail", "timeout_ms", "brief", "value", "children"};
+static const char *const keys[N_MEMBERS] = {"n",      "op",         "name",
+                                            "detail", "timeout_ms", "brief",
+                                            "value",  "children",   "large"};
 
 /* Returns -1 if the member is absent, or no whole number. */
 static int64_t whole_read(struct frame_text member)
@@ -132,6 +145,47 @@ static int rules_read(struct step_ask *ask, const char *json,
     return ask->children != NULL ? 0 : -1;
 }
 
+/* Takes the result out of ask->value. */
+static int large_read(struct step_ask *ask, struct stint_err *err)
+{
+    struct frame_text result = {0};
+    if (ask->value != NULL && *ask->value == '{' &&
+        (ask->op == STEP_OP_COMPLETE || ask->op == STEP_OP_PART))
+        result.text = frame_value(ask->value, "result", &result.len);
+    if (result.text == NULL)
+        return err_set(err, STINT_INVALID,
+                       "step: large needs complete or part, and a result");
+    const char *why = result_fault(result.text, result.len);
+    if (why != NULL)
+        return err_set(
+            err, result.len > LARGE_BYTES_MAX ? STINT_TOO_BIG : STINT_INVALID,
+            "the value of the step %s", why);
+    ask->large = result.text;
+    ask->large_len = result.len;
+    ask->value = ask->rest = frame_without(ask->value, ask->value_len, result);
+    check(ask->rest != NULL);
+    ask->value_len = strlen(ask->rest);
+    return 0;
+}
+
+static int value_read(struct step_ask *ask, struct frame_text value,
+                      struct frame_text large, struct stint_err *err)
+{
+    ask->value = value.text;
+    ask->value_len = value.len;
+    if (large.text != NULL && *large.text == 't' && large_read(ask, err) < 0)
+        return -1;
+    return ask->value != NULL
+               ? journal_value_check(ask->value, ask->value_len, err)
+               : 0;
+}
+
+void step_ask_close(struct step_ask *ask)
+{
+    free(ask->rest);
+    free(ask->children);
+}
+
 /* Finds the members that a step may have. */
 static void members_find(struct frame_text all[N_MEMBERS], const char *json,
                          const struct json_members *plain)
@@ -150,7 +204,9 @@ int step_ask_read(struct step_ask *ask, const char *json,
 {
     struct frame_text all[N_MEMBERS];
     members_find(all, json, plain);
-    ask->children = NULL;
+    ask->children = ask->rest = NULL;
+    ask->large = NULL;
+    ask->large_len = 0;
     ask->is_doubted = 0;
     ask->n = whole_read(all[N]);
     if (ask->n < 0)
@@ -159,7 +215,7 @@ int step_ask_read(struct step_ask *ask, const char *json,
         return err_set(err, STINT_INVALID,
                        "step: op must be complete, fail, sleep, signal, call, "
                        "part, join, take, give, "
-                       "load, begin, begin_call or abandon");
+                       "load, value, begin, begin_call or abandon");
     if (string_read(all[NAME], ask->name, sizeof(ask->name)) < 0 ||
         (ask->op != STEP_OP_LOAD &&
          !journal_name_is_valid(ask->name, strlen(ask->name))))
@@ -181,12 +237,11 @@ int step_ask_read(struct step_ask *ask, const char *json,
     const char *brief = all[BRIEF].text;
     ask->is_brief =
         ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';
-    ask->value = all[VALUE].text;
-    ask->value_len = all[VALUE].len;
-    if (ask->value != NULL &&
-        journal_value_check(ask->value, ask->value_len, err) < 0)
-        return -1;
-    return children_read(ask, all[CHILDREN], err);
+    if (value_read(ask, all[VALUE], all[LARGE], err) == 0 &&
+        children_read(ask, all[CHILDREN], err) == 0)
+        return 0;
+    step_ask_close(ask);
+    return -1;
 }
 
 char *step_refusal_write(const char *code, const char *text)

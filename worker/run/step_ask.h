@@ -23,11 +23,14 @@ enum step_op {
     STEP_OP_TAKE,
     STEP_OP_GIVE, /* It gets no answer. */
     STEP_OP_LOAD,
+    STEP_OP_VALUE,
     /* These three only move the run's timeout, and get no answer. */
     STEP_OP_BEGIN,
     STEP_OP_BEGIN_CALL,
     STEP_OP_ABANDON,
-    STEP_OP_PROGRESS, /* Only the worker uses this one, and no frame has it. */
+    /* Only the worker uses these two, and no frame has them. */
+    STEP_OP_PROGRESS,
+    STEP_OP_RESULT, /* stores the pieces of the run's result */
     STEP_OP_N
 };
 
@@ -44,15 +47,21 @@ struct step_ask {
     char detail[STEP_DETAIL_LEN + 1];
     const char *value; /* A checked JSON object. It is borrowed, or NULL. */
     size_t value_len;
+    /* The value's result, if that is to be stored in pieces. It is borrowed, or
+     * NULL. `value` then points to `rest`, which is owned and has null for it. */
+    const char *large;
+    size_t large_len;
+    char *rest;
     /* With blanks between; owned, or NULL. TAKE and GIVE have their rules here. */
     char *children;
 };
 
 /* Reads a frame that is a valid JSON object. `plain` has its members if the
- * caller has found them already, or is NULL. After success, free ask->children.
+ * caller has found them already, or is NULL. After success, call step_ask_close.
  * ask->n is set after an error, too. Errors: INVALID, TOO_BIG, NOMEM. */
 int step_ask_read(struct step_ask *ask, const char *json,
                   const struct json_members *plain, struct stint_err *err);
+void step_ask_close(struct step_ask *ask);
 
 /* Returns the answer to a refused call, a JSON object that the caller frees. */
 char *step_refusal_write(const char *code, const char *text);

@@ -10,6 +10,8 @@
 
 #include "run/step_ask.h"
 #include "step_cache.h"
+#include "task/large.h"
+#include "text/buf.h"
 
 struct held;
 struct worker;
@@ -42,6 +44,19 @@ struct step_clock {
     int has_news; /* Redis has not been told of a change of these two. */
 };
 
+/* A large value on its way to Redis, or from there. */
+struct large_value {
+    struct buf text; /* its JSON, as far as it has been loaded */
+    char digest[LARGE_DIGEST_CAP];
+    /* A new value waits for the answer to how much memory Redis has. */
+    enum { LARGE_NEW, LARGE_MOVING, LARGE_STORED } stage;
+    int64_t k, n_pieces; /* the next piece, and how many there are */
+    size_t at, sent_len; /* where that piece begins, and its length */
+    int64_t most;        /* a quarter of Redis's maxmemory, or 0 */
+    int n_restarts;
+    char *output; /* of the run whose result this is; owned, or NULL */
+};
+
 /* First in, first out. */
 struct step_list {
     struct step_call *first, *last;
@@ -55,7 +70,8 @@ struct step_caller {
     int n_calls; /* How many calls have not ended. The report waits for them. */
     /* Failures that are sent only if common_signal.c lets them count. */
     struct step_list doubted;
-    size_t bytes; /* the size of all these calls */
+    size_t bytes;       /* the size of all these calls */
+    size_t large_bytes; /* that of their large values, which it leaves out */
     /* How many replicas must have a step before the run hears of it. */
     int replicas;
     struct step_clock clock;
@@ -74,6 +90,9 @@ struct step_call {
     int64_t n_emitted; /* how many values the run had emitted before it */
     /* The cached steps of a load that waits for its reply. Owned, or NULL. */
     struct cached_journal *journal;
+    /* The value that it stores or loads in pieces, or NULL. It is owned, unless
+     * it is the task's result. */
+    struct large_value *large;
 };
 
 struct step_calls {

@@ -70,9 +70,13 @@ enum held_state {
 struct held_parents {
     int64_t lacked_key; /* a key that a result needs and we lack, or 0 */
     enum { PARENTS_KNOWN, PARENTS_WANTED, PARENTS_ASKED } stage;
-    int n_calls;     /* calls that wait for their replies */
-    size_t given;    /* bytes of results so far */
-    size_t withheld; /* bytes that the last calls had no room for */
+    int n_calls;  /* calls that wait for their replies */
+    size_t given; /* bytes of results so far */
+    /* For each parent with a large result, an object with its "part", "id",
+     * "digest" and "bytes", and later its "text". It is owned, or NULL. */
+    struct json_t *large;
+    struct large_value *loading; /* the next of these; owned, or NULL */
+    size_t withheld;             /* bytes that the last calls had no room for */
     /* A parent was not found, so the fleet was asked again for its groups and
      * parts. */
     int has_doubted;
@@ -156,6 +160,8 @@ struct held {
     char release[64];
     char *payload; /* JSON for report; owned, or NULL */
     size_t payload_len;
+    /* The result to which the payload refers. It is owned, or NULL. */
+    struct large_value *large_result;
     /* The time of its next run is not known yet, so the report waits. */
     int is_undated;
     /* If this is not NULL, the report waits: see held/common_signal.c. It is

@@ -6,7 +6,7 @@ import {get, now} from '../base/api.js';
 import {act, undoneText} from '../widgets/actions.js';
 import {Children, refParts} from './children.js';
 import {confirm} from '../widgets/dialog.js';
-import {count, duration, pretty, short, time} from '../base/format.js';
+import {bytes, count, duration, pretty, short, time} from '../base/format.js';
 import {ENDED, badge, button, taskLink, taskPath, text, when} from '../widgets/parts.js';
 import {signalOne} from './signal.js';
 import {Table} from '../widgets/table.js';
@@ -38,6 +38,7 @@ function value(step) {
     if (step.locked) return text(step.locked, 300);
     if (step.timed_out) return 'No signal came.';
     if (step.status === 'WAITING' && step.until) return ['Ends ', when(step.until)];
+    if (step.result_bytes) return bytes(step.result_bytes);
     if (step.result === null) return null;
     const json = JSON.stringify(step.result);
     const start = h('code', null, short(json, VALUE_SHOWN));
@@ -64,7 +65,8 @@ function childRow(step, ref, task) {
         status: task?.status, start_time: begun, stop_time: task ? ended : begun,
         duration: ended && (Date.parse(ended) - Date.parse(begun)) / 1000,
         attempts: task && task.times_run + task.times_failed,
-        error: task?.error ? lastLine(task.error) : null, result: task?.result ?? null};
+        error: task?.error ? lastLine(task.error) : null, result: task?.result ?? null,
+        result_bytes: task?.result_bytes};
 }
 
 /* Returns the steps, each followed by its children, and the times at which the first begins and

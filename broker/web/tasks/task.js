@@ -10,6 +10,7 @@ import {count, duration, pretty, short, tasks as some, time, visible} from '../b
 import {graph} from './graph.js';
 import {ENDED, badge, button, facts, groupLink, isSchedule, limitLinks, moment, text, waits,
     when} from '../widgets/parts.js';
+import {largeResult} from './large_result.js';
 import {signalOne} from './signal.js';
 import {Steps, refLink} from './steps.js';
 import {Table} from '../widgets/table.js';
@@ -235,8 +236,8 @@ class View {
             && block('Arguments', pretty(task.args)));
         this.put('vars', task.vars, () => Object.keys(task.vars ?? {}).length > 0
             && block('Named arguments', pretty(task.vars)));
-        this.put('result', task.result, () => task.result !== null
-            && task.result !== undefined && block('Result', pretty(task.result)));
+        this.put('result', [task.result, task.result_bytes], () => task.result_bytes ? largeResult(task)
+            : task.result !== null && task.result !== undefined && block('Result', pretty(task.result)));
         this.put('saved', task.state, () => task.state !== undefined
             && block('Saved state', pretty(task.state)));
         this.runs.show(markRepeats(task));

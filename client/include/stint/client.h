@@ -400,8 +400,8 @@ struct stint_run_status {
     /* The error, or NULL. */
     const char *error;
     /* What is known of how the run ended, or NULL. It is a JSON object with
-     * some of error_class, exit_status, signal, max_rss_kb, stderr and
-     * worker_end. */
+     * some of error_class, exit_status, signal, max_rss_kb, stderr, worker_end
+     * and result_bytes. */
     const char *evidence;
 };
 
@@ -493,6 +493,10 @@ struct stint_status {
     /* The option `context` with the values of the hooks, as a JSON object. It
      * is "null" if the task is locked. */
     const char *context;
+    /* With STINT_WITH_OUTPUT, the size of a result of more than 256 KiB, and
+     * otherwise 0. `result` is NULL then, unless stint_queue_and_wait has
+     * returned the status. stint_task_result loads it. */
+    int64_t result_bytes;
 };
 
 /* The flags of stint_task_status. */
@@ -726,6 +730,21 @@ STINT_API STINT_CHECKED int stint_results(stint *s, const char *group,
                                           const char *const *ids, size_t n,
                                           double timeout_s, stint_result_fn fn,
                                           void *arg, struct stint_err *err);
+
+/* Receives the next bytes of a result. Return non-zero to stop. */
+typedef int (*stint_piece_fn)(const char *text, size_t len, void *arg);
+
+/* Passes the JSON of the result in a status to `fn`, in pieces of up to 256 KiB.
+ * So it reads a result of any size in little memory. The status must have been
+ * read with STINT_WITH_OUTPUT. If there is no result, `fn` gets "null". Returns
+ * 0, or 1 if `fn` has stopped it.
+ *
+ * Errors: NOT_FOUND (the task was deleted, or has run again). AUTH (the key for
+ * the result is missing). */
+STINT_API STINT_CHECKED int stint_task_result(stint *s,
+                                              const struct stint_status *t,
+                                              stint_piece_fn fn, void *arg,
+                                              struct stint_err *err);
 
 /* Receives a task as it is now, which may be the same as before. It must not
  * wait with the same handle. Return non-zero to stop. */

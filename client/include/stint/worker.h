@@ -96,7 +96,7 @@ STINT_API void stint_run_log(stint_run *r, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Sets the run's result to a copy of this JSON text. Returns -1 if it is not
- * JSON or is over 256 KiB. The run then fails with an error that says so. */
+ * JSON or is over 64 MiB. The run then fails with an error that says so. */
 STINT_API int stint_run_set_result(stint_run *r, const char *json);
 
 /* Works like stint_run_set_result, but copies a value of jansson. */

@@ -35,7 +35,7 @@ struct stint_step {
     /* 1 if a wait has ended without its signal. */
     int timed_out;
     /* The value of a COMPLETED step or the data of its signal, as JSON. It is
-     * NULL if there is none, and for a map whose results exceed 256 KiB. Of a
+     * NULL if there is none, and if it has more than 256 KiB. Of a
      * stand-in, it has only the class. */
     const char *result;
     /* Why the step has failed, and the class of the exception, or NULL. */
@@ -46,6 +46,9 @@ struct stint_step {
     /* The tasks that a call has queued, each as GROUP/ID. */
     const char *const *children;
     size_t n_children;
+    /* The size of a value that is stored in pieces, and otherwise 0. `result` is
+     * NULL then. */
+    int64_t result_bytes;
 };
 
 /* Receives one step. Return non-zero to stop. */

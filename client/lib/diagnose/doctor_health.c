@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "doctor.h"
+#include "fleet/large_values.h"
 #include "text/time_text.h"
 #include "trouble.h"
 
@@ -36,6 +37,21 @@ static void memory_say(const struct doctor *d, const struct trouble_look *l,
                     "set maxmemory below the host's memory: then queueing is "
                     "refused in time, and workers can drain",
                     "%.1f MiB used, no maxmemory", used);
+}
+
+static void large_values_say(const struct doctor *d,
+                             const struct trouble_look *l, struct finding *f)
+{
+    struct large_user top[LARGE_USERS_MAX];
+    int n = stint_private_large_users(d->s, top, NULL);
+    (void)l;
+    for (int i = 0; i < n && i < 3; i++) {
+        size_t len = strlen(f->text);
+        snprintf(f->text + len, sizeof(f->text) - len,
+                 "%s%.60s in %.60s (%.1f MiB)",
+                 i == 0 ? "most room is taken by those of " : ", ",
+                 top[i].function, top[i].group, (double)top[i].bytes / MIB);
+    }
 }
 
 static void connections_say(const struct doctor *d,
@@ -92,6 +108,7 @@ static const struct {
 } checks[] = {
     {"role", role_say, NULL},
     {"memory", memory_say, NULL},
+    {"large values", large_values_say, NULL},
     {"connections", connections_say, NULL},
     {"workers", workers_say, NULL},
     {"groups", groups_say, NULL},

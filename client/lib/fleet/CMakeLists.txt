@@ -7,6 +7,7 @@ target_sources(stintcore PRIVATE
   fleet.c
   history.c
   kinds.c
+  large_values.c
   load_errors.c
   measures.c
   memory.c

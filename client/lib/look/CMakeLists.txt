@@ -9,6 +9,7 @@ target_sources(stintcore PRIVATE
   graph.c
   ids_exist.c
   inquiry.c
+  large_result.c
   listing.c
   locate.c
   results.c

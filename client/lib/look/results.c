@@ -18,14 +18,15 @@ struct reading {
 };
 
 /* Passes on the task i, whose record is element `at` of the reply. */
-static int result_tell(const struct reading *g, size_t i,
-                       const struct redisReply *r, size_t at,
+static int result_tell(const struct reading *g, size_t i, const char *part,
+                       const char *id, const struct redisReply *r, size_t at,
                        struct stint_err *err)
 {
     struct status_box b = {0};
     struct stint_run_status run = {0};
     struct task_state st;
     size_t len;
+    char *large = NULL;
     int rc = 0, is_there = status_is_there(r, at);
     const char *text = reply_str(r, at, &len);
     if (is_there &&
@@ -33,13 +34,18 @@ static int result_tell(const struct reading *g, size_t i,
         return err_set(err, STINT_STATE, "task %.100s was requeued", g->ids[i]);
     text = reply_str(r, at + 3, &len);
     run_outcome(&b, &run, text, len);
+    int is_large = run.evidence && strstr(run.evidence, "{\"result_bytes\":");
     if (b.failed)
         rc = err_set(err, STINT_NOMEM, "out of memory");
     else if (b.pub.locked != NULL)
         rc = err_set(err, STINT_AUTH, "task %.60s: %.150s", g->ids[i],
                      b.pub.locked);
+    else if (is_large && !(large = large_result_load(g->s, part, id, err)))
+        rc = -1;
     else
-        g->fn(i, is_there ? st.status : "GONE", run.result, run.error, g->arg);
+        g->fn(i, is_there ? st.status : "GONE", is_large ? large : run.result,
+              run.error, g->arg);
+    free(large);
     status_box_clear(&b);
     return rc;
 }
@@ -60,13 +66,15 @@ static int results_read(const struct reading *g, size_t first,
         status_call(g->s, g->parts[first], "outcomes", ids, n, err);
     if (r == NULL)
         return -1;
+    group_name part;
+    memcpy(part, g->parts[first], sizeof(part));
     size_t told = (reply_n(r) - 1) / 5;
     int rc = told == 0 || told > n
                  ? err_set(err, STINT_PROTOCOL, "a reply that makes no sense")
                  : 0;
     for (size_t k = 0; k < told && k < n && rc == 0; k++) {
         *g->parts[which[k]] = '\0';
-        rc = result_tell(g, which[k], r, 1 + 5 * k, err);
+        rc = result_tell(g, which[k], part, ids[k], r, 1 + 5 * k, err);
     }
     client_reply_free(r);
     return rc;

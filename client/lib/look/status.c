@@ -15,6 +15,7 @@
 #include "handle/parts.h"
 #include "names/task_name.h"
 #include "redis/part.h"
+#include "task/large.h"
 #include "task/seal.h"
 #include "task/task_kind.h"
 #include "text/buf.h"
@@ -132,6 +133,9 @@ static const char *outcome_evidence(struct status_box *b, const json_t *o)
         if (v != NULL && json_object_set(e, keys[i], v))
             b->failed = 1;
     }
+    if (large_bytes(o) > 0)
+        b->failed |= json_object_set_new(e, "result_bytes",
+                                         json_integer(large_bytes(o))) != 0;
     const char *text = json_object_size(e) > 0 ? box_json(b, e) : NULL;
     json_decref(e);
     return text;
@@ -579,6 +583,7 @@ static void status_outcome(struct status_box *b, const struct task_state *st,
                        ? box_load(b, last.evidence, strlen(last.evidence))
                        : NULL;
     p->error_class = box_string(b, json_object_get(seen, "error_class"));
+    p->result_bytes = json_integer_value(json_object_get(seen, "result_bytes"));
     json_decref(seen);
     if (own && of_record && len > 0 && b->runs[0].result == NULL &&
         b->runs[0].output == NULL && b->runs[0].error == NULL) {
@@ -706,6 +711,7 @@ static int status_build(struct stint *s, struct status_box *b,
         status_signals(b, &st, r);
     } else {
         b->pub.result = b->pub.output = b->pub.error = NULL;
+        b->pub.result_bytes = 0;
     }
     if (!(flags & STINT_WITH_RUNS)) {
         b->pub.n_runs = 0;
@@ -730,6 +736,22 @@ struct stint_status *status_of_reply(struct stint *s, const char *in,
     err_set(err, STINT_NOMEM, "out of memory"); /* An earlier error stays. */
     stint_status_free(b != NULL ? &b->pub : NULL);
     return NULL;
+}
+
+int status_load_result(struct stint *s, struct stint_status *t,
+                       struct stint_err *err)
+{
+    struct status_box *b = (struct status_box *)t;
+    group_name part;
+    if (t->result_bytes == 0)
+        return 0;
+    parts_route(s, t->group_name, t->id, part);
+    char *text = large_result_load(s, part, t->id, err);
+    if (text == NULL)
+        return -1;
+    t->result = box_keep(b, text, strlen(text));
+    free(text);
+    return b->failed ? err_set(err, STINT_NOMEM, "out of memory") : 0;
 }
 
 static struct stint_status *status_look(stint *s, const char *group,

@@ -50,6 +50,14 @@ struct stint_status *status_of_reply(struct stint *s, const char *in,
                                      const struct redisReply *r,
                                      struct stint_err *err);
 
+/* Puts the task's large result into its status, if it has one. */
+int status_load_result(struct stint *s, struct stint_status *t,
+                       struct stint_err *err);
+/* Returns the JSON of a task's large result, or NULL. The caller frees it. This
+ * function is in large_result.c. */
+char *large_result_load(struct stint *s, const char *part, const char *id,
+                        struct stint_err *err);
+
 /* Returns 1 if the task at element i of a reply exists, and is not pruned. */
 int status_is_there(const struct redisReply *r, size_t i);
 

@@ -13,6 +13,7 @@
 #include "names/task_name.h"
 #include "status.h"
 #include "task/journal.h"
+#include "task/large.h"
 #include "text/json_text.h"
 
 enum { FIRST_ROW = 3, ROW = 3 }; /* in a reply of load_steps */
@@ -177,6 +178,7 @@ static int step_finish(struct journal *j, struct stint_step *step,
     step->children = children;
     step->n_children = n;
     step->result = text;
+    step->result_bytes = large_bytes(value);
     step->error = json_string_value(json_object_get(value, "error"));
     step->error_class =
         json_string_value(json_object_get(value, "error_class"));

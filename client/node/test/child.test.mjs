@@ -27,7 +27,7 @@ task('now', () => { throw new Retry(); });
 task('never', () => { throw new NoRetry('a bad file'); });
 task('huge', () => 2n ** 64n);
 task('nan', () => [NaN]);
-task('large', () => 'x'.repeat(300000));
+task('large', () => 'x'.repeat(2 ** 26));
 task('talk', (run) => { run.progress(50, 'half'); run.log('a line\\n');
                         console.log('on stdout'); console.error('on stderr');
                         return 1; });
@@ -159,7 +159,7 @@ test('results that are no JSON fail', async () => {
     const d = await started();
     const wanted = {
         huge: /more than 64 bits/, nan: /the result holds NaN/,
-        large: /300002 bytes, more than 262144/};
+        large: /more than 67108864 bytes/};
     for (const [name, text] of Object.entries(wanted)) {
         const f = await d.result(name);
         assert.equal(f.type, 'failed', name);
@@ -302,7 +302,7 @@ test('nonsense ends the child, with a word on stderr', async () => {
     const text = (s) => Buffer.concat([length(s.length), Buffer.from(s)]);
     const cases = [
         [length(0), /a frame of 0 bytes/],
-        [length(4 * 1024 * 1024 + 1), /a frame of 4194305 bytes/],
+        [length(136 * 1024 * 1024 + 1), /a frame of 142606337 bytes/],
         [Buffer.from('GET / HTTP/1.1\r\n'), /a frame of 1195725856 bytes/],
         [text('{"type":'), /not JSON/],
         [text('[]'), /not an object/],

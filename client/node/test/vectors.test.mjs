@@ -202,7 +202,7 @@ test('frames that are written together are read whole, whatever their size', () 
         for (const frame of frames)
             writer.add(JSON.stringify(frame));
         if (sizes.length === 1) // A frame that is too large leaves nothing behind.
-            assert.throws(() => writer.add(`{"type":"${'x'.repeat(2 ** 22)}"}`), RangeError);
+            assert.throws(() => writer.add(`{"type":"${'x'.repeat(136 << 20)}"}`), RangeError);
         assert.deepEqual([...new FrameReader().push(writer.bytes.subarray(0, writer.length))],
                          frames);
         writer.clear();

@@ -295,7 +295,7 @@ scenario('mistakes fail the task without a retry', async () => {
         [(run) => run.step('a', (n) => n, 42), /=> fn\(argument\)/],
         [(run) => run.step('a', () => new Set()), /holds a Set/],
         [(run) => run.step('a', () => 1, {result: DAY}), /is no Date/],
-        [(run) => run.step('a', () => ''.padEnd(2 ** 18)), /262144\. Return ids/],
+        [(run) => run.step('a', () => ''.padEnd(2 ** 26)), /67108864 bytes\. Keep it in your own storage/],
         [(run) => run.step('a', async () => run.sleep('b', await 1)), /inside step a/],
         [(run) => run.sleep('a', '1 hour'), /must be seconds/],
         [(run) => run.waitFor('a', 60), /as an object/],

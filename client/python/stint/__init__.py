@@ -22,6 +22,7 @@ from ._functions.registry import configure
 from ._runs.run import Again, Cancelled, NoRetry, Retry, Run, current_run
 from ._testing.testing import Testing, testing
 from ._worker.in_application import Worker
+from ._workflows.steps.blobs import Blob
 
 __version__ = "0.5.0"
 __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
@@ -31,6 +32,6 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
            "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
            "check_result", "NewTask", "limit", "Outbox", "outbox",
-           "outbox_table", "id_for", "remote"]
+           "outbox_table", "id_for", "remote", "Blob"]
 
 _name_errors()

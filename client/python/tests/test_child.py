@@ -356,9 +356,11 @@ class Running(ChildCase):
     def test_what_json_cannot_hold_fails(self):
         self.assert_failed(self.d.ask("unfit"), "TypeError: the result holds a "
                            "set, which JSON cannot represent", retry="never")
-        self.assert_done(self.d.ask("large", 262142), result="x" * 262142)
-        self.assert_failed(self.d.ask("large", 262143), "ValueError: the "
-                           "result has 262145 bytes of JSON, more than 262144",
+        self.assert_done(self.d.ask("large", 300000), result="x" * 300000)
+        self.assert_failed(self.d.ask("large", 2**26 - 1), "ValueError: the "
+                           "result has 67108865 bytes of JSON, more than "
+                           "67108864. Keep it in your own storage, and return "
+                           "a reference to it",
                            retry="never")
         self.assert_alive()
 
@@ -658,7 +660,7 @@ class Ending(ChildCase):
     def test_broken_frames(self):
         for data, err in ((b"GET / HTTP/1.0\r\n\r\n", "bytes"),
                           (struct.pack(">I", 0), "has 0 bytes"),
-                          (struct.pack(">I", 4194305), "has 4194305 bytes"),
+                          (struct.pack(">I", 142606337), "has 142606337 bytes"),
                           (b"\0\0\0\2[]", "is not a JSON object"),
                           (b"\0\0\0\2{}", "has no type"),
                           (b"\0\0\0\3abc", "is not JSON"),

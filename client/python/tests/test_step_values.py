@@ -422,7 +422,7 @@ class Values(Case):
             job = self.queue(lambda run, value=value: repr(
                 run.step("a", lambda: {"all": value})))
             self.assertEqual(job.get(), "{'all': [0, 1]}")
-        self.assertIn("bytes of JSON, more than", self.failure(self.queue(
+        self.assertIn("a range of more than", self.failure(self.queue(
             lambda run: run.step("a", range, 10**12))).error)
 
     def test_a_set_is_sorted_and_so_are_those_that_are_made_of_it(self):

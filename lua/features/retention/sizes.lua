@@ -7,6 +7,7 @@ local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local outcomes = require 'task.outcomes'
+local large = require 'features.retention.large'
 local signals = require 'features.workflows.signals'
 local streams = require 'features.observing.streams'
 
@@ -103,6 +104,11 @@ function sizes.stream(_, id, r, w)
     return of_entries(n, bytes, FIELD_BYTES)
 end
 
+-- The pieces of large values, and the hash that lists them.
+function sizes.shelf(key)
+    return count('HLEN', key) * 2 * KEY_BYTES + large.bytes_on(key)
+end
+
 -- Returns the size of all that a task owns, and of its entry in the set in which it stands.
 function sizes.of_task(w, id, r)
     local base, bytes = w.base, sizes.member(nil, id)
@@ -122,6 +128,12 @@ function sizes.of_task(w, id, r)
     end
     if r.emitted then
         bytes = bytes + sizes.stream(base .. keys.STREAM_OF .. id, id, r, w)
+    end
+    if r.result_bytes then
+        bytes = bytes + sizes.shelf(base .. keys.RESULT_OF .. id, id, r, w)
+    end
+    if r.values_bytes then
+        bytes = bytes + sizes.shelf(base .. keys.VALUES_OF .. id, id, r, w)
     end
     if r.life then
         bytes = bytes + sizes.called(base .. keys.CALLED_OF .. id, id, r, w)

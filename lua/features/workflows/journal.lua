@@ -27,10 +27,10 @@
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local put = require('base.writer').put
 local callers = require 'features.workflows.callers'
+local large = require 'features.retention.large'
 
 local format, match = string.format, string.match
 
@@ -270,7 +270,7 @@ end
 function journal.set_value(w, id, r, step, value)
     put_content(w, id, r, 'v' .. step.index, step.value, value)
     step.value = value
-    local key = payloads.seal_of(value)
+    local key = large.seal_of(value)
     if key then
         r.seal = r.seal or key
         r.journal_key = num(math.min(tonumber(key), tonumber(r.journal_key or key)))
@@ -330,6 +330,9 @@ end
 -- Deletes all steps. The keys of the steps stay the same, and the called tasks go on.
 function journal.clear(w, id, r)
     put(w, 'UNLINK', journal.key(w.base, id))
+    if r.values_bytes then
+        large.drop_steps(w, id, r)
+    end
     r.step_count, r.journal_bytes, r.journal_key = nil, nil, nil
     r.waits_at, r.wait_until, r.failed_step, r.requeues = nil, nil, nil, nil
     r.open_failure, r.kept_failure, r.round, r.requeued_round = nil, nil, nil, nil
@@ -380,6 +383,7 @@ function journal.inherit(w, id, r, was)
     r.generation, r.life, r.journal_key = was.generation, was.life, was.journal_key
     r.round, r.requeued_round = was.round, was.requeued_round
     r.cuts, r.cut_index, r.keeps_progress = was.cuts, was.cut_index, was.keeps_progress
+    large.inherit(r, was)
     if was.joins then
         put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
     end

@@ -25,6 +25,7 @@ local series = require 'task.series'
 local callers = require 'features.workflows.callers'
 local hooks = require 'features.hooks'
 local journal = require 'features.workflows.journal'
+local large = require 'features.retention.large'
 local open_calls = require 'features.workflows.open_calls'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
@@ -142,15 +143,28 @@ local function check_size(r)
     elseif tonumber(r.journal_bytes) > bounds.JOURNAL_MAX then
         return redis.error_reply('TOOBIG the steps of a workflow can store at most '
             .. num(bounds.JOURNAL_MAX)
-            .. ' bytes, so a plain requeue fails again. Let a long loop call start_over')
+            .. ' bytes, so a plain requeue fails again. Store bulky values with run.blob, which do '
+            .. 'not count here. Let a long loop call start_over')
     end
 end
 
--- Applies the verb, and writes. Returns an error reply or nil.
+-- Called when the step has got the value of the call. Returns the reply MISSING if that is a reference
+-- to pieces that Redis has lost.
+local function follow_value(base, c)
+    local digest = large.digest_in(c.value)
+    if digest and not large.is_whole(base, c.id, c.name, digest) then
+        return {num(c.now_us), 'MISSING'}
+    elseif not digest and c.r.values_bytes then
+        large.drop_step(c.w, c.id, c.r, c.name)
+    end
+end
+
+-- Applies the verb, and writes. Returns the reply if it refuses, and otherwise nil.
 local function change(base, c, verb)
     local w, r = hooks.writer(base, verb.name), c.r
     c.w = w
     local refusal = verb.apply(c) or check_size(r)
+        or c.value ~= '' and c.step and c.step.value == c.value and follow_value(base, c)
     if refusal then
         return refusal
     end

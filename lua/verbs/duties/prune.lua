@@ -93,7 +93,9 @@ return function(KEYS, ARGV)
     if dependencies.own_group(base) == batches.HOME then
         batch_home.prune(w, now, needs.of_batch)
     end
+    w.sweeps = true
     writer.flush(w, now)
+    has_more = has_more or w.has_dropped
     -- A busy group always has a few tasks whose own retention has just ended.
     if n < FEW and not has_more then
         local trimmed, goes_on = trimming.follow_retention(base, now)

@@ -59,6 +59,6 @@ return function(KEYS, ARGV)
     writer.flush(w, now)
     return {num(now_us), num(#s.ids), s.next and num(s.next) or '', num(s.freed), num(s.newest),
             num(completed.bytes), num(completed.oldest or 0),
-            num(failed.bytes), num(failed.oldest or 0), w.posted and '1' or '0',
+            num(failed.bytes), num(failed.oldest or 0), (w.posted or w.has_dropped) and '1' or '0',
             num(kept_ids.count_keys(kept_ids.hours_of(w.base, now))), num(s.owed)}
 end

@@ -78,7 +78,8 @@ local function next_prune(base, now)
     if step and step < tonumber(first) then
         first = num(step)
     end
-    for _, name in ipairs({keys.IDS, is_home and keys.BATCHES or nil}) do
+    -- The scores of :dropped are small, and so count as times that are long past.
+    for _, name in ipairs({keys.IDS, keys.DROPPED, is_home and keys.BATCHES or nil}) do
         local at = ranges.first_score(base .. name)
         if at and (not first or tonumber(at) < tonumber(first)) then
             first = at

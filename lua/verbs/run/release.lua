@@ -32,6 +32,7 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local cut_off = require 'features.ending.cut_off'
 local hooks = require 'features.hooks'
+local large = require 'features.retention.large'
 local measures = require 'features.observing.measures'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
@@ -54,10 +55,11 @@ end
 -- Queues the task again for the workers that have the encryption key `key`. A run may need
 -- several keys, but the record can name only one. So if no worker has all of them, the task goes
 -- from worker to worker for ever. To keep that loop slow, a task that was already released for a
--- missing key waits KEY_PAUSE_MS before the next worker gets it.
+-- missing key waits KEY_PAUSE_MS before the next worker gets it. The same goes for a worker or a
+-- package that does not know large values, and takes them for encrypted.
 local function release_for_key(w, id, r, task, now, turn, key)
     local pauses = r.key_was_missing and not r.stopping
-    r.seal, r.key_was_missing = key, '1'
+    r.seal, r.key_was_missing = key ~= large.KEY and key or r.seal, '1'
     if pauses then
         r.token = '-'
         moves.requeue(w, id, r, now + KEY_PAUSE_MS, task, turn)
@@ -96,6 +98,7 @@ local function outcome_of(reason)
         reason == 'apart' and 'its call of many tasks has failed, and it is tried alone'
         or reason == 'disturbed' and 'its process was disturbed, and it is tried alone'
         or reason == 'unrun' and 'its worker could not start it, and logs why'
+        or sub(reason, 2) == large.KEY and 'its worker or its package is too old for large values'
         or find(reason, '^@%d+$') and 'its worker lacks key ' .. sub(reason, 2)
         or 'its worker was shut down or reloaded, or its shared process ended')
 end

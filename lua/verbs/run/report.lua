@@ -16,9 +16,10 @@
 --                    - MATCH is the next time that matches the task's cronline, in ms.
 --                    - ADVICE says when to run the task again. After a failure it is MS until the
 --                      retry, or `never`. It is `final` if the function of a workflow has given
---                      up, so that its undos are due. With STOPPED it may be `missed`, for a run
---                      of a cronline that was skipped as too late, or `skipped`, for a run of a
---                      schedule that had nothing to do. With CONTINUED it is MS until the next
+--                      up, so that its undos are due. With COMPLETED it is `large` if the outcome
+--                      is the reference to a large result. With STOPPED it may be `missed`, for a
+--                      run of a cronline that was skipped as too late, or `skipped`, for a run of
+--                      a schedule that had nothing to do. With CONTINUED it is MS until the next
 --                      step, or `signalMS` to wait at most so long for a signal, `flow0` if a
 --                      workflow pauses for what its steps wait for, `next0` if it goes on at
 --                      once, `left0` if it does so because its worker shuts down, or `over0` if
@@ -34,11 +35,12 @@
 --                    - FUNCTION is the task's function. It may be left out.
 --   ARGV[7] outcome  The result, error and output of the run as a JSON object. It may be empty.
 --                    With CONTINUED, `LENGTH:` and a state of that many bytes come first.
--- Reply: <now_us> [<verdict:OK|AGAIN|STALE>]... [MORE] [<unread>]
+-- Reply: <now_us> [<verdict:OK|AGAIN|STALE|MISSING>]... [MORE] [<unread>]
 --   verdict  One word for each task. AGAIN means that the report was counted before, and STALE
---            that the run no longer belongs to the worker. A pruned task has no ticket left, so
---            any report of it gets AGAIN, and changes nothing. MORE behind them says that
---            `messages` or `settle` has work to do.
+--            that the run no longer belongs to the worker. MISSING means that Redis lacks pieces
+--            of the large result, and has not counted the report. A pruned task has no ticket
+--            left, so any report of it gets AGAIN, and changes nothing. MORE behind them says
+--            that `messages` or `settle` has work to do.
 --   unread   The ids of the workflows that have completed with signals that they have not read,
 --            if there are any.
 -- Refuses: INVALID
@@ -65,6 +67,7 @@ local costs = require 'features.limits.costs'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.retention.kept_ids'
+local large = require 'features.retention.large'
 local limit_holds = require 'features.limits.limit_holds'
 local limits = require 'features.limits.limits'
 local measures = require 'features.observing.measures'
@@ -106,6 +109,7 @@ end
 local function is_advice(advice, status)
     return advice == '' or advice == '!never' or advice == '!final'
         or status == 'STOPPED' and (advice == '!missed' or advice == '!skipped')
+        or status == 'COMPLETED' and advice == '!large'
         or #advice <= 13 and match(advice, '^!%d+$')
 end
 
@@ -169,7 +173,8 @@ local function read_result(w, text, i)
     result.has_failed = status == 'FAILED' or status == 'TIMEOUT'
     result.is_watched = result.has_failed and breaker.is_set(w)
     result.spent, result.held = words.spent, words.held
-    result.is_ruled = result.late or result.is_watched or result.spent
+    result.is_large = words.advice == '!large' or nil
+    result.is_ruled = result.late or result.is_watched or result.spent or result.is_large
         or find(words.advice, '^!%d')
     return result
 end
@@ -253,6 +258,9 @@ local function end_run(c, id, r, result, outcome)
     local status = result.status
     if result.digest and result.has_failed then
         outcomes.cut_alike(w, id, r, result.digest, outcome)
+    end
+    if r.result_bytes and status == 'COMPLETED' and (not result.is_large or r.discard_results) then
+        large.drop_result(w, id, r) -- An earlier run has left it.
     end
     if result.spent and r.limits then
         limit_holds.correct_costs(w, r, result.spent, now)
@@ -426,6 +434,10 @@ local function report_from(c, i)
     end
     if not text or c.seen[id] or find(text, c.prefix, 1, true) ~= 1 then
         c.reply[i + 1] = word_for_old_ticket(c, i)
+        return i
+    elseif result.is_large
+        and not large.is_whole(c.w.base, id, large.RESULT, large.digest_in(outcome)) then
+        c.reply[i + 1] = 'MISSING'
         return i
     end
     if offers.was_handed(ticket) then

@@ -11,6 +11,7 @@
 --   ARGV[7] value   The value, as a JSON object that may be encrypted.
 -- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
+--    or: <now_us> MISSING
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,
 --             COMPLETED or FAILED. The times are in ms since the epoch, or 0.

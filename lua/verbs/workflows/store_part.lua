@@ -14,6 +14,7 @@
 --   ARGV[8] child   `GROUP/ID` of a task. A part may name up to 250.
 -- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
 --    or: <now_us> STALE
+--    or: <now_us> MISSING
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
 --             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,
 --             COMPLETED or FAILED. The times are in ms since the epoch, or 0.

@@ -327,6 +327,7 @@ def no_such_task():
     for method, rest in (("GET", ""), ("DELETE", ""), ("GET", "/wait"),
                          ("GET", "/why"), ("GET", "/graph"), ("GET", "/steps"),
                          ("GET", "/timeline"), ("GET", "/follow"),
+                         ("GET", "/result"),
                          ("POST", "/stop"),
                          ("POST", "/requeue"), ("POST", "/enable"),
                          ("POST", "/disable"), ("POST", "/run-now")):
@@ -930,6 +931,8 @@ def events():
     same("off", 0, c.get(f"{API}/groups/side")["events"])
     queue(function="echo", id="quiet", args=["x"], group_name="side")
     ended("quiet", "side")
+    c.get(f"{API}/tasks/quiet/result")
+    c.get(f"{API}/tasks/f/result", 409)
     t = c.get(f"{API}/tasks/quiet/timeline")
     same("of its runs", (False, ["start", "report"]),
          (t["complete"], [e["verb"] for e in t["events"]]))

@@ -107,7 +107,7 @@ equal "a draft counts only if the process ends without the answer" \
 
 queue large alone '["large"]' --retry-failed 2 --retry-delay 0.01
 ends FAILED large
-equal "a child's result that is too large fails once" 1 \
+equal "a child's number that is too large fails once" 1 \
     "$(field times_failed large)"
 leave
 

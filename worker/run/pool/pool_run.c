@@ -177,22 +177,26 @@ int pool_run_begin(struct pool_run *e, int64_t now_ms)
     e->run->late_ms += now_ms - e->came_ms; /* The timeout counts from now. */
     e->run->deadline_wall_ms += now_ms - e->came_ms;
     e->came_ms = now_ms;
-    if (run_write(e, frame) < 0) {
+    e->run->takes_large = place->hello.takes_large;
+    size_t most = place->resident.frames.most;
+    if (run_write(e, frame) < 0 || frame->len - FRAME_HEAD > most) {
+        frame_forget(frame);
         snprintf(e->error, sizeof(e->error),
                  "the task, with the results of "
-                 "its parents, is over %d bytes",
-                 FRAME_BYTES_MAX);
+                 "its parents, is over %zu bytes",
+                 most);
         return -1;
     }
     if (e->waits != NULL)
         pool_run_say_wait(e, NULL, "");
     if (e->had_company) {
         resident_send_soon(&place->resident, frame);
-        return 0;
+    } else {
+        resident_listen(&place->resident, e->run->may_clear);
+        place->resident.also = e->is_concurrent ? &e->output : NULL;
+        resident_send(&place->resident, frame);
     }
-    resident_listen(&place->resident, e->run->may_clear);
-    place->resident.also = e->is_concurrent ? &e->output : NULL;
-    resident_send(&place->resident, frame);
+    frame_forget(frame);
     return 0;
 }
 

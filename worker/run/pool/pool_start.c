@@ -129,6 +129,7 @@ static void abilities_read(struct abilities *a, const json_t *frame)
     const json_t *concurrent = json_object_get(frame, "concurrent");
     abilities_forget(a);
     a->cannot_collect = !json_is_true(json_object_get(frame, "collect"));
+    a->takes_large = json_is_true(json_object_get(frame, "large"));
     a->functions = names_read(json_object_get(frame, "functions"));
     a->concurrent =
         json_is_true(concurrent) ? json_true() : names_read(concurrent);
@@ -185,6 +186,8 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
     pool->has_loaded = 1;
     abilities_read(&p->hello, frame);
     abilities_read(&pool->hello, frame);
+    if (p->hello.takes_large)
+        resident_allow_long_frames(r);
     p->n_pings = p->pinged_ms = p->loaded_ms = 0;
     p->is_stalled = p->was_stalled = 0;
     if (pool->how->reports)

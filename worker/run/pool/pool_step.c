@@ -67,7 +67,7 @@ void pool_run_take_step(struct pool_run *e, const char *json,
             step_spare(e, &ask);
             o->on_step(e->run, &ask, o->arg);
         }
-        free(ask.children);
+        step_ask_close(&ask);
     } else if (ask.n < 0) {
         resident_break(&e->place->resident, why.text);
     } else {
@@ -97,6 +97,7 @@ void pools_stepped(struct executor *executor, struct run *run, int64_t n,
           frame_end(frame) == 0);
     /* Other answers may have come with this one, and share its write. */
     resident_send_soon(&e->place->resident, frame);
+    frame_forget(frame);
 }
 
 /* Returns the run if a process has it, and it is not ending; otherwise NULL. */

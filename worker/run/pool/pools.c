@@ -376,7 +376,7 @@ struct executor *children_executor_new(const struct executor_options *o,
     ps->executor.ops = &ops;
     ps->o = *o;
     ps->next_ms = INT64_MAX;
-    buf_init(&ps->frame, FRAME_HEAD + FRAME_BYTES_MAX);
+    buf_init(&ps->frame, FRAME_HEAD + LARGE_FRAME_BYTES_MAX);
     buf_init(&ps->news.stderr_tail, NEWS_BYTES);
     if (pools_init(ps, err) < 0) {
         pools_free(ps);

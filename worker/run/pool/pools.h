@@ -100,6 +100,7 @@ struct abilities {
     struct json_t *concurrent;
     struct json_t *threaded; /* those of them that use no event loop, or NULL */
     int cannot_collect;      /* It does not take many tasks in one call. */
+    int takes_large;         /* It knows large values, and takes long frames. */
 };
 
 struct place {

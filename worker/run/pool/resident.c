@@ -135,6 +135,8 @@ static void frames_take(struct resident *r)
     }
     if (err.code != STINT_OK)
         resident_break(r, err.text);
+    else if (r->frames.at > FRAME_BYTES_MAX) /* This frees a long frame. */
+        check(frames_add(&r->frames, "", 0) == 0);
 }
 
 static void socket_end(struct resident *r)
@@ -204,9 +206,14 @@ static int unsent_write(struct resident *r)
 {
     if (r->unsent.len == 0)
         return 1;
-    size_t n = socket_write(r, r->unsent.data, r->unsent.len);
-    r->unsent.len -= n;
-    memmove(r->unsent.data, r->unsent.data + n, r->unsent.len);
+    r->unsent_at += socket_write(r, r->unsent.data + r->unsent_at,
+                                 r->unsent.len - r->unsent_at);
+    /* Moving the rest of a long frame after each write would take seconds. */
+    if (r->unsent_at >= r->unsent.len / 2) {
+        r->unsent.len -= r->unsent_at;
+        memmove(r->unsent.data, r->unsent.data + r->unsent_at, r->unsent.len);
+        r->unsent_at = 0;
+    }
     if (r->unsent.len == 0 && r->unsent.cap > 2 * WRITE_BYTES)
         buf_close(&r->unsent);
     /* Add it each time, because libevent does not add an event while it is
@@ -226,6 +233,12 @@ static void resident_on_room(evutil_socket_t fd, short what, void *arg)
     r->is_behind = 0;
     event_del(&r->on_room);
     r->home->on_caught_up(r);
+}
+
+void resident_allow_long_frames(struct resident *r)
+{
+    r->frames.most = LARGE_FRAME_BYTES_MAX;
+    r->unsent.max = SIZE_MAX / 2; /* Its runs bound what is sent to it. */
 }
 
 int resident_is_behind(const struct resident *r)

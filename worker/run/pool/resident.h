@@ -90,7 +90,8 @@ struct resident {
     int has_events;
     struct frames frames;
     struct buf unsent;
-    int is_behind; /* The socket has had no room for `unsent`. */
+    size_t unsent_at; /* So many of its bytes have been sent. */
+    int is_behind;    /* The socket has had no room for `unsent`. */
 };
 
 /* Starts the process. `home` and `how` must be set. After -1, `fault` says why
@@ -129,6 +130,8 @@ void resident_send(struct resident *r, const struct buf *frame);
 /* Does the same, but in one write with other frames of this turn of the event
  * loop. */
 void resident_send_soon(struct resident *r, const struct buf *frame);
+/* Lets frames in both directions have up to LARGE_FRAME_BYTES_MAX. */
+void resident_allow_long_frames(struct resident *r);
 /* Returns 1 if frames wait until it has read earlier ones. */
 int resident_is_behind(const struct resident *r);
 /* Kills it and its process group; on_gone follows. */

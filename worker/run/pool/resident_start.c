@@ -153,6 +153,7 @@ static void resident_init(struct resident *r)
     r->at_eof = r->unread = 0;
     frames_init(&r->frames);
     buf_init(&r->unsent, 2 * (FRAME_HEAD + FRAME_BYTES_MAX));
+    r->unsent_at = 0;
     snprintf(r->entry, sizeof(r->entry), "STINT_CHILD_ID=%s.%ju", home->worker,
              (uintmax_t)++home->n_started);
 }

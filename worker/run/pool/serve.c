@@ -49,10 +49,9 @@ static _Noreturn void memory_end(void)
     _exit(n < 0 ? 2 : 1);
 }
 
-static void frame_send(struct server *s, json_t *frame)
+/* Sends the frame in s->out. */
+static void out_send(struct server *s)
 {
-    if (frame_write(&s->out, frame) < 0)
-        memory_end();
     for (size_t at = 0; at < s->out.len;) {
         ssize_t n =
             send(s->fd, s->out.data + at, s->out.len - at, MSG_NOSIGNAL);
@@ -64,6 +63,14 @@ static void frame_send(struct server *s, json_t *frame)
         }
         at += (size_t)n;
     }
+    frame_forget(&s->out);
+}
+
+static void frame_send(struct server *s, json_t *frame)
+{
+    if (frame_write(&s->out, frame) < 0)
+        memory_end();
+    out_send(s);
 }
 
 /* ---- Frames from the worker ---------------------------------------------- */
@@ -242,18 +249,21 @@ static json_t *retry_json(const struct run_result *r)
                                    : NULL;
 }
 
-/* The result is JSON (result_fault). If it cannot be parsed now, there is no
- * memory. */
+/* The result is JSON (result_fault), and may be large, so it is copied. */
 static void done_send(struct server *s, const char *run,
                       const struct run_result *r)
 {
-    json_t *result = r->result == NULL ? NULL
-                                       : json_loadb(r->result, r->result_len,
-                                                    JSON_DECODE_ANY, NULL);
-    if (r->result != NULL && result == NULL)
+    struct buf *out = &s->out;
+    if (frame_write(out, json_pack("{s:s, s:s}", "type", "done", "run", run)))
         memory_end();
-    frame_send(s, json_pack("{s:s, s:s, s:o*}", "type", "done", "run", run,
-                            "result", result));
+    if (r->result != NULL) {
+        out->len--; /* the closing brace */
+        if (buf_add_str(out, ",\"result\":") ||
+            buf_add(out, r->result, r->result_len) || buf_add_str(out, "}") ||
+            frame_end(out))
+            memory_end();
+    }
+    out_send(s);
 }
 
 static void again_send(struct server *s, const struct run_again *again)
@@ -379,10 +389,10 @@ int serve(int fd, const struct function *(*find)(const char *name, void *arg),
                        .find = find,
                        .find_arg = find_arg};
     frames_init(&s.in);
-    buf_init(&s.out, FRAME_HEAD + FRAME_BYTES_MAX);
-    frame_send(&s,
-               json_pack("{s:s, s:i, s:b, s:s}", "type", "hello", "protocol", 1,
-                         "collect", 1, "name", "C functions"));
+    buf_init(&s.out, FRAME_HEAD + LARGE_FRAME_BYTES_MAX);
+    frame_send(&s, json_pack("{s:s, s:i, s:b, s:b, s:s}", "type", "hello",
+                             "protocol", 1, "collect", 1, "large", 1, "name",
+                             "C functions"));
     while (!s.at_end) {
         json_t *run = frames_heed(&s);
         if (run != NULL)

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "commands/record.h"
+#include "fleet/large_values.h"
 
 #define MIB 1048576.0
 
@@ -17,7 +18,8 @@ const char cmd_memory_usage[] =
     "deletes the oldest finished tasks that nothing needs, and then cuts the\n"
     "output of failed runs. It deletes no failed task. This command shows "
     "that\n"
-    "share, and the shards that are short of memory.\n"
+    "share, and the shards that are short of memory. It also names the\n"
+    "functions whose large results and steps take the most room.\n"
     "\n"
     "  --share PERCENT   Set the share, from 1 to 99. It is 80 at first. With\n"
     "                    off, no task is deleted early.\n"
@@ -89,19 +91,40 @@ static void memory_print(const struct stint_memory *m, const json_t *shortages)
     }
 }
 
+static json_t *users_json(const struct large_user *top, int n)
+{
+    json_t *all = json_new_array();
+    for (int i = 0; i < n; i++) {
+        json_t *o = json_new_object();
+        json_put(o, "group_name", json_of_text(top[i].group));
+        json_put(o, "function", json_of_text(top[i].function));
+        json_put(o, "bytes", json_of_number(top[i].bytes));
+        json_add(all, o);
+    }
+    return all;
+}
+
 static int memory_show(stint *s, bool json, struct stint_err *err)
 {
     struct stint_memory m = STINT_MEMORY_INIT;
     json_t *shortages = json_new_array();
     int rc = stint_memory(s, &m, shortage_keep, shortages, err);
+    struct large_user top[LARGE_USERS_MAX];
+    /* A group that cannot be read must not hide the settings. */
+    int n = rc ? 0 : stint_private_large_users(s, top, NULL);
     if (!rc && json) {
         json_t *o = json_new_object();
         json_put(o, "share", json_of_number(m.share));
         json_put(o, "budget_bytes", json_of_number(m.budget_bytes));
         json_put(o, "short", json_incref(shortages));
+        if (n > 0)
+            json_put(o, "large_values", users_json(top, n));
         json_print(o);
     } else if (!rc) {
         memory_print(&m, shortages);
+        for (int i = 0; i < n; i++)
+            printf("large values of %s in %s take %.1f MiB\n", top[i].function,
+                   top[i].group, (double)top[i].bytes / MIB);
     }
     json_decref(shortages);
     return rc;

@@ -11,6 +11,7 @@ target_sources(stint-cli PRIVATE
   cmd_list.c
   cmd_queue_task.c
   cmd_signal.c
+  cmd_task_result.c
   cmd_task_status.c
   cmd_wait.c
   cmd_why.c

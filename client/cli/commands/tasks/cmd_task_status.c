@@ -178,6 +178,8 @@ static void status_print(const struct common *common,
         field_print("state", t->state);
         field_print("unread_signals", t->unread_signals);
         field_print("result", t->result);
+        if (t->result_bytes)
+            count_field("result_bytes", t->result_bytes);
         written_print(common, "output", t->output);
         written_print(common, "error", t->error);
         field_print("exception", t->error_class);

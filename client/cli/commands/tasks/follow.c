@@ -234,15 +234,19 @@ int follow_result(stint *s, const struct common *common, const char *group,
         message("the task is queued: stint wait %s", id);
         return error_print(&err);
     }
+    int status = EXIT_DONE;
     f.is_terminal = terminal_of_stdout(&f.terminal, common);
     if (common->json)
         json_print(
             task_json(t, &(struct task_json){.flags = STINT_WITH_OUTPUT}));
+    else if (t->result_bytes)
+        status = result_print(s, t);
     else if (t->result && strcmp(t->result, "null") != 0)
         output_write(&f, t->result);
     else if (t->output)
         output_write(&f, t->output);
-    int status = follow_end(&f, t, !common->json);
+    if (status == EXIT_DONE)
+        status = follow_end(&f, t, !common->json);
     stint_status_free(t);
     return status;
 }

@@ -15,4 +15,8 @@ int follow_task(stint *s, const struct common *common, const char *group,
 int follow_result(stint *s, const struct common *common, const char *group,
                   const char *id);
 
+/* Prints the JSON of the result in a status, whatever its size. Returns the exit
+ * status. It is in cmd_task_result.c. */
+int result_print(stint *s, const struct stint_status *t);
+
 #endif

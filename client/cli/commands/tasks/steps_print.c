@@ -53,6 +53,12 @@ static char *value_describe(const struct stint_step *step, bool is_whole)
             text_join("", step->error, is_whole ? most : 4 * most));
     if (step->result)
         return text_join("", step->result, most);
+    if (step->result_bytes) {
+        char size[40];
+        snprintf(size, sizeof size, "(%lld bytes)",
+                 (long long)step->result_bytes);
+        return text_join(size, "", 0);
+    }
     if (step->locked)
         return text_join("", step->locked, SIZE_MAX);
     if (step->timed_out)

@@ -5,7 +5,7 @@
 'use strict';
 const {randomBytes, randomUUID} = require('node:crypto');
 
-const {JSON_DEPTH_MAX} = require('./generated.js');
+const {JSON_DEPTH_MAX, LARGE_BYTES_MAX} = require('./generated.js');
 
 const INT64_MAX = 2n ** 63n - 1n;
 // Halves of surrogate pairs: UTF-8 has none.
@@ -20,7 +20,7 @@ class JsonError extends Error {
 // The JSON would have more than TEXT_MAX characters. Callers have lower bounds of their own.
 class TooLarge extends JsonError {}
 
-const TEXT_MAX = 4 << 20;
+const TEXT_MAX = LARGE_BYTES_MAX;
 
 /** Throws TooLarge if so many characters are too many, before more memory is spent on them.
  * @param {number} length */
@@ -233,7 +233,7 @@ function jsonRead(text) {
     if (!MANY_DIGITS.test(text) || !MAY_BE_UNSAFE.test(text))
         return JSON.parse(text);
     const mark = randomUUID();
-    const marked = text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g,
+    const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g,
         (token) => /^-?[1-9]\d{15,}$/.test(token) &&
             !Number.isSafeInteger(Number(token)) ? `"${mark}${token}"` : token);
     return JSON.parse(marked, (key, v) =>

@@ -24,6 +24,7 @@ const {declaration, declare, synchronize} = require('../control/declaring.js');
 const {eventsRead} = require('../control/events.js');
 const {backlogRead, commandSend, countsRead, settingsChange} = require('../control/fleet.js');
 const {graphRead} = require('../control/graph.js');
+const {withResult} = require('../control/large_values.js');
 const {breakersRead, limitSet, limitsList, limitWords} = require('../control/limits.js');
 const {regroup} = require('../control/regroup.js');
 const {schedulesRead} = require('../control/schedules.js');
@@ -445,9 +446,9 @@ class Client {
             if (id === lost)
                 throw notFound(id);
             const [state = '', text, , outcome = ''] = found.get(where.get(id)).get(bareId(id)) ?? [];
-            const {result, locked} = outcomeRead(outcome);
+            const {result, locked, evidence} = outcomeRead(outcome);
             // A job knows the errors, and waits again for a task that somebody has requeued.
-            results.push(state.startsWith('COMPLETED ') && isThere(text) && !locked &&
+            results.push(state.startsWith('COMPLETED ') && isThere(text) && !locked && !evidence?.result_bytes &&
                          lostRead(result) === undefined ? marksGuarded(result, `the result of task ${id}`)
                 : await new Job(this, bareId(id), where.get(id)).result(
                     {timeout: Math.max(0, until - performance.now()) / 1000, signal}));
@@ -561,7 +562,7 @@ class Client {
         const leftMs = memory.active ? ms : until - performance.now();
         await this.wait(id, {...where, timeout: leftMs / 1000})
             .catch((err) => { throw Object.assign(err, {id}); });
-        return this.taskStatus(id, {...where, output: true});
+        return withResult(this.#groups, await this.taskStatus(id, {...where, output: true}));
     }
 
     // Returns tasks, as taskStatus has them without options. limit 0: all.

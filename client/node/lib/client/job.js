@@ -6,6 +6,7 @@ const {lostRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, idText, namesCheck} = require('../base/option_names.js');
 const {setTimeout} = require('../base/real_timers.js');
 const {memory} = require('../connection/testing_switch.js');
+const {withResult} = require('../control/large_values.js');
 const {valueRead} = require('../functions/typed_values.js');
 const {currentRun} = require('../runs/current.js');
 const {marksGuarded} = require('../runs/held_objects.js');
@@ -91,6 +92,8 @@ class Job {
         }
         if (ended.status !== 'COMPLETED')
             throw new TaskFailed(ended);
+        if (ended.result_bytes !== undefined)
+            ended = await withResult(this.#client[GROUPS](), ended);
         if (ended.locked && ended.result === null) // the arguments may have an older key
             throw new StintError('INVALID', `task ${this.id}: ${ended.locked}`);
         const loss = lostRead(ended.result);

@@ -8,6 +8,7 @@ const {groupOfPart, idTime, limitsShown, uniqueShown} = require('../base/ids.js'
 const {jsonRead} = require('../base/json.js');
 const {span, timeWrite} = require('../base/time.js');
 const {sealReady, unseal} = require('../queueing/encryption.js');
+const {REFERENCE} = require('./large_values.js');
 const {kindOf} = require('./queued_kinds.js');
 
 const TEXT_RULES = new Set(['caller', 'callrest', 'limits', 'costs']);
@@ -49,12 +50,18 @@ function objectRead(text, context = '') {
     } catch {
         return {};
     }
+    if (o.rest !== undefined && String(o.sealed).startsWith(REFERENCE))
+        o = Object(o.rest);
     return 'sealed' in o ? {...o, ...unseal(String(o.sealed), context)} : o;
 }
 
 function time(ms) {
     return ms ? timeWrite(ms) : null;
 }
+
+/** Returns the member that stands for a large result, if there is one.
+ * @param {number | undefined} bytes */
+const sizeShown = (bytes) => bytes === undefined ? {} : {result_bytes: bytes};
 
 function stringOr(v, other) {
     return typeof v === 'string' ? v : other;
@@ -64,12 +71,11 @@ function stringOr(v, other) {
 
 function outcomeRead(text) {
     const o = objectRead(text);
-    const evidence = EVIDENCE.filter((key) => o[key] !== undefined);
+    const evidence = [...EVIDENCE.filter((key) => o[key] !== undefined).map((key) => [key, o[key]]),
+                      ...o.large_result ? [['result_bytes', o.large_result.bytes]] : []];
     return {result: o.result ?? null, output: stringOr(o.output, null),
             error: stringOr(o.error, null), locked: o.locked,
-            evidence: evidence.length > 0
-                ? Object.fromEntries(evidence.map((key) => [key, o[key]]))
-                : null};
+            evidence: evidence.length > 0 ? Object.fromEntries(evidence) : null};
 }
 
 // The name of a worker that has a release ends with +RELEASE.
@@ -232,7 +238,7 @@ function statusMake(id, part, st, text, error, nowMs) {
 }
 
 /** Returns the status and the result of a task, out of a wake-up. Returns undefined unless
- * it is COMPLETED with a result that is not encrypted.
+ * it is COMPLETED with a small result that is not encrypted.
  * @param {string} record @param {string} payload */
 function completedRead(record, payload) {
     return record.startsWith('COMPLETED ') && !payload.includes('"sealed"')
@@ -261,7 +267,8 @@ function statusFull(id, part, st, reply, parts, options, nowMs) {
     if (progress && (st.status === 'RUNNING' && st.rules.live && !isCast || st.rules.shown))
         status.progress = progress;
     if (options.output)
-        Object.assign(status, {result: last.result, output: last.output,
+        Object.assign(status, {result: last.result, ...sizeShown(last.evidence?.result_bytes),
+                               output: last.output,
                                error_class: last.evidence?.error_class ?? null,
                                error: last.error});
     if (options.output && state !== undefined)
@@ -307,13 +314,13 @@ function withoutFields(data) {
 
 /** @param {Record<string, any>} step */
 function stepShown({name, kind, status, attempts, start, stop, until, result, tagged, error = null,
-                    error_class: errorClass = null, locked = null}) {
+                    error_class: errorClass = null, locked = null, large_result: large}) {
     const time = (ms) => ms ? timeWrite(ms) : null, isCompleted = status === 'COMPLETED';
     return {name, kind, status, attempts, start_time: time(start), stop_time: time(stop),
             duration: start && stop ? (stop - start) / 1000 : null, until: time(until),
             timed_out: kind === 'signal' && isCompleted && result === undefined && !locked,
-            result: isCompleted ? (tagged ? withoutFields(result) : result) ?? null : null, error,
-            error_class: errorClass, locked, children: []};
+            result: isCompleted ? (tagged ? withoutFields(result) : result) ?? null : null,
+            ...sizeShown(large?.bytes), error, error_class: errorClass, locked, children: []};
 }
 
 /** The children of each part go to the step that it belongs to.

@@ -207,6 +207,9 @@ function contextAdd(ofHooks, given, f, errors) {
         errors.context = `too big: more than ${CONTEXT_BYTES_MAX} bytes`;
 }
 
+/** @param {{caller?: string}} options of a task whose arguments are too big */
+const sizeAdvice = ({caller}) => caller ? '. Store it with run.blob, and pass the child its handle' : '';
+
 // Makes a task as the script takes it out of its options. Throws Refused.
 // With keys, taskSeal must follow. callHooks is hooksQueue of runs/hooks.js.
 function taskMake(options, index = 0, keys = null, callHooks = null) {
@@ -227,7 +230,7 @@ function taskMake(options, index = 0, keys = null, callHooks = null) {
     const text = textWrite(f, form.members), bytes = Buffer.byteLength(text);
     if (bytes - f.function.length - 1 > ARGS_BYTES_MAX)
         throw new Refused('INVALID', {args: `too big: with vars more than ${
-            ARGS_BYTES_MAX} bytes`}, index, id);
+            ARGS_BYTES_MAX} bytes${sizeAdvice(options)}`}, index, id);
     return {
         id: f.id ?? (form.customer !== null ? idMakeFor(form.customer)
             : key === null ? idMake() : idJoin(idMake(), key)),
@@ -293,7 +296,7 @@ function taskSeal(task, keys) {
     task.bytes = Buffer.byteLength(task.text);
     if (task.bytes - f.function.length - 1 > ARGS_BYTES_MAX)
         throw new Refused('INVALID', {args: `too big: with vars more than ${
-            ARGS_BYTES_MAX} bytes, plain or encrypted`}, task.index, f.id);
+            ARGS_BYTES_MAX} bytes, plain or encrypted${sizeAdvice(task.options)}`}, task.index, f.id);
     return task;
 }
 

@@ -15,7 +15,7 @@ const {markFinal} = require('./outcome.js');
 const UNSTORED = '(not stored)';
 const CREDENTIALS = new Set(['apiKey', 'password', 'secret', 'secretAccessKey', 'privateKey',
                              'authorization']);
-const MEMBERS_MAX = 4 << 20; // jsonWrite refuses a value with more
+const MEMBERS_MAX = 32 << 20; // jsonWrite refuses a value with more
 /** @type {WeakMap<object, string>} the errors of marks, with a text behind "it" */
 const refusals = new WeakMap();
 /** @type {WeakSet<Function>} the getters that stand for marks */

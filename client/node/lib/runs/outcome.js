@@ -5,8 +5,8 @@ const {inspect, types} = require('node:util');
 
 const {ChildFailed, StepFailed} = require('../base/errors.js');
 const {OWN_FOLDER} = require('../base/files.js');
-const {ASKED_RETRIES_MAX, ERROR_BYTES_MAX, OUTPUT_BYTES_MAX,
-       RESULT_BYTES_MAX} = require('../base/generated.js');
+const {ASKED_RETRIES_MAX, ERROR_BYTES_MAX, LARGE_BYTES_MAX,
+       OUTPUT_BYTES_MAX} = require('../base/generated.js');
 const {TooLarge, isCircular, jsonWrite} = require('../base/json.js');
 const {CAUSES_MAX, cut, isError, SECRET, storedOf} = require('../base/stored_error.js');
 
@@ -161,9 +161,9 @@ function childCause(thrown) {
 
 /** Returns the JSON, or undefined. What JSON drops fails no run: the work is done, and
  * many functions return a value by accident. Errors are final: another try would repeat the work.
- * @param {unknown} value @param {(loss: string) => void} warn gets what follows "it"
- * @param {string} remedy ends the error about a value that is too large */
-function resultText(value, warn, remedy = '') {
+ * @param {unknown} value @param {(loss: string) => void} warn gets what follows "it" */
+function resultText(value, warn) {
+    const remedy = '. Keep it in your own storage, and return a reference to it';
     let text, loss;
     if (isError(value))
         loss = `is an error (${value}). To fail the run, throw it`;
@@ -175,15 +175,15 @@ function resultText(value, warn, remedy = '') {
         if (isFinal(err)) // The stand-in for the value of a step has a sentence of its own.
             throw err;
         if (err instanceof TooLarge)
-            throw markFinal(new RangeError(`the result has more than ${RESULT_BYTES_MAX} bytes${remedy}`));
+            throw markFinal(new RangeError(`the result has more than ${LARGE_BYTES_MAX} bytes${remedy}`));
         if (!isCircular(value))
             throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
         loss = 'refers to itself, as a timer or a connection does';
     }
     const bytes = Buffer.byteLength(text ?? '');
-    if (bytes > RESULT_BYTES_MAX)
+    if (bytes > LARGE_BYTES_MAX)
         throw markFinal(new RangeError(`the result has ${bytes} bytes, more than ${
-            RESULT_BYTES_MAX}${remedy}`));
+            LARGE_BYTES_MAX}${remedy}`));
     if (loss !== undefined)
         warn(loss);
     return text;

@@ -7,6 +7,7 @@ const {idTime, limitStored} = require('../base/ids.js');
 const {jsonRead, jsonWrite} = require('../base/json.js');
 const {timeWrite} = require('../base/time.js');
 const {warnOnce} = require('../base/warn.js');
+const {isLarge} = require('../control/large_values.js');
 const {objectRead, stateRead, stepRead} = require('../control/status.js');
 const {registry} = require('../functions/registry.js');
 const {keysLoad, seal} = require('../queueing/encryption.js');
@@ -16,6 +17,7 @@ const {siblingsWatch} = require('../worker/sibling_promises.js');
 const {allsWatch} = require('../workflows/branches/failed_alls.js');
 const {racesWatch} = require('../workflows/branches/racing_waits.js');
 const {warn} = require('../workflows/warn.js');
+const {Pieces} = require('./fake_pieces.js');
 
 const TIMEOUT_ADVICE = ': to allow more, give the function or the task a timeout';
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
@@ -25,6 +27,7 @@ const REPLAYED_STEPS_MAX = 100; // Each replay reads all steps before it.
 class Held {
     #call;
     #name;
+    #pieces;
     #output = '';
     #isOver = false;
     #replays;
@@ -46,6 +49,7 @@ class Held {
         allsWatch();
         this.#call = call;
         this.#name = name;
+        this.#pieces = new Pieces(call, name, id);
         this.#replays = replays;
         const {fence, next, start, rules} = stateRead(record);
         const {failed = 0, past = 0, retry = 0, run = 0, begin = next} = rules;
@@ -93,7 +97,8 @@ class Held {
             const [status, payload] = this.#call('PARENT', this.#name, name);
             if (payload === null)
                 return `there is no result of ${name}: it is ${status}`;
-            parents.push([name, {status, result: objectRead(payload).result ?? null}]);
+            const {result = null, large_result: large} = objectRead(payload);
+            parents.push([name, {status, result: large ? this.#pieces.get('', '', name) : result}]);
         }
         return Object.fromEntries(parents);
     }
@@ -105,6 +110,13 @@ class Held {
             `"${name}":${jsonWrite(value ?? null)}`).join(',')}}`;
         const keys = keysLoad();
         return keys ? `{"sealed":"${seal(keys, '', this.run.id, text)}"}` : text;
+    }
+
+    /** Stores the result in pieces, and returns its reference.
+     * @param {string} place @param {Record<string, any>} members */
+    #encodeLarge(place, {result, ...rest}) {
+        const text = Array.isArray(result) ? `[${result.map((one) => jsonWrite(one)).join(',')}]` : jsonWrite(result);
+        return this.#pieces.put(place, text, (large) => this.#encode({...rest, large_result: large}));
     }
 
     /** @param {string} text */
@@ -138,7 +150,7 @@ class Held {
 
     /** Returns the members of the frame "stepped".
      * @param {Record<string, any>} asked */
-    #step({op, name = '', detail, value, children = []}) {
+    #step({op, name = '', detail, value, large, children = []}) {
         const endMs = (op === 'sleep' || op === 'signal') && /^\d/.test(detail)
             ? parseInt(detail, 10) : 0;
         this.farMs = Math.max(this.farMs, endMs);
@@ -147,8 +159,12 @@ class Held {
                      'clock. If it reads the real clock, use testing({now: new Date()})');
         let reply;
         try {
-            reply = this.#call('STEP', this.#name, op, name, detail,
-                               value ? this.#encode(value) : '', ...children);
+            if (op === 'value')
+                return {result: this.#pieces.get(name, detail)};
+            const text = large ? this.#encodeLarge(name, value) : value ? this.#encode(value) : '';
+            reply = this.#call('STEP', this.#name, op, name, detail, text, ...children);
+            if (large)
+                reply[3] ||= text;
         } catch (err) {
             return {code: err.message.split(' ', 1)[0], error: err.message.replace(/^\S+ /, '')};
         }
@@ -256,13 +272,22 @@ class Held {
             frame = {type: 'timeout', error: frame.error, retry: frame.retry ?? 'never'};
         else if ('after' in frame && !(typeof frame.after === 'number' && frame.after >= 0))
             frame = {type: 'failed', error: 'again: after must be a number of seconds'};
+        let payload;
+        try {
+            if (frame.type === 'done' && isLarge(jsonWrite(frame.result ?? null))) {
+                payload = this.#encodeLarge('', {result: frame.result, output: this.#output || null});
+                frame = {type: 'done', after: 'large'};
+            }
+        } catch (err) {
+            frame = {type: 'failed', retry: 'never', error: err.message.replace(/^\S+ /, '')};
+        }
         const {type, result, retry, after, signal, state, start_over: given} = frame;
         const error = reason === 'timeout' && this.#hasDefaultTimeout && !Run.isWorkflow(this.run)
             ? frame.error + TIMEOUT_ADVICE : frame.error;
         const cause = Buffer.byteLength(frame.cause ?? '') <= CAUSE_BYTES_MAX ? frame.cause : undefined;
         this.#call('END', this.#name, STATUSES[type],
-                   this.#encode({result, cause, error, output: this.#output || null,
-                                 ...frame.error_class && {error_class: frame.error_class}}),
+                   payload ?? this.#encode({result, cause, error, output: this.#output || null,
+                                            ...frame.error_class && {error_class: frame.error_class}}),
                    error ?? '', retry ?? after ?? '',
                    given ? 'over' : frame.left ? 'next' : frame.workflow ? 'flow' : signal ? 'signal' : '',
                    type === 'timeout' ? this.#encode({error: frame.error, timeout: true})

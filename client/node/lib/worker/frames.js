@@ -2,7 +2,7 @@
 // Reads and writes frames: a length of four bytes and a JSON object
 // (worker/PROTOCOL.md).
 'use strict';
-const {FRAME_BYTES_MAX} = require('../base/generated.js');
+const {LARGE_FRAME_BYTES_MAX} = require('../base/generated.js');
 const {jsonRead} = require('../base/json.js');
 
 const USUAL_BYTES = 65536;
@@ -21,7 +21,7 @@ class FrameWriter {
         if (start + UNIT_BYTES_MAX * json.length > this.bytes.length)
             this.#reserve(start + Buffer.byteLength(json));
         const size = this.bytes.write(json, start);
-        if (size > FRAME_BYTES_MAX)
+        if (size > LARGE_FRAME_BYTES_MAX)
             throw new RangeError(`a frame of ${size} bytes`);
         this.bytes.writeUInt32BE(size, this.length);
         this.length = start + size;
@@ -92,7 +92,7 @@ class FrameReader {
         try {
             for (this.#needed = 4; end - at >= 4; this.#needed = 4) {
                 const size = all.readUInt32BE(at);
-                if (size === 0 || size > FRAME_BYTES_MAX)
+                if (size === 0 || size > LARGE_FRAME_BYTES_MAX)
                     throw new FrameError('length', `a frame of ${size} bytes`);
                 this.#needed += size;
                 if (end - at < this.#needed)

@@ -72,7 +72,7 @@ function helloFrame(isGuest) {
     });
     const functions = [...registry.tasks.keys()];
     const concurrent = functions.filter((name) => registry.tasks.get(name).concurrent);
-    return {type: 'hello', protocol: PROTOCOL, collect: true, functions,
+    return {type: 'hello', protocol: PROTOCOL, collect: true, large: true, functions,
             concurrent: concurrent.length === functions.length || concurrent,
             settings: Object.fromEntries(settings),
             ...registry.limits && {limits: Object.fromEntries(

@@ -14,6 +14,7 @@ const {CARRIED} = require('../queueing/record.js');
 const {parentsGuarded} = require('../runs/held_objects.js');
 const {markFinal} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches/outside_awaits.js');
+const {withHandles} = require('../workflows/steps/blobs.js');
 const {inside} = require('../workflows/steps/current.js');
 const {spendInStep} = require('../workflows/steps/slots.js');
 const {Journal, Trouble} = require('../workflows/journal/journal.js');
@@ -108,7 +109,7 @@ class Run {
         this.scheduledTime = task.scheduled_time ? new Date(task.scheduled_time) : null;
         this.function = task.function;
         this.groupName = task.group_name;
-        this.args = task.args ?? [];
+        this.args = task.caller === undefined ? task.args ?? [] : withHandles(task.args ?? [], clientGet);
         this.vars = task.vars ?? {};
         this.context = task.context ?? {};
         if (CARRIED in this.context)
@@ -278,6 +279,10 @@ class Run {
 
     step(name, fn, options) {
         return Run.#stepsOf(this).step(name, fn, options);
+    }
+
+    blob(name, fn, options) {
+        return Run.#stepsOf(this).blob(name, fn, options);
     }
 
     undo(name, task, ...args) {

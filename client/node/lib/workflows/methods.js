@@ -12,6 +12,7 @@ const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {calleeRead, Children} = require('./children/children.js');
 const {isMock} = require('./children/mocked_tasks.js');
+const {blobOf, withTags} = require('./steps/blobs.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./steps/retries.js');
 const {refusal} = require('./warn.js');
 const {nameError} = require('./workflow.js');
@@ -80,7 +81,7 @@ class Steps {
 
     /** @param {string} name @param {(step: {key: string}) => unknown} fn
      * @param {{result?: import('../functions/typed_values.js').Schema}} [options] */
-    step(name, fn, options) {
+    step(name, fn, options, isBlob = false) {
         return this.#checked(() => {
             if (typeof fn !== 'function')
                 throw new TypeError(`step ${name} needs a function, not its result: ` +
@@ -99,9 +100,17 @@ class Steps {
             if (options?.result !== undefined)
                 schemaCheck(`step ${name}: result`, options.result);
             const rules = options === undefined ? NO_RULES : rulesRead(name, options);
-            return this.flow.begin('step', name, (counted, timers) =>
-                this.flow.step(counted, work, options?.result, rules, timers));
+            return this.flow.begin('step', name, (counted, timers) => {
+                const done = this.flow.step(counted, work, options?.result, rules, timers, isBlob);
+                return !isBlob ? done : done.then((step) =>
+                    blobOf(this.flow.run, step, {clientGet: this.clientGet, schema: options?.result}));
+            });
         });
+    }
+
+    /** @param {string} name @param {(step: {key: string}) => unknown} fn @param {object} [options] */
+    blob(name, fn, options) {
+        return this.step(name, fn, options, true);
     }
 
     /** @param {string} name @param {number | string | Date} until */
@@ -147,7 +156,7 @@ class Steps {
     /** @param {string} name @param {import('./children/children.js').Callee} callee
      * @param {unknown[][]} calls @param {boolean} isMap @param {string} end */
     childrenDo(name, callee, calls, isMap, end) {
-        return new Children(this.flow, name, callee, calls, isMap, end).do(this.clientGet);
+        return new Children(this.flow, name, callee, withTags(calls), isMap, end).do(this.clientGet);
     }
 
     /** @param {string} name @param {unknown} task @param {unknown[][]} calls
@@ -190,7 +199,7 @@ class Steps {
         try {
             if (typeof task !== 'string' && !(typeof task === 'function' && (task[CALLEE] || isMock(task))))
                 throw new TypeError('an undo is what task() returns, or the name of a function, and takes no options()');
-            this.flow.undoAdd(name, calleeRead(task), args);
+            this.flow.undoAdd(name, calleeRead(task), withTags([args])[0]);
         } catch (err) {
             throw refusal(this.flow.run, err);
         }

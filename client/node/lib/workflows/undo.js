@@ -9,6 +9,7 @@ const {registry} = require('../functions/registry.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
 const {LEAVES, Trouble, WAITS} = require('./journal/journal.js');
+const {blobOf, withHandles} = require('./steps/blobs.js');
 const {rulesRead} = require('./steps/retries.js');
 const {decoded} = require('./values/step_values.js');
 
@@ -77,6 +78,8 @@ class Undos {
 /** Returns the value of a COMPLETED step of any kind.
  * @param {Workflow} flow @param {string} name @param {Step} step */
 function valueOf(flow, name, step) {
+    if (step.blob)
+        return blobOf(flow.run, step, {});
     if (step.kind !== 'call')
         return decoded(flow, undefined, name, step.result ?? null, step);
     if (!step.parts)
@@ -95,7 +98,7 @@ async function undoOne(flow, name, undo) {
             undo.function}`);
     }
     const {handler, schemas, settings, defaults, retryOn} = definition, step = journal.steps.get(name);
-    const args = schemas ? await argsRead(schemas, undo.args) : undo.args;
+    const given = withHandles(undo.args), args = schemas ? await argsRead(schemas, given) : given;
     const rules = rulesRead(name, {...defaults, timeout: defaults.timeout ?? settings.timeout, retry_on: retryOn});
     run.undoneStatus = step?.stop ? step.status.replace('RETRYING', 'FAILED') : undefined;
     run.undoneValue = step?.status === 'COMPLETED' ? await valueOf(flow, name, step) : undefined;

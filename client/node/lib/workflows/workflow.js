@@ -717,9 +717,10 @@ class Workflow {
             : this.#seen > 0 && !this.#isOver ? {isLast: true} : undefined;
     }
 
-    /** @param {string} name @param {(step: {key: string}) => unknown} fn
+    /** With isBlob, it returns the step in place of its value.
+     * @param {string} name @param {(step: {key: string}) => unknown} fn
      * @param {Schema | undefined} schema @param {Rules} rules @param {any[]} timers */
-    async step(name, fn, schema, rules, timers) {
+    async step(name, fn, schema, rules, timers, isBlob = false) {
         let step = this.journal.steps.get(name), cause;
         if (step?.status === 'RETRYING' && step.until) {
             await this.journal.ask('sleep', name, 'retry');
@@ -746,7 +747,7 @@ class Workflow {
                         'stored, although it may have done its work.');
                     this.journal.check();
                 }
-                [text, beside] = written;
+                [text, beside] = isBlob ? [written[0], {...written[1], blob: true}] : written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
                 completing = this.journal.complete(name, tookMs(), text, outlasted || filled
                     ? {...beside, outlasted: outlasted || undefined, filled} : beside);
@@ -773,10 +774,17 @@ class Workflow {
             step = cause ? await this.#fail(name, String(tookMs()), cause.cause, rules, longestFired(timers))
                          : (await completing).step;
             within.onEnd?.(); // see uncaught.js
-            if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
+            if (isBlob && step === undefined) // A direct call stores nothing.
+                return {...Object(beside), name, text};
+            if (step === undefined || (step.status === 'COMPLETED' && !isBlob &&
+                                       !('result' in step || 'large_result' in step)))
                 return decoded(this, schema, name, jsonRead(text ?? 'null'), beside);
         }
         if (step.status !== 'FAILED') {
+            if (isBlob)
+                return step;
+            if ('large_result' in step && !('result' in step))
+                await this.journal.valueLoad(step);
             if (step.lost !== undefined)
                 responseNote(this.run, step.result);
             return decoded(this, schema, name, step.result ?? null, step);

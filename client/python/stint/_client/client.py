@@ -611,9 +611,10 @@ class Client:
                 raise _not_found(id)
             state, text, _, outcome = found[where[id]].get(id, ["-"] * 4)
             task = text != "-" and _status.completed_read("", state, outcome)
-            results.append(_status.result_of(id, task or self._finished(
+            task = task or self._finished(
                 id, where[id],
-                timeout and max(0, began + timeout - time.monotonic()))))
+                timeout and max(0, began + timeout - time.monotonic()))
+            results.append(_status.result_of(self._link, id, task))
         return results
 
     def _finished(self, id: str, group: str | None,
@@ -692,8 +693,8 @@ class Client:
                        wait: float | None = None,
                        **options: Any) -> dict[str, Any]:
         """Queues one task, and returns task_status(output=True) once it has
-        ended in any way. After `wait` seconds it raises WaitTimeout with the
-        id, and the task goes on."""
+        ended in any way, with a result of any size. After `wait` seconds it
+        raises WaitTimeout with the id, and the task goes on."""
         until = time.monotonic() + (float("inf") if wait is None else wait)
         watch = Watch(self._link)
         wanted = _task_options(function, args, vars, options)
@@ -715,7 +716,8 @@ class Client:
             testing_switch.active._wait(self, [id], t.group, wait)
         ended = _ended(self._link.look(t.group, [id]))
         self._wait(watch, [id], {id: t.group}, ended, until)
-        return self.task_status(id, group=t.group, output=True)
+        return _status.with_result(
+            self._link, self.task_status(id, group=t.group, output=True))
 
     # ---- Circuit breakers ---------------------------------------------------
 

@@ -146,7 +146,8 @@ class Job(Generic[R]):
             if timeout is not None:
                 timeout = max(0, timeout - (time.monotonic() - now))
         task = task or client._finished(self.id, self.group, timeout)
-        result, handler = result_of(self.id, task), self._handler
+        result = result_of(client._link, self.id, task)
+        handler = self._handler
         if handler is None or handler.name != task["function"]:
             handler = handlers.get(task["function"])
         try:

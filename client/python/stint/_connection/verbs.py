@@ -4,13 +4,14 @@
 from typing import Literal
 
 Verb = Literal[
-    "add", "queue", "result", "show", "counts", "find", "workers", "explain",
-    "act", "queue_task", "assign", "declare_functions", "declare_limits",
-    "limit_home", "offer", "offer_modules", "close_offer", "start", "progress",
-    "save_state", "load_state", "report", "release", "heartbeat", "awaited",
-    "complete_step", "fail_step", "sleep_step", "take_slots", "give_slots",
-    "await_signal", "open_call", "store_part", "await_children", "load_steps",
-    "follow", "read_stream", "watch_stream", "emit", "stop_task",
+    "add", "queue", "result", "piece", "show", "counts", "find", "workers",
+    "explain", "act", "queue_task", "assign", "declare_functions",
+    "declare_limits", "limit_home", "offer", "offer_modules", "close_offer",
+    "start", "progress", "save_state", "load_state", "report", "release",
+    "heartbeat", "awaited", "complete_step", "fail_step", "sleep_step",
+    "take_slots", "give_slots", "await_signal", "open_call", "store_part",
+    "await_children", "load_steps", "follow", "read_stream", "watch_stream",
+    "emit", "put_piece", "get_piece", "large_values", "stop_task",
     "requeue_task", "delete_task", "enable_task", "disable_task",
     "set_priority", "run_now", "change_tasks", "requeue_tasks", "edit_task",
     "signal_task", "watch", "stop_run", "resume_task", "declare",

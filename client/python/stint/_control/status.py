@@ -17,6 +17,7 @@ from .._base.stored_error import TAG
 from .._base.time import span, time_write
 from .._connection.routing import Link
 from .._queueing.encryption import unseal
+from . import large_values
 from .marks import result_guarded
 from .queued_kinds import kind_of
 
@@ -67,7 +68,17 @@ def _object(text: str, context: str = "") -> dict[str, Any]:
         return {}
     if not isinstance(o, dict):
         return {}
+    if isinstance(o.get("rest"), dict) and str(o.get("sealed")).startswith(
+            large_values.REFERENCE):
+        o = o["rest"]
     return {**o, **unseal(str(o["sealed"]), context)} if "sealed" in o else o
+
+
+def _size(o: dict[str, Any]) -> dict[str, int]:
+    """Returns the member that stands for a large result, if there is one."""
+    large = o.get("large_result")
+    return {"result_bytes": large["bytes"]} if (
+        isinstance(large, dict) and "bytes" in large) else {}
 
 
 def _time(ms: int) -> str | None:
@@ -82,7 +93,7 @@ def _outcome(payload: str) -> dict[str, Any]:
     texts = {key: o[key] if isinstance(o.get(key), str) else None
              for key in ("output", "error", "locked")}
     return {"result": o.get("result"), **texts, "evidence":
-            {key: o[key] for key in _EVIDENCE if key in o} or None}
+            {key: o[key] for key in _EVIDENCE if key in o} | _size(o) or None}
 
 
 def error_read(payload: str) -> str:
@@ -96,19 +107,28 @@ def error_read(payload: str) -> str:
 def completed_read(function: str, record: str,
                    payload: str) -> dict[str, Any] | None:
     """Returns status, function and result of a task, out of a wake-up. Returns
-    None unless it is COMPLETED with a result that can be read."""
+    None unless it is COMPLETED with a small result that can be read."""
     outcome = _object(payload)
-    if not record.startswith("COMPLETED ") or outcome.get("locked"):
+    if (not record.startswith("COMPLETED ") or outcome.get("locked")
+            or "large_result" in outcome):
         return None
     return {"status": "COMPLETED", "function": function,
             "result": outcome.get("result")}
 
 
-def result_of(id: str, task: dict[str, Any]) -> Any:
+def with_result(link: Link, task: dict[str, Any]) -> dict[str, Any]:
+    """Returns a status with its result, even if that is large."""
+    if "result_bytes" not in task:
+        return task
+    result, _ = large_values.load(link, task["group_name"], task["id"])
+    return {**task, "result": result}
+
+
+def result_of(link: Link, id: str, task: dict[str, Any]) -> Any:
     """Returns the result of a finished task, or raises why there is none."""
     if task["status"] != "COMPLETED":
         raise TaskFailed(task)
-    result = task["result"]
+    result = with_result(link, task)["result"]
     if "locked" in task and result is None:
         raise Error("task %s: %s" % (id, task["locked"]), "NOAUTH")
     return result_guarded(id, result)
@@ -300,8 +320,12 @@ def status_full(id: str, part: str, reply: list[Any],
     if progress and (is_live or st.rule("shown")):
         status["progress"] = progress
     if output:
-        status.update((key, last[key]) for key in ("result", "output"))
-        status["error_class"] = (last["evidence"] or {}).get("error_class")
+        evidence = last["evidence"] or {}
+        status["result"] = last["result"]
+        if "result_bytes" in evidence:
+            status["result_bytes"] = evidence["result_bytes"]
+        status["output"] = last["output"]
+        status["error_class"] = evidence.get("error_class")
         status["error"] = last["error"]
     if output and len(reply) > 6:
         status.update(item for item in _object(reply[6]).items()
@@ -341,6 +365,7 @@ def _step_read(head: str, text: str) -> dict[str, Any]:
         "timed_out": kind == "signal" and is_completed and not text,
         "result": None if not is_completed
         else _without_fields(result) if value.get("tagged") else result,
+        **_size(value),
         **{key: value.get(key) for key in ("error", "error_class", "locked")},
         "children": []}
 

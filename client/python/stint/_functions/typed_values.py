@@ -87,6 +87,8 @@ def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
     origin, args = typing.get_origin(kind) or kind, typing.get_args(kind)
     if kind in _SCALARS or kind in outer:
         return True
+    if getattr(origin, "_travels_as_json", None) is True:  # a Blob
+        return True
     if origin is typing.Literal:
         return all(type(one) in _SCALARS for one in args)
     if origin is typing.Annotated:

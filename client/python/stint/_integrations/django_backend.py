@@ -21,6 +21,7 @@ from .._django_task import QUEUE, Task, as_json, faults_of, of_tasks, options_of
 from .._outbox.insert import insert
 from .django_api import (BaseBackend, BaseTask, DoesNotExist, InvalidTask,
                          backends, signals)
+from .._control.status import with_result
 from .django_results import new_result, result_of
 from .django_runs import function_for
 
@@ -155,7 +156,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
             raise DoesNotExist(result_id)
         if "locked" in status:
             raise Error("task %s: %s" % (result_id, status["locked"]), "NOAUTH")
-        return result_of(declared, self.alias, status)
+        return result_of(declared, self.alias,
+                         with_result(self.client._link, status))
 
     def check(self, **kwargs: Any) -> list[Any]:
         """Checks the settings, without a call to Redis."""

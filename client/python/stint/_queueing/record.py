@@ -266,6 +266,8 @@ class Task:
         self._text_set(own + (self._members() if trace else form.members))
         if len(self.text) - len(self.function) - 1 > ARGS_BYTES_MAX:
             how = ", plain or encrypted" if keys else ""
+            if "caller" in form.options:
+                how += ". Store it with run.blob, and pass the child its handle"
             raise Refused({"args": "too big: with vars more than %d bytes%s"
                                    % (ARGS_BYTES_MAX, how)}, index=index)
 

@@ -18,7 +18,7 @@ from .._base import stored_error
 from .._base.errors import ChildFailed, StepFailed
 from .._base.files import PACKAGE
 from .._base.generated import (ASKED_RETRIES_MAX, ERROR_BYTES_MAX,
-                               JSON_DEPTH_MAX, RESULT_BYTES_MAX)
+                               JSON_DEPTH_MAX, LARGE_BYTES_MAX)
 from .._functions.registry import Errors, Handler
 from .._functions.typed_values import Codec
 from .exits import exit_code
@@ -27,6 +27,8 @@ from .run import NO_STEPS, Again, NoRetry, Retry, Run
 Frame = dict[str, Any]
 
 TEXT_BYTES_MAX = 256 * 1024  # of output: the worker keeps less
+TOO_LARGE = ("has %%d bytes of JSON, more than %d. Keep it in your own storage,"
+             " and return a reference to it" % LARGE_BYTES_MAX)
 
 _FINAL = "_stint_is_final"  # an attribute of exceptions
 _UNRUN = "_stint_is_unrun"  # another one
@@ -36,6 +38,11 @@ class _Done(Frame):
     """A frame with a result, whose JSON is kept in `text`."""
 
     text: str
+
+
+def size_of(text: str) -> int:
+    """Returns its length in UTF-8."""
+    return len(text) if text.isascii() else len(text.encode("utf-8"))
 
 
 def clean(text: str, most: int, end: bool = False) -> str:
@@ -219,10 +226,8 @@ def done(value: Any, codec: Codec) -> Frame:
         if remedy := codec.remedy(why, "the result"):
             print("stint: the result %s. %s." % (why, remedy), file=sys.stderr)
         raise final(TypeError("the result %s" % why)) from None
-    size = len(text.encode("utf-8"))
-    if size > RESULT_BYTES_MAX:
-        raise final(ValueError("the result has %d bytes of JSON, more than %d"
-                               % (size, RESULT_BYTES_MAX)))
+    if (size := size_of(text)) > LARGE_BYTES_MAX:
+        raise final(ValueError("the result " + TOO_LARGE % size))
     out = _Done(type="done", result=data)
     out.text = text
     return out

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from .._client.job import Job
     from .._workflows.method_types import (AwaitedSteps, Child, ChildOfOne,
                                            Item, P, T)
+    from .._workflows.steps.blobs import Blob
     from .._workflows.workflow import Workflow
 
 
@@ -457,8 +458,8 @@ class Run:
 
     @functools.cached_property
     def aio(self) -> AwaitedSteps:
-        """Has `step`, `sleep`, `wait_for`, `wait_any`, `call` and `map` with
-        the types that they have in an `async def`, for type checkers."""
+        """Has `step`, `blob`, `sleep`, `wait_for`, `wait_any`, `call` and `map`
+        with the types that they have in an `async def`, for type checkers."""
         steps: AwaitedSteps = self._steps_make(True)
         return steps
 
@@ -488,8 +489,17 @@ class Run:
         raises, times out or crashes, the step is tried again, as `retry_failed`
         allows. After the last try it raises StepFailed. A function under @task
         has its own timeout, retries and limits, also with `options`. In an
-        `async def`, await this method and the next five."""
+        `async def`, await this method and the next six."""
         return self._steps.step_from(sys._getframe(1), name, fn, args, vars)
+
+    def blob(self, name: str, fn: Callable[P, T], /, *args: P.args,
+             **vars: P.kwargs) -> Blob[T]:
+        """Does what `step` does, but returns a handle, whose `get()` loads the
+        value. A replay does not load it, and children can get the handle as an
+        argument."""
+        blob: Blob[T] = self._steps.blob_from(sys._getframe(1), name, fn, args,
+                                              vars)
+        return blob
 
     @overload
     def undo(self, name: str, task: Child[P, Any], /, *args: P.args,

@@ -10,7 +10,8 @@ from functools import partial
 from typing import Any
 
 from .._base import json as _json
-from .._base.generated import CAUSE_BYTES_MAX, OUTPUT_BYTES_MAX, TEN_YEARS_S
+from .._base.generated import (CAUSE_BYTES_MAX, JSON_DEPTH_MAX,
+                               OUTPUT_BYTES_MAX, TEN_YEARS_S)
 from .._base.ids import id_time, limit_stored
 from .._base.time import time_write
 from .._control.status import State, _object
@@ -18,9 +19,10 @@ from .._functions.registry import handlers
 from .._queueing.encryption import keys_load
 from .._runs.outcome import answered, clean
 from .._runs.run import Run
-from .._workflows.journal.journal import CANCEL
+from .._workflows.journal.journal import CANCEL, is_large
 from .._workflows.methods import steps_of
 from .._workflows.warn import warn
+from .fake_pieces import Pieces, reference
 from .fake_redis import ResponseError, Server
 
 _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
@@ -47,6 +49,7 @@ class Held:
         self._has_retry = False  # A step waits for one.
         self._name, group, id, record, function, text, state, signal = taken
         self._output = ""
+        self._pieces = Pieces(server, self._name, id)
         self._is_over = False
         self.has_left = False  # It has ended only to be replayed.
         self.far_ms = 0  # the latest time that its sleeps and waits have named
@@ -107,8 +110,10 @@ class Held:
             status, payload = self._server.call("PARENT", self._name, name)
             if payload is None:
                 return "there is no result of %s: it is %s" % (name, status)
-            parents[name] = {"status": status,
-                             "result": _object(payload).get("result")}
+            outcome = _object(payload)
+            parents[name] = {"status": status, "result": self._pieces.get(
+                "", "", name) if "large_result" in outcome
+                else outcome.get("result")}
         return parents
 
     def _time_left(self) -> float:
@@ -120,6 +125,10 @@ class Held:
         keys = keys_load()
         return text if keys is None else (
             '{"sealed":"%s"}' % keys.seal("", self.run.id, text))
+
+    def _encode_large(self, place: str, /, result: Any, **rest: Any) -> str:
+        large = self._pieces.put(place, _json.dumps(result, JSON_DEPTH_MAX + 2))
+        return reference(large, self._encode(**rest, large_result=large))
 
     def _log(self, text: str) -> None:
         text = self._output + text
@@ -241,14 +250,20 @@ class Held:
                     "use testing(now=datetime.now(timezone.utc))",
                     asked["name"])
         try:
+            if asked["op"] == "value":
+                return {"result": self._pieces.get(asked["name"],
+                                                   asked["detail"])}
+            value = (self._encode_large(asked["name"], **asked["value"])
+                     if "large" in asked else self._encode(**asked["value"])
+                     if "value" in asked else "")
             reply = self._server.call(
                 "STEP", self._name, asked["op"], asked.get("name", ""),
-                asked["detail"],
-                self._encode(**asked["value"]) if "value" in asked else "",
-                *asked.get("children", ()))
+                asked["detail"], value, *asked.get("children", ()))
         except ResponseError as why:
             code, _, text = str(why).partition(" ")
             return {"code": code, "error": text}
+        if "large" in asked:
+            reply[3] = reply[3] or value
         if asked["op"] != "load":
             self.run._must_leave |= "LEAVE" in reply[6:]
             return {"step": _step_read(*reply[2:5]), "caller": reply[5]}
@@ -293,14 +308,23 @@ class Held:
                          retry=frame.get("retry", "never"))
         elif "start_over" in frame:
             state = self._payload_with(frame["start_over"])
+        payload = ""
+        if frame["type"] == "done" and is_large(getattr(frame, "text", "")):
+            try:
+                payload = self._encode_large("", frame["result"],
+                                             output=self._output or None)
+                frame = {"type": "done", "after": "large"}
+            except ResponseError as why:
+                frame = {"type": "failed", "retry": "never",
+                         "error": str(why).partition(" ")[2]}
         evidence = {key: frame[key] for key in frame.keys() & {"error_class"}}
         has_cause = 0 < len(frame.get("cause", "")) <= CAUSE_BYTES_MAX
         cause = {"cause": frame["cause"]} if has_cause else {}
         self._server.call(
             "END", self._name, _STATUSES[frame["type"]],
-            self._encode(result=frame.get("result"), **cause,
-                         error=frame.get("error"), output=self._output or None,
-                         **evidence),
+            payload or self._encode(
+                result=frame.get("result"), **cause, error=frame.get("error"),
+                output=self._output or None, **evidence),
             frame.get("error", ""), frame.get("retry", frame.get("after", "")),
             "over" if "start_over" in frame else "next" if frame.get("left")
             else "flow" if frame.get("workflow")

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from .._base.generated import FRAME_BYTES_MAX
+from .._base.generated import LARGE_FRAME_BYTES_MAX
 from .._base.json import loads
 
 _HEAD = struct.Struct(">I")
@@ -65,7 +65,7 @@ class Frames:
         try:
             while len(rest) >= 4:
                 (size,) = _HEAD.unpack_from(rest)
-                if not 1 <= size <= FRAME_BYTES_MAX:
+                if not 1 <= size <= LARGE_FRAME_BYTES_MAX:
                     raise BrokenFrame("length", "has %d bytes" % size)
                 end = 4 + size
                 if len(rest) < end:

@@ -22,6 +22,7 @@ from .._runs.run import Run
 from .._workflows.values.generated_values import arguments_generate
 from .._workflows.journal.journal import (AWAITING, BLOCKING, Manner, Trouble,
                                           finish)
+from .._workflows.steps.blobs import with_handles
 from .._workflows.steps.names import note_return
 from .._workflows.undo import is_undoing, undo_async, undo_blocking
 from .._workflows.values.step_values import (CHECKS_AGAIN, frame_of_child,
@@ -43,7 +44,7 @@ def _arguments(run: Run, handler: Handler) -> Arguments:
                          for field, text in why.errors.items()}) from None
     if given[0] is not run.args:
         run._arguments = given
-    return given
+    return with_handles(given) if "caller" in run.task else given
 
 
 def _is_replay(run: Run) -> bool:

@@ -639,7 +639,7 @@ class Session:
         self._hello = frame(_json.dumps({
             "type": "hello", "protocol": 1,
             "name": "python %d.%d.%d" % sys.version_info[:3],
-            "functions": list(handlers), "collect": True,
+            "functions": list(handlers), "collect": True, "large": True,
             "concurrent": self._overlapping,
             "threaded": [name for name in self._overlapping
                          if not handlers[name].is_async],

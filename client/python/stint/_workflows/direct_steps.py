@@ -15,6 +15,7 @@ from .._runs.run import Run
 from .children.children import Call, Callee, failure, returned
 from .journal.journal import Journal, Manner, Step, Trouble
 from .methods import Steps
+from .steps.blobs import with_handles
 from .workflow import Work, Workflow
 
 
@@ -80,7 +81,8 @@ class PlainSteps(Steps):
         step: Step = {"map": is_map}
         for call in [signature.encode(*one) for one in calls]:
             try:
-                args, vars = signature.decode(*json.loads(json.dumps(call)))
+                args, vars = with_handles(
+                    signature.decode(*json.loads(json.dumps(call))))
                 value = handler.public(*args, **vars)
                 if inspect.iscoroutine(value):
                     value = (await value if manner.is_async

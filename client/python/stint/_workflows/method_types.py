@@ -9,6 +9,7 @@ from typing import Any, Protocol, TypeVar, overload
 from typing_extensions import ParamSpec
 
 from .._client.job import Job
+from .steps.blobs import Blob
 
 P = ParamSpec("P")
 A = TypeVar("A", contravariant=True)
@@ -45,6 +46,13 @@ class AwaitedSteps(Protocol):
     @overload
     def step(self, name: str, fn: Child[P, T], /, *args: P.args,
              **vars: P.kwargs) -> Coroutine[Any, Any, T]: ...
+
+    @overload
+    def blob(self, name: str, fn: Callable[P, Awaitable[T]], /, *args: P.args,
+             **vars: P.kwargs) -> Coroutine[Any, Any, Blob[T]]: ...
+    @overload
+    def blob(self, name: str, fn: Callable[P, T], /, *args: P.args,
+             **vars: P.kwargs) -> Coroutine[Any, Any, Blob[T]]: ...
 
     async def sleep(self, name: str,
                     until: float | str | timedelta | datetime) -> None: ...

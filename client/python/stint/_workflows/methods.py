@@ -18,6 +18,7 @@ from .._runs.run import Run
 from .branches.loop_closures import of_this_round
 from .children.children import Call, Callee, Children
 from .journal.journal import Line, Manner
+from .steps.blobs import with_tags
 from .steps.retries import rules_from
 from .steps.work import do_step
 from .undo import Noted, Undos
@@ -87,8 +88,18 @@ class Steps:
              **vars: Any) -> Any:
         return self.step_from(sys._getframe(1), name, fn, args, vars)
 
-    def step_from(self, caller: FrameType, name: str, fn: Any,
+    def blob(self, name: str, fn: Callable[..., Any], /, *args: Any,
+             **vars: Any) -> Any:
+        return self.blob_from(sys._getframe(1), name, fn, args, vars)
+
+    def blob_from(self, caller: FrameType, name: str, fn: Callable[..., Any],
                   args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
+        return self.step_from(caller, name, fn, args, vars,
+                              partial(do_step, is_blob=True))
+
+    def step_from(self, caller: FrameType, name: str, fn: Any,
+                  args: Sequence[Any], vars: Mapping[str, Any],
+                  do: Callable[..., Any] = do_step) -> Any:
         rules = None
         if not callable(fn) and hasattr(fn, "_declared"):  # It has options().
             rules = rules_from(fn._handler, fn._declared)
@@ -101,7 +112,7 @@ class Steps:
                     "run.step(name, function, argument, ...)")))
         if asyncio._get_running_loop():
             fn, args, vars = of_this_round(caller, fn, args, vars)
-        work = partial(do_step, self._flow, fn, args, vars)
+        work = partial(do, self._flow, fn, args, vars)
         return self._flow.begin(
             "step", name, partial(work, rules=rules) if rules else work,
             self._is_async)
@@ -148,6 +159,7 @@ class Steps:
                                  "are detached")
         except (TypeError, ValueError) as why:
             raise refusal(why) from None
+        calls = with_tags(calls)
         if callee.options.get("detached"):
             self._flow.detached.add(str(name))
         return self._flow.begin(

@@ -21,6 +21,7 @@ from .children.children import Callee
 from .journal.journal import (AWAITING, BLOCKING, Leaves, Manner, Step, Trouble,
                               Waits, finish)
 from .pause import Paused
+from .steps import blobs
 from .steps.work import do_step
 from .values.step_values import codec_at, decoded
 from .warn import refusal
@@ -59,7 +60,7 @@ class Undos:
                 raise TypeError("an undo is a function under @task, or the "
                                 "name of one, and takes no options()")
             callee = Callee(task)
-            data = callee.signature.encode(args, vars)
+            data = callee.signature.encode(*blobs.with_tags((args, vars)))
         except (Refused, TypeError, ValueError) as why:
             raise refusal(why) from None
         self._counts[given] += 1
@@ -100,6 +101,8 @@ def is_undoing(run: Run) -> bool:
 
 def _value_of(flow: Workflow, name: str, step: Step) -> Any:
     """Returns the value of a COMPLETED step of any kind."""
+    if "blob" in step:
+        return blobs.of_step(flow.run, name, step)
     if step["kind"] != "call":
         codec = codec_at(step["typed"]) if "typed" in step else Codec()
         try:
@@ -147,7 +150,8 @@ class _Undoing:
             raise Trouble(Error("the undo of step %s waits for a worker with "
                                 "the function %s" % (name, undo["function"]),
                                 "NOTFOUND"))
-        args, vars = handler.signature.decode(undo["args"], undo["vars"])
+        args, vars = blobs.with_handles(
+            handler.signature.decode(undo["args"], undo["vars"]))
         fn: Callable[..., Any] = handler.public or handler.fn
         if manner.is_async and not handler.is_async:
             fn, args = asyncio.to_thread, [fn, *args]

@@ -12,7 +12,8 @@ const {markUnrun} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 
 /** @typedef {import('../../connection/routing.js').Groups} Groups */
-/** A child's result in an array, or what failureMake returns.
+/** A child's result in an array, or what failureMake returns. Until a large result is loaded, it is
+ * the child's GROUP/ID.
  * @typedef {any} Outcome */
 /** @typedef {Map<string, string[]>} Rows */
 
@@ -134,7 +135,7 @@ function outcomeOf(ref, [record, task, , payload]) {
         throw REOPENED;
     if (locked)
         throw new Trouble(markUnrun(new StintError('NOAUTH', `the outcome of ${id} is ${locked}`)));
-    return st.status === 'COMPLETED' ? [result]
+    return st.status === 'COMPLETED' ? evidence?.result_bytes ? ref : [result]
         : {...failureMake(id, group, st.status, error || reasonOf(st, '', null, 0),
                           evidence?.error_class), payload};
 }

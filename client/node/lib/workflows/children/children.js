@@ -22,6 +22,7 @@ const {causeBuilt, causeOfTask, cut, firstMiss} = require('../../base/stored_err
 const {warnOnce} = require('../../base/warn.js');
 const {RETRIED} = require('../../connection/scripts.js');
 const {act} = require('../../control/change_matching.js');
+const {isLarge, largeLoad} = require('../../control/large_values.js');
 const {hasEnded} = require('../../control/status.js');
 const {keysLoad} = require('../../queueing/encryption.js');
 const {valuesRead} = require('../../queueing/options.js');
@@ -43,6 +44,7 @@ const {calleeOfMock, isMock} = require('./mocked_tasks.js');
 /** @typedef {import('../journal/journal.js').Step} Step */
 
 const FULL = ['OOM', 'MISCONF'], FULL_MS = 1000;
+const PAGE_BYTES = 16 << 20; // of results; a page of over 256 KiB is stored in pieces
 const LEAVING = /^task (\S+): it is being stopped$/;
 
 /** What run.call is given.
@@ -399,14 +401,18 @@ class Children {
         const failures = [];
         let page = [], size = 0, parts = 0, cause;
         for (const [k, chunk] of chunks.entries())
-            for (const one of await this.#outcomes(groups, chunk, k)) {
+            for (let one of await this.#outcomes(groups, chunk, k)) {
+                if (typeof one === 'string') {
+                    const [group, id] = one.split('/');
+                    one = [(await largeLoad(groups, group, id)).value()];
+                }
                 if (!Array.isArray(one)) {
                     if (failures.push(one) === 1)
                         cause = causeRead(one.payload);
                     delete one.payload;
                 }
                 const bytes = Buffer.byteLength(outcomeWrite(one)) + 1;
-                if (page.length > 0 && size + bytes > RESULT_BYTES_MAX) {
+                if (page.length > 0 && size + bytes > PAGE_BYTES) {
                     await this.#pageStore(parts++, page);
                     [page, size] = [[], 0];
                 }
@@ -427,9 +433,8 @@ class Children {
 
     /** @param {number} k @param {Outcome[]} outcomes */
     async #pageStore(k, outcomes) {
-        const name = `${this.#name}#results${k}`;
-        await this.#journal.ask('part', name, '',
-                                `{"outcomes":[${outcomes.map(outcomeWrite).join(',')}]}`);
+        const name = `${this.#name}#results${k}`, text = `[${outcomes.map(outcomeWrite).join(',')}]`;
+        await this.#journal.ask('part', name, '', `{"${isLarge(text) ? 'result' : 'outcomes'}":${text}}`);
         this.#journal.steps.set(name, {outcomes});
     }
 

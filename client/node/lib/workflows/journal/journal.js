@@ -4,6 +4,7 @@
 'use strict';
 const {StintError} = require('../../base/errors.js');
 const {jsonWrite} = require('../../base/json.js');
+const {isLarge} = require('../../control/large_values.js');
 const {markFinal} = require('../../runs/outcome.js');
 
 /** A step as frames have it, with the members of its value.
@@ -203,18 +204,33 @@ class Journal {
             }
             from = next;
         }
+        for (const step of this.steps.values()) {
+            if (step.large_result === undefined || step.blob)
+                continue;
+            await this.valueLoad(step);
+            if (step.kind === 'part') // a page of a call's results
+                step.outcomes = step.result;
+        }
+    }
+
+    /** Gives a step its large result.
+     * @param {Step} step */
+    async valueLoad(step) {
+        step.result = (await this.#exchange(`"op":"value","name":${JSON.stringify(step.name)
+            },"detail":"${step.large_result.digest}"`)).result;
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
      * `step`.
      * @param {string} name @param {number} ms @param {string} result
-     * @param {object} [beside] further members of the step's value
+     * @param {{blob?: true}} [beside] further members of the step's value
      * @returns {Promise<{step?: Step}>} */
     complete(name, ms, result, beside) {
         this.isChanged = true;
         this.open.delete(name);
         const members = beside && jsonWrite(beside).slice(1, -1);
-        return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)
+        const how = beside?.blob ? '"large":true' : isLarge(result) ? '"brief":true,"large":true' : '"brief":true';
+        return this.#exchange(`"op":"complete",${how},"name":${JSON.stringify(name)
             },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}${
             members ? `,${members}` : ''}}`, name);
     }
@@ -228,9 +244,10 @@ class Journal {
         if (op === 'complete' || op === 'fail' || op === 'join')
             this.open.delete(name);
         const seen = this.seen.has(name) ? ` seen=${this.seen.get(name)}` : '';
+        const large = value.startsWith('{"result":') && isLarge(value) ? ',"large":true' : '';
         const {step, caller} = await this.#exchange(
             `"op":"${op}","name":${JSON.stringify(name)},"detail":${JSON.stringify(detail + seen)}${
-                value && `,"value":${value}`}${
+                value && `${large},"value":${value}`}${
                 children ? `,"children":${JSON.stringify(children)}` : ''}`, name);
         if (op === 'call')
             this.callers.set(name, caller);

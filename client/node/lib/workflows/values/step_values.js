@@ -4,11 +4,11 @@
 'use strict';
 const {isProxy} = require('node:util').types;
 
-const {RESULT_BYTES_MAX} = require('../../base/generated.js');
 const {TooLarge, isCircular, jsonWrite, lossOf} = require('../../base/json.js');
 const {headersBuilt, headersOf} = require('../../base/stored_error.js');
 const {warnOnce} = require('../../base/warn.js');
 const {Job} = require('../../client/job.js');
+const {isLarge} = require('../../control/large_values.js');
 const {filledIn, toStore} = require('../../functions/schema_defaults.js');
 const {valueRead} = require('../../functions/typed_values.js');
 const {declaredWrite, heldMarked, isInstance, marksGuarded} = require('../../runs/held_objects.js');
@@ -23,8 +23,8 @@ const {Defaults} = require('./stored_defaults.js');
 /** The members beside a step's result. They tell how to read that, so no data of a user can pass
  * for a tag. `tagged`: it has tags. `lost`: why it does not hold the value. `refused`: nor may a
  * task return it. `defaults`: see schema_defaults.js. `errors`: see returned_errors.js.
- * `unstored`: see held_objects.js.
- * @typedef {{tagged?: true, lost?: string, refused?: true, defaults?: unknown, unstored?: true,
+ * `unstored`: see held_objects.js. `blob`: the step is a run.blob.
+ * @typedef {{blob?: true, tagged?: true, lost?: string, refused?: true, defaults?: unknown, unstored?: true,
  *     errors?: import('./returned_errors.js').Placed[]}} Beside */
 
 const TAG = '$stint';
@@ -132,6 +132,10 @@ function encoded(schema, value) {
     });
 }
 
+/** Tells whether a step has room for `more` beside its result. A result in pieces takes none.
+ * @param {string} text of the result @param {unknown} more */
+const hasRoomBeside = (text, more) => !isLarge((isLarge(text) ? '' : text) + jsonWrite(more));
+
 /** Returns the JSON that is stored for a step with a schema, and the members beside it.
  * @param {import('../../worker/run.js').Run} run @param {Schema} schema @param {string} name
  * @param {unknown} value @returns {Promise<[string, Beside?]>} */
@@ -140,7 +144,7 @@ async function typedText(run, schema, name, value) {
     const read = (one) => valueRead(schema, 'it', one);
     const defaults = await toStore(read, json, filledIn(json, await read(json)));
     return [text, defaults !== undefined && // Otherwise they get parts of their own.
-        Buffer.byteLength(text + jsonWrite(defaults)) <= RESULT_BYTES_MAX ? {defaults} : undefined];
+        hasRoomBeside(text, defaults) ? {defaults} : undefined];
 }
 
 /** Returns why JSON cannot hold a value, as a text behind "it", or undefined. An object that
@@ -164,7 +168,7 @@ function storedText(json, warn) {
         if (why !== undefined)
             throw markFinal(new TypeError(`the result ${why}`));
         warn(loss);
-    }, '. Return ids, or one page in each step') ?? 'null';
+    }) ?? 'null';
 }
 
 /** Returns the first part of a value that comes back from JSON as something else, such as a Date
@@ -231,8 +235,8 @@ function responseFields(value, hasRoom) {
         try {
             const field = key === 'headers' ? headersOf(value) : value[key];
             let isWhole = field !== undefined && (hasRoom || typeof field === 'number' || key === 'ok');
-            resultText([fields, field, ' '.repeat(SPARE_BYTES)], () => { isWhole = false; });
-            if (isWhole && !changedIn(field))
+            const text = resultText([fields, field, ' '.repeat(SPARE_BYTES)], () => { isWhole = false; });
+            if (isWhole && !isLarge(text) && !changedIn(field))
                 fields[key] = field;
         } catch { // It is no JSON, or too large.
             continue;
@@ -252,7 +256,7 @@ function responseNote(run, json) {
  * @param {string} text its JSON @returns {[string, Beside] | undefined} */
 function errorsText(run, name, value, text) {
     const errors = [], rest = withoutErrors(value, errors);
-    if (errors.length === 0 || Buffer.byteLength(text + jsonWrite(errors)) > RESULT_BYTES_MAX)
+    if (errors.length === 0 || !hasRoomBeside(text, errors))
         return undefined;
     const [own, beside] = markedText(run, name, rest);
     return [own, beside?.lost === undefined ? {...beside, errors} : beside];
@@ -307,5 +311,5 @@ function markedText(run, name, value) {
     }
 }
 
-module.exports = {CHECKS_AGAIN, changeWarn, decoded, encoded, plainText, responseNote, storedText,
+module.exports = {CHECKS_AGAIN, changeWarn, decoded, encoded, plainRead, plainText, responseNote, storedText,
                   typedText};

@@ -29,7 +29,7 @@ from ..._client.client import Client, _task_options
 from ..._connection import testing_switch
 from ..._connection.routing import Link
 from ..._connection.scripts import Failed
-from ..._control import status as _status
+from ..._control import large_values, status as _status
 from ..._control.change_matching import act
 from ..._functions import unique_key as _unique_key
 from ..._functions.registry import Handler
@@ -39,7 +39,7 @@ from ..._queueing.options import defaults_read
 from ..._queueing.parents import deliver
 from ..._queueing.record import unique_key
 from ..._runs import outcome
-from ..journal.journal import Manner, Step, Trouble, Waits
+from ..journal.journal import Manner, Step, Trouble, Waits, is_large
 from ..steps.keys import step_key
 from ..values import model_defaults
 from ..values.annotation_form import form_of
@@ -50,12 +50,14 @@ from .item_order import digests_of, places_of
 from .mocked_tasks import task_replaced_by, with_mock
 
 FULL_S = 1.0
+PAGE_BYTES = 16 << 20  # of results; a page of over 256 KiB is stored in pieces
 _FULL = ("OOM", "MISCONF")
 _LEAVING = re.compile(r"task (\S+): it is being stopped")
 _ANYTHING = Signature(None)
 
 Call = tuple[Sequence[Any], Mapping[str, Any]]
-# A child's result in a list, or what `failure` returns.
+# A child's result in a list, or what `failure` returns. Until a large result is
+# loaded, it is a tuple with the group and the id.
 Outcome = Any
 Rows = dict[str, list[str]]
 
@@ -252,11 +254,16 @@ def _outcome_read(ref: str, rows: Rows) -> Outcome:
             "the outcome of %s is %s" % (id, last["locked"]), "NOAUTH")),
             is_final=False)
     if st.status == "COMPLETED":
-        return [last["result"]]
+        is_large = "result_bytes" in (last["evidence"] or ())
+        return (group, id) if is_large else [last["result"]]
     return dict(failure(id, group, st.status,
                         last["error"] or _status._reason(st, "", None, 0),
                         (last["evidence"] or {}).get("error_class")),
                 payload=payload)
+
+
+def _loaded(client: Client, group: str, id: str) -> Outcome:
+    return [large_values.load(client._link, group, id)[0]]
 
 
 def _cause_read(payload: str) -> dict[str, Any]:
@@ -576,6 +583,9 @@ class Children:
         for first in range(0, len(refs), CHUNK_TASKS_MAX):
             for one in await self._outcomes(
                     refs[first:first + CHUNK_TASKS_MAX], first):
+                if isinstance(one, tuple):
+                    one = await self._with_client(
+                        partial(_loaded, group=one[0], id=one[1]))
                 if isinstance(one, dict):
                     payload = one.pop("payload", "")
                     cause = cause if failed else _cause_read(payload)
@@ -583,7 +593,7 @@ class Children:
                 else:
                     self._note_defaults(one[0])
                 n_bytes = len(_text(one).encode("utf-8")) + 1
-                if page and size + n_bytes > RESULT_BYTES_MAX:
+                if page and size + n_bytes > PAGE_BYTES:
                     await self._page_store(n_parts, page)
                     page, size, n_parts = [], 0, n_parts + 1
                 page.append(one)
@@ -619,7 +629,9 @@ class Children:
 
     async def _page_store(self, k: int, outcomes: list[Outcome]) -> None:
         name, value = self._part_name("results", k), {"outcomes": outcomes}
-        await self._journal.ask(self._manner, "part", name, "", _text(value))
+        text = _text(outcomes)
+        await self._journal.ask(self._manner, "part", name, "", '{"%s":%s}' % (
+            "result" if is_large(text) else "outcomes", text))
         self._journal.steps[name] = value
 
     async def _end(self, op: str, value: dict[str, Any]) -> Step:

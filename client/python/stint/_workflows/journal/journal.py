@@ -21,9 +21,10 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar, Union
 
 from ..._base import json as _json
 from ..._base.errors import Error
-from ..._base.generated import JOURNAL_STEPS_MAX
+from ..._base.generated import JOURNAL_STEPS_MAX, RESULT_BYTES_MAX
 from ..._client import aio_calls
 from ..._client.default_client import default_client
+from ..._runs.outcome import size_of
 from ..._runs.run import Cancelled
 
 if TYPE_CHECKING:
@@ -153,6 +154,11 @@ class Waits(Exception):
 class Leaves(Exception):
     """A step must not begin, because the run has to end: the worker shuts down,
     another step is late, or a retry is due and no step is under way."""
+
+
+def is_large(text: str) -> bool:
+    """Tells whether so much JSON is stored in pieces."""
+    return 4 * len(text) > RESULT_BYTES_MAX and size_of(text) > RESULT_BYTES_MAX
 
 
 def _has_ended(answer: dict[str, Any]) -> bool:
@@ -334,6 +340,11 @@ class Journal:
             page = await self._exchange(
                 manner, '"op":"load","detail":"%s"' % page["next"])
             self.steps.update((step["name"], step) for step in page["steps"])
+        for step in list(self.steps.values()):
+            if "large_result" in step and "blob" not in step:
+                await self.load_value(manner, step)
+                if step["kind"] == "part":  # a page of a call's results
+                    step["outcomes"] = step.pop("result")
         while cancel := self.steps.pop(
                 "%s#%d" % (CANCEL, len(self.cancels) + 1), None):
             self.cancels.append(cancel)
@@ -358,6 +369,12 @@ class Journal:
                 {"op": "give", "name": name, "spent": spent,
                  "hold": hold})[1:], None)
 
+    async def load_value(self, manner: Manner, step: Step) -> None:
+        """Gives a step its large result."""
+        step["result"] = (await self._exchange(manner, (
+            f'"op":"value","name":{encode_basestring(step["name"])},'
+            f'"detail":"{step["large_result"]["digest"]}"')))["result"]
+
     async def catch_up(self, manner: Manner) -> None:
         """Waits until the answers to all earlier frames have come."""
         await self._exchange(manner, '"op":"load","detail":"%d"'
@@ -370,13 +387,16 @@ class Journal:
         result now. Otherwise pass the answer to `step_of`."""
         self.is_changed = True
         self.open.pop(name, None)
+        how = ('"large":true' if "blob" in found
+               else '"brief":true,"large":true' if is_large(result)
+               else '"brief":true')
         for key, value in found.items():
             if value:
                 result += f',"{key}":' + (
                     str(value) if type(value) is int else _json.dumps(value))
         # Real work is stored before another step can block the loop or crash.
         return self._exchange(manner, (
-            f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
+            f'"op":"complete",{how},"name":{encode_basestring(name)},'
             f'"detail":"{ms} seen={self.seen[name]}",'
             f'"value":{{"result":{result}}}'), ms > 0)
 
@@ -391,6 +411,8 @@ class Journal:
             detail = f"{detail} seen={self.seen[name]}"
         members = (f'"op":"{op}","name":{encode_basestring(name)},'
                    f'"detail":{encode_basestring(detail)}')
+        if value.startswith('{"result":') and is_large(value):
+            members += ',"large":true'
         if value:
             members += ',"value":' + value
         if children:

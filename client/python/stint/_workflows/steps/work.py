@@ -24,6 +24,7 @@ from ..branches.thread_waits import TO_THREAD, threaded_by, unless_leaving
 from ..journal.journal import Leaves, Manner, Step, Waits, next_turn
 from ..values.step_values import codec_at, codec_of, decoded, stored_form
 from ..warn import warn
+from . import blobs
 from .retries import NONE, Rules, detail_of, raised_option, rules_of
 from .slots import with_slots
 
@@ -87,7 +88,7 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                   vars: Mapping[str, Any], manner: Manner, name: str,
-                  rules: Rules | None = None) -> Any:
+                  rules: Rules | None = None, is_blob: bool = False) -> Any:
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     threaded = threaded_by(fn, args) if args or type(fn) is partial else None
@@ -102,7 +103,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             raise _retry_of(flow, name, step)
         if rules.limits and rules.spent is None:
             return await with_slots(flow, manner, name, rules, partial(
-                do_step, flow, fn, args, vars, manner, name))
+                do_step, flow, fn, args, vars, manner, name, is_blob=is_blob))
         if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
                          manner.loop):
             await next_turn()
@@ -148,6 +149,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         else:
             if outlasted:
                 found = {**found, "outlasted": outlasted}
+            if is_blob:
+                found = {**found, "blob": True}
             if flow.run._reason and journal.may_have_cut():
                 flow.names.warn_once(
                     "step %s has returned only after its cancel. Its value is "
@@ -155,9 +158,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 journal.check()
             answer = await journal.complete(manner, name, ms, text, found)
             if "stored" in answer:
-                return value
+                return blobs.in_memory(name, text, value) if is_blob else value
             step = journal.step_of(name, answer)
-            if step["status"] == "COMPLETED" and "result" not in step:
+            if step["status"] == "COMPLETED" and not (
+                    is_blob or "result" in step or "large_result" in step):
                 return value
     if step["status"] == "FAILED":
         failure = _failure_of(name, step)
@@ -169,6 +173,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         if cause is not None:
             flow.raised.append((failure, cause))
         raise failure
+    if is_blob:
+        return blobs.of_step(flow.run, name, step)
+    if "large_result" in step and "result" not in step:
+        await journal.load_value(manner, step)
     if threaded is not None and "typed" in step:
         fn = inner
     return decoded(flow, _codec_for(flow, fn, name, step), name,

@@ -13,6 +13,7 @@ defaults    See model_defaults.py.
 dropped     See dropped_parts.py.
 sets        Its annotation has sets, which are sorted: see sorted_sets.py. A
             workflow that stored a step without this may rely on another order.
+blob        The step is a run.blob: see ../steps/blobs.py.
 attributes  The keys of its dicts are also attributes."""
 from __future__ import annotations
 
@@ -27,7 +28,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ..._base import json as _json, stored_error
-from ..._base.generated import RESULT_BYTES_MAX
+from ..._base.generated import LARGE_BYTES_MAX, RESULT_BYTES_MAX
 from ..._base.json import Unfit
 from ..._client.job import Job
 from ..._connection import testing_switch
@@ -35,6 +36,7 @@ from ..._functions.signature import _are_json, result_codec
 from ..._functions.typed_values import Codec, WouldChange
 from ..._functions.untyped_values import json_of
 from ..._runs import outcome
+from ..._runs.outcome import size_of as _size
 from ..._runs.run import Run
 from ..journal.journal import Trouble
 from ..warn import warn, warn_of_value
@@ -42,7 +44,7 @@ from . import dropped_parts, model_defaults, sorted_sets, stand_ins
 from .annotation_form import form_of
 from .dropped_parts import Part
 from .orm_rows import SAVED
-from .tagged_values import RELATED_MAX, Tagger, is_mock, untagged
+from .tagged_values import RELATED_MAX, Tagger, TooMany, is_mock, untagged
 
 if TYPE_CHECKING:
     from ..workflow import Workflow
@@ -87,10 +89,6 @@ def codec_at(path: str) -> Codec:
     or its annotation is gone."""
     return next(map(codec_of, filter(callable, stored_error.named(path))),
                 Codec())
-
-
-def _size(text: str) -> int:
-    return len(text.encode("utf-8"))
 
 
 def _changes_in(value: Any) -> Iterator[str]:
@@ -162,6 +160,8 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
                 if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
                     return text, {"tagged": True} if tagger.has_tag else {}
                 loss = "%s, and its data is too large" % why
+            except TooMany:
+                raise
             except Unfit as rest:
                 loss = str(rest if codec.is_plain else why)
             if tagger.n_related == n_related:  # Without them it is no smaller.
@@ -213,6 +213,15 @@ def decoded(flow: Workflow, codec: Codec, name: str, data: Any,
     value = _completed(name, value, beside)
     parts = generated(codec, data, value)
     return flow.generated.kept(name + owner, value, parts) if parts else value
+
+
+def blob_decoded(name: str, data: Any, beside: Mapping[str, Any]) -> Any:
+    """Returns the value of a blob, in any task. Raises Unfit."""
+    codec = codec_at(beside["typed"]) if "typed" in beside else Codec()
+    value = _read(codec, name, data, beside, [])
+    if not codec.is_plain and beside.get("form") != form_of(codec).digest:
+        model_defaults.restore(beside.get("defaults", {}), value)
+    return _completed(name, value, beside)
 
 
 def _check_fields(flow: Workflow, built: Iterable[tuple[Any, Any]]) -> None:
@@ -319,17 +328,17 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
             return text, beside, value
         loss = beside.get("lost")
         size = _size(text)
-        if size > RESULT_BYTES_MAX:
-            raise Unfit("has %d bytes of JSON, more than %d. Return ids, or "
-                        "one page in each step" % (size, RESULT_BYTES_MAX))
+        if size > LARGE_BYTES_MAX:
+            raise Unfit(outcome.TOO_LARGE % size)
         data = _json.loads(text)
         read = _read(codec, name, data, beside, [])
         if (codec._adapter is None or beside) and loss is None:
             _warn_of_change(run, "step " + name.partition("#")[0], codec, value,
                             read)
         if not (codec.is_plain or beside):
-            beside = _beside_typed(flow, fn, name, value, data, read,
-                                   RESULT_BYTES_MAX - size)
+            beside = _beside_typed(
+                flow, fn, name, value, data, read,  # Pieces take no room here.
+                RESULT_BYTES_MAX - (size if size <= RESULT_BYTES_MAX else 0))
         if type(read) in (dict, list) and stand_ins.has_attributes(value):
             beside["attributes"] = True
         return text, beside, _completed(name, read, beside)

@@ -9,7 +9,6 @@ from collections import deque, namedtuple
 from collections.abc import ItemsView, KeysView, Mapping, Sequence, ValuesView
 from enum import Enum
 from functools import lru_cache, partial
-from itertools import islice
 from types import SimpleNamespace
 from typing import Any
 
@@ -25,6 +24,11 @@ from .sorted_sets import in_order
 
 # So many stand-ins may be within others. More would find no room in a step.
 RELATED_MAX = RESULT_BYTES_MAX // 64
+_LISTED_MAX = RESULT_BYTES_MAX // 2  # items of a lazy collection
+
+
+class TooMany(Unfit):
+    """A lazy collection is so long that it might not fit in the memory."""
 
 
 def _is_odd(scalar: Any) -> bool:
@@ -42,13 +46,17 @@ def is_mock(value: Any) -> bool:
 
 
 def _listed(value: Any) -> Any:
-    """Returns the items of a lazy collection, or else the value. Those that it
-    leaves out would find no room in a step."""
-    if isinstance(value, (range, deque, KeysView, ValuesView, ItemsView)):
-        return list(islice(value, RESULT_BYTES_MAX // 2))
-    if hasattr(type(value), "_fetch_all"):  # a QuerySet of Django
-        return list(value[:RESULT_BYTES_MAX // 2])
-    return value
+    """Returns the items of a lazy collection, or else the value."""
+    if isinstance(value, (deque, KeysView, ValuesView, ItemsView)):
+        return list(value)
+    if not (isinstance(value, range)
+            or hasattr(type(value), "_fetch_all")):  # a QuerySet of Django
+        return value
+    items = list(value[:_LISTED_MAX + 1])
+    if len(items) > _LISTED_MAX:
+        raise TooMany("holds a %s of more than %d items. Return ids, or make a "
+                      "list of it" % (type(value).__name__, _LISTED_MAX))
+    return items
 
 
 class Tagger:

@@ -49,7 +49,7 @@ def fails(how):
         except ValueError as why:
             raise OSError("outer") from why
     if how in ("big", "nan"):
-        return "x" * 300_000 if how == "big" else float(how)
+        return "x" * 2**26 if how == "big" else float(how)
     if how == "crash":
         os._exit(3)
     return {"set"} if how == "result" else json.loads("{")

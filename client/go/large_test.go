@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MIT
+
+package stint
+
+import (
+	"context"
+	"crypto/rand"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestLargeValues(t *testing.T) {
+	for _, keys := range []string{"", "../../tests/vectors/seal.keys"} {
+		t.Run(keys, func(t *testing.T) {
+			if keys != "" {
+				t.Setenv("STINT_KEY_FILE", must(filepath.Abs(keys)))
+			}
+			c, group := must(Open("")), "g"+rand.Text()[:8] // begin would forbid Setenv.
+			defer c.Close()
+			f, text := fixture{t, t.Context(), c, group, WithGroup(group)}, strings.Repeat("é\"😀", 100_000)
+			write := func(context.Context) (string, error) { return text, nil }
+			size := Define("size", func(ctx context.Context, b Blob[string]) (int, error) {
+				value, err := b.Get(ctx, c)
+				return len(value), err
+			}, f.in)
+			keep := Define("keep", func(ctx context.Context, _ int) (Blob[string], error) {
+				return StepBlob(ctx, "keep", write)
+			}, f.in)
+			replay := Define("replay", func(ctx context.Context, _ int) (string, error) {
+				value := must(Step(ctx, "write", write))
+				return value, Sleep(ctx, "rest", 50*time.Millisecond)
+			}, f.in)
+			f.serve(Worker{}, size, keep, replay)
+			equal(t, must(call(f, replay, 0)) == text, true)
+
+			job := must(keep.Queue(t.Context(), c, 0))
+			blob := must(job.Wait(t.Context()))
+			equal(t, must(call(f, size, blob)), len(text))
+			f.stint("delete-task", job.ID)
+			_, err := blob.Get(t.Context(), c)
+			is(t, err, ErrNotFound)
+		})
+	}
+}
