@@ -68,9 +68,12 @@ local function explain_parents(e)
         end
     end
     local parents, more = table.concat(named, ' '), count(e.r.open_parents) - #named
-    if e.r.clears then
-        say(e, #named == 0 and 'stops_children' or more > 0 and 'waits_for_more_stopped_children'
-            or 'waits_for_stopped_children', {parents = #named > 0 and parents or nil})
+    if e.r.clears and #named == 0 then
+        say(e, 'stops_children')
+    elseif e.r.clears and more > 0 then
+        say(e, 'waits_for_more_stopped_children', {parents = parents})
+    elseif e.r.clears then
+        say(e, 'waits_for_stopped_children', {parents = parents})
     elseif #named == 0 then
         say(e, 'waits_for_unnamed_parents', {count = more})
     elseif step and more > 0 then
@@ -146,9 +149,10 @@ local function explain_holds(e, group)
     if e.r.open_parents then
         explain_parents(e)
     end
-    if e.r.undo_lacks and e.r.next > e.t.now then
-        say(e, e.r.undo_lacks == '-' and 'undo_needs_release' or 'undo_needs_function',
-            {fn = e.r.undo_lacks})
+    if e.r.undo_lacks == '-' and e.r.next > e.t.now then
+        say(e, 'undo_needs_release')
+    elseif e.r.undo_lacks and e.r.next > e.t.now then
+        say(e, 'undo_needs_function', {fn = e.r.undo_lacks})
     elseif e.r.next > e.t.now then
         explain_due_time(e)
     elseif e.step and e.r.awaits == steps.SIGNAL and not (e.r.has_branches or e.r.retry_at or e.r.own_limits)
@@ -325,8 +329,10 @@ local function explain_running(e)
             say(e, 'step_is_under_way', {step = name})
         end
     end
-    if r.stopping then
-        say(e, r.lets_step_end and 'stopping_after_step' or 'stopping')
+    if r.stopping and r.lets_step_end then
+        say(e, 'stopping_after_step')
+    elseif r.stopping then
+        say(e, 'stopping')
     end
     if r.disabled then
         say(e, 'last_run')
@@ -421,8 +427,10 @@ local function explain_undos(e)
         say(e, 'has_undone')
     elseif r.undos and r.is_waived then
         say(e, 'undos_waived')
+    elseif r.undos and has_ended and r.ending then
+        say(e, 'undo_has_failed')
     elseif r.undos and has_ended then
-        say(e, r.ending and 'undo_has_failed' or 'owes_undos')
+        say(e, 'owes_undos')
     elseif r.undos and r.ending then
         say(e, 'undoing', {status = r.ending})
     end

@@ -10,7 +10,7 @@ missing() { # names on stdin
         grep -qE "[\`:]${name}[\`:]" "$doc" || echo "$name"
     done
 }
-names=$(grep -oP "^keys\.\w+ = ':\K[a-z]+" "$lua/base/keys.lua"
+names=$(grep -oP "^keys\.\w+ = ':\K[a-z_]+" "$lua/base/keys.lua"
     sed -n '/^fields.KEYS = {/,/^}/p' "$lua/base/fields.lua" | grep -oP "'\K[a-z]+")
 [ "$(wc -l <<<"$names")" -gt 80 ] || fail "only these names: $names"
 equal "all keys and fields are there" "" "$(missing <<<"$names")"
