@@ -148,6 +148,16 @@ class Schedules:
                     or sync(owner, [], dry_run=True)["changes"]):
                 yield from sync(owner, own)["changes"]
 
+    def _forget(self, broker: Broker, ids: list[str]) -> None:
+        """Beat sends the ticks from here on. So a schedule that comes back must
+        not go on from the time that Redis keeps after its removal."""
+        link, group = broker.client._link, _names.beat_of(self._app)
+        for id in ids:
+            with link.deadline.call():
+                link.refresh(group)
+                base = link.caller.key(link.route(group, id))
+                link.caller.command("UNLINK", f"{base}:removed:{id}")
+
     def _tell_removed(self, ids: list[str]) -> None:
         for id in ids:
             _log.warning("The schedule %s is removed, because %s.", id,
@@ -222,6 +232,8 @@ class Schedules:
                 changes = list(self._sync(broker))
             gone = [one["id"] for one in changes if one["change"] == "removed"]
             self._tell_removed(gone)
+            if not (self._is_wanted and self._is_switched):
+                self._forget(broker, gone)
             if not self._is_switched:
                 self._tell_unsent([one for one in had if one["id"] in gone],
                                   now)
