@@ -63,7 +63,7 @@ include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
 list(APPEND unsanitized_tests "library/test_(calls|storm)" ".*_(long|many)"
   "sim/.*_more" "torture/(busy_day|outbox|short_campaign|undo|workflows)"
-  "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|go|golden.*|guard|init)"
+  "system/test_(.*_acl|acl|brevity|clock|combinations|completion|failover|fast_paths|go|golden.*|guard|init)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
   "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"
@@ -97,7 +97,7 @@ set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
 set(first_tests "torture/busy_day.*" install/build "lint/(python|shell|tidy)" model/spin
-  hosted/urls "torture/.*campaign"
+  hosted/urls "torture/.*campaign" system/test_combinations
   "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
   "library/test_(calls|nomem|spool|wire)" script/test_random_both
   unit/test_testing "sim/fleet.*"

@@ -182,8 +182,8 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
         return "undoing"
     deadline_ms = st.rule("latestop" if st.rule("late") else "expire")
     if st.status in ("QUEUED", "ASSIGNED") and 0 < deadline_ms < now_ms:
-        return ("its stop_time has passed, so it will not run; it becomes EXPIRED "
-                "when a worker or broker starts")
+        return ("its stop_time has passed, so it will not run; it becomes "
+                "EXPIRED when a worker or broker starts")
     if st.status == "QUEUED":
         if st.rule("disabled"):
             return "disabled"
@@ -212,10 +212,11 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
             parts - st.rule("open"), parts)
     if st.status == "EXPIRED":
         if st.rule("lost") or st.rule("away"):
-            return ("a run was lost with its worker, and stop_time passed before it "
-                    "could run again")
+            return ("a run was lost with its worker, and stop_time passed "
+                    "before it could run again")
         if st.rule("released"):
-            return "a run was cut off, and stop_time passed before it could run again"
+            return ("a run was cut off, and stop_time passed before it could "
+                    "run again")
         return ("its next run would be after stop_time" if st.start_ms
                 else "stop_time passed before it could start")
     if st.status == "STOPPED":
