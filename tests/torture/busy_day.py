@@ -7,8 +7,8 @@
 The workers run Python and Node.js. The load changes between 120 and 80 % of
 their slots. Tasks sleep from 0.2 to 60 s, and some start programs. There are
 three groups, one of them with parts, small customers and a large one, a rate,
-schedules, retries, a task that keeps being replaced, workflows and rolling
-restarts. busy_check.py has the checks."""
+schedules, retries, a task that keeps being replaced, workflows, limits on steps
+and rolling restarts. busy_check.py has the checks."""
 from __future__ import annotations
 
 import argparse
@@ -38,7 +38,7 @@ def day(fleet: Fleet, load: Load, seconds: float
         (0.5, load.replace), (5, load.call_api), (5, load.call_model),
         (60, load.serve_large_customer), (25, fleet.restart_one),
         (5, lambda: samples.append(fleet.sample()))]
-    due = [0.0, 0.0, 0.0, 15.0, 0.0]
+    due = [0.0, 0.0, 2.0, 0.0, 15.0, 0.0]
     wave, start, lag, last = min(seconds, WAVE_S), time.time(), 0.0, 0.0
     load.schedule()
     load.fill(BACKLOG_S, seconds)
