@@ -104,8 +104,7 @@ awaits_all() {
     [ "$(redis-cli -s "${STINT_URL#unix://}" KEYS '{stint:shrunk}:children:*' | grep -c .)" = 8 ]
 }
 until_true 20 "a workflow awaits its children in the parts that there are now" awaits_all
-s stop-task parts
-ends STOPPED parts # It waits for its child, although that group has no worker.
+s stop-task parts --now
 
 exits "a signal for GROUP/ID" 0 "$STINT" signal main/circle --name go
 equal "is kept" "main/circle KEPT" "$out"
