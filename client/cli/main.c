@@ -31,6 +31,7 @@ static const struct command commands[] = {
     CHANGE_COMMANDS,
     COMMAND("signal", signal, "wake a task that waits for a signal"),
     COMMAND("worker", worker, "run a worker"),
+    COMMAND("check", check, "say what new code would do to queued tasks"),
     COMMAND("broker", broker, "serve the dashboard, HTTP and metrics"),
     COMMAND("workers", workers, "show the workers"),
     COMMAND("healthy", healthy, "check the worker or broker of this host"),

@@ -94,7 +94,7 @@ func isPassing(err error) bool {
 func (c *Client) call(ctx context.Context, function, key string, answer any, args ...any) error {
 	until := time.Now().Add(c.Timeout)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
-		text, err := c.redis.FCall(ctx, "stint_"+function, []string{key}, args...).Text()
+		text, err := c.fcall(ctx, function, key, args...)
 		switch raw, isRaw := answer.(*string); {
 		case err == nil && isRaw:
 			*raw = text

@@ -135,14 +135,14 @@ func Define[A, R any](name string, handler func(context.Context, A) (R, error), 
 // Served is what [Define] returns, whatever its types.
 type Served interface {
 	declaration() (name string, options object)
+	check(args []json.RawMessage, vars json.RawMessage) error
 	invoke(ctx context.Context, args []json.RawMessage, vars json.RawMessage) (any, error)
 }
 
 func (f *Function[A, R]) declaration() (string, object) { return f.name, f.defaults.options }
 
-// invoke also fills a struct from named arguments, so that other languages may call f(width=3).
-func (f *Function[A, R]) invoke(ctx context.Context, args []json.RawMessage, vars json.RawMessage) (any, error) {
-	var arg A
+// argument also fills a struct from named arguments, so that other languages may call f(width=3).
+func (f *Function[A, R]) argument(args []json.RawMessage, vars json.RawMessage) (arg A, err error) {
 	var text json.RawMessage
 	_, takesAll := any(arg).(Args)
 	switch hasVars := len(vars) > len("{}"); {
@@ -151,11 +151,20 @@ func (f *Function[A, R]) invoke(ctx context.Context, args []json.RawMessage, var
 	case len(args) == 1 && !hasVars:
 		text = args[0]
 	case len(args) > 0:
-		return nil, Permanent(errorf("INVALID", "%s takes either one positional argument or named ones", f.name))
+		return arg, errorf("INVALID", "%s takes either one positional argument or named ones", f.name)
 	case hasVars:
 		text = vars
 	}
-	arg, err := unmarshal[A](text)
+	return unmarshal[A](text)
+}
+
+func (f *Function[A, R]) check(args []json.RawMessage, vars json.RawMessage) error {
+	_, err := f.argument(args, vars)
+	return err
+}
+
+func (f *Function[A, R]) invoke(ctx context.Context, args []json.RawMessage, vars json.RawMessage) (any, error) {
+	arg, err := f.argument(args, vars)
 	if err != nil {
 		return nil, Permanent(err)
 	}

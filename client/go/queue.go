@@ -190,7 +190,12 @@ type queueAnswer struct {
 // send is the loop of docs/guides/clients.md. It gives each entry its id or its error, and overwrites
 // the list. After a refusal it goes on only if the entries are independent.
 func (c *Client) send(ctx context.Context, left []*entry, areIndependent bool) error {
-	if len(left) == 0 {
+	if isChecked {
+		for _, e := range left {
+			e.id = e.made
+		}
+	}
+	if len(left) == 0 || isChecked {
 		return nil
 	}
 	l, prefix := c.lane(left[0].group), strings.TrimSuffix(c.key(left[0].group), "}")

@@ -110,6 +110,9 @@ func (c *Client) CloseBatch(ctx context.Context, name string) error {
 }
 
 func (c *Client) act(ctx context.Context, group string, request actRequest, body ...any) (sum Counts, err error) {
+	if isChecked {
+		return sum, nil
+	}
 	key, reason := c.key(group), ""
 	request.Key = rand.Text() // Redis then knows a call that is repeated after a lost reply.
 	for isFirst := true; err == nil && (isFirst || request.Cursor != ""); isFirst = false {

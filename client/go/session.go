@@ -115,6 +115,8 @@ func (s *session) serve(hello object, declare chan<- string) error {
 		case f.Type == "run":
 			delete(f.Task.Context, "stint.trace") // Other packages carry OpenTelemetry's baggage there.
 			f.Task.start(s, f)
+		case f.Type == "check":
+			err = s.checkArguments(f)
 		case f.Type == "ping":
 			err = s.send(object{"type": "pong", "n": f.N})
 		case f.Type == "ready" || f.Type == "declare":

@@ -127,6 +127,9 @@ func Serve(ctx context.Context, w Worker) error {
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
+	if isChecked {
+		return newSession(ctx, nil, functions, w.Logger).serveCheck(hello, w.Groups, w.Owner, w.Schedules)
+	}
 	serving, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	cmd, conn, err := w.start(serving)

@@ -168,6 +168,9 @@ func Step[T any](ctx context.Context, name string, work func(context.Context) (T
 func stepWork[T any](ctx context.Context, work func(context.Context) (T, error), isBlob bool) func(*Run, string) *step {
 	return func(r *Run, name string) *step {
 		if r.mustLeave.Load() {
+			if isChecked {
+				r.post(object{"op": "would_begin", "name": name})
+			}
 			r.exit(object{"type": "again", "workflow": true, "left": true})
 		}
 		r.post(object{"op": "begin", "name": name})
@@ -247,6 +250,27 @@ func StepKey(ctx context.Context) string {
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s %s %s %d %s", r.Group, r.ID, r.QueuedTime, scheduled, r.Workflow.Generation, name))
 	return hex.EncodeToString(sum[:16])
+}
+
+// Patched tells whether the workflow gets the change name of its code. That is false if it has already
+// stored the step or wait before, which follows the change. A true answer is stored.
+func Patched(ctx context.Context, name, before string) bool {
+	r, mark := RunOf(ctx), "patched:"+clean(name)
+	if r == nil {
+		return true
+	}
+	before = clean(before)
+	if n := r.uses[before]; n > 0 { // Each round of a loop has its own answer.
+		count := strconv.Itoa(n + 1)
+		before, mark = before+"#"+count, mark+" "+count
+	}
+	if r.journal[before] != nil && r.journal[mark] == nil {
+		return false
+	}
+	_, _, err := doStep[any](ctx, "step", mark, func(r *Run, name string) *step {
+		return r.ask(object{"op": "complete", "name": name, "detail": "0", "value": object{"result": true}}).Step
+	})
+	return err == nil
 }
 
 // Sleep pauses the workflow, which holds no worker meanwhile. The first call fixes the end.

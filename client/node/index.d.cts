@@ -76,6 +76,9 @@ export interface Run {
         options: Spelled<StepOptions> & {result: S}): Promise<Blob<Output<S>>>;
     blob<T>(name: string, fn: (step: {key: string; signal: AbortSignal}) => T,
         options?: Spelled<StepOptions>): Promise<Blob<Stored<Awaited<T>>>>;
+    /** Tells whether the workflow gets the change `name` of its code. That is false if it has
+     * already stored the step or wait `before`, which follows the change. A true answer is stored. */
+    patched(name: string, options: {before: string}): Promise<boolean>;
     /** Lets the workflow go on after so many seconds, after a span such as `'90s'` or `'2h'`,
      * or at that time. Meanwhile it occupies no worker. */
     sleep(name: string, until: number | string | Date): Promise<void>;

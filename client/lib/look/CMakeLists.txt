@@ -12,6 +12,7 @@ target_sources(stintcore PRIVATE
   large_result.c
   listing.c
   locate.c
+  replay.c
   results.c
   schedules.c
   search.c

@@ -38,11 +38,12 @@ static int piece_load(stint *s, const char *part, struct piece_name *name,
 
 /* With `fn`, it empties `to` after each piece. */
 static int pieces_load(stint *s, const char *part, const char *id,
-                       struct buf *to, stint_piece_fn fn, void *arg,
-                       struct stint_err *err)
+                       const char *place, struct buf *to, stint_piece_fn fn,
+                       void *arg, struct stint_err *err)
 {
     char digest[LARGE_DIGEST_CAP] = "";
-    struct piece_name name = {.id = id, .place = "", .digest = digest, .n = 1};
+    struct piece_name name = {
+        .id = id, .place = place, .digest = digest, .n = 1};
     for (; name.k < name.n; name.k++) {
         if (piece_load(s, part, &name, digest, to, err))
             return -1;
@@ -54,14 +55,20 @@ static int pieces_load(stint *s, const char *part, const char *id,
     return 0;
 }
 
-char *large_result_load(struct stint *s, const char *part, const char *id,
-                        struct stint_err *err)
+char *large_value_load(struct stint *s, const char *part, const char *id,
+                       const char *place, struct stint_err *err)
 {
     struct buf text;
     buf_init(&text, LARGE_BYTES_MAX);
-    if (pieces_load(s, part, id, &text, NULL, NULL, err))
+    if (pieces_load(s, part, id, place, &text, NULL, NULL, err))
         buf_close(&text);
     return buf_take(&text);
+}
+
+char *large_result_load(struct stint *s, const char *part, const char *id,
+                        struct stint_err *err)
+{
+    return large_value_load(s, part, id, "", err);
 }
 
 int stint_task_result(stint *s, const struct stint_status *t, stint_piece_fn fn,
@@ -80,7 +87,7 @@ int stint_task_result(stint *s, const struct stint_status *t, stint_piece_fn fn,
     group_name part;
     buf_init(&piece, LARGE_BYTES_MAX);
     parts_route(s, t->group_name, t->id, part);
-    int rc = pieces_load(s, part, t->id, &piece, fn, arg, err);
+    int rc = pieces_load(s, part, t->id, "", &piece, fn, arg, err);
     buf_close(&piece);
     return rc;
 }

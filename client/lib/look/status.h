@@ -57,6 +57,9 @@ int status_load_result(struct stint *s, struct stint_status *t,
  * function is in large_result.c. */
 char *large_result_load(struct stint *s, const char *part, const char *id,
                         struct stint_err *err);
+/* Does the same for the step with the name `place`. */
+char *large_value_load(struct stint *s, const char *part, const char *id,
+                       const char *place, struct stint_err *err);
 
 /* Returns 1 if the task at element i of a reply exists, and is not pruned. */
 int status_is_there(const struct redisReply *r, size_t i);

@@ -5,7 +5,8 @@
 -- FLAGS: no-writes
 -- Arguments: <id> <ticket> <from> [<version>]
 --   ARGV[3] id       The id of a task.
---   ARGV[4] ticket   The ticket of the run, or `-` if the caller only looks.
+--   ARGV[4] ticket   The ticket of the run, or `-` if the caller only looks. With `=`, it looks
+--                    at the steps as the next run would get them.
 --   ARGV[5] from     The index of the first step to return. Empty means 0.
 --   ARGV[6] version  Stands for the steps that the caller has cached, and is empty if it has
 --                    none. While it matches the journal, the page leaves out those that cannot
@@ -35,15 +36,16 @@ local steps = require 'features.workflows.steps'
 return function(KEYS, ARGV)
     local base, id, ticket, from = KEYS[1], ARGV[3], ARGV[4], ARGV[5] or ''
     local now, now_us = protocol.enter(ARGV, base)
+    local only_looks = ticket == '-' or ticket == '='
     if #from > 9 or not string.find(from, '^%d*$') then
         return redis.error_reply('INVALID from: must be the index of a step')
-    elseif ticket == '-' and redis.call('HSTRLEN', base .. keys.TASK, id) <= 1 then
+    elseif only_looks and redis.call('HSTRLEN', base .. keys.TASK, id) <= 1 then
         return redis.error_reply('NOTFOUND no such task')
     end
-    local r = ticket == '-' and reads.read_record(base, id) or steps.held_with(base, id, ticket)
+    local r = only_looks and reads.read_record(base, id) or steps.held_with(base, id, ticket)
     if not r then
         return {num(now_us), 'STALE'}
-    elseif r.ending and ticket ~= '-' and r.undo_fence ~= r.fence then
+    elseif r.ending and not only_looks and r.undo_fence ~= r.fence then
         return redis.error_reply('STATE it undoes its work, which needs a worker and a package of 0.5')
     end
     local reply, first, version = {num(now_us), 'OK', ''}, tonumber(from) or 0, ARGV[6]

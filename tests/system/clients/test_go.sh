@@ -86,6 +86,14 @@ var approve = stint.Define("approve", func(ctx context.Context, s Summary) (stri
 	return last, stint.Sleep(ctx, "think", time.Millisecond)
 })
 
+var order = stint.Define("order", func(ctx context.Context, _ int) (bool, error) {
+	if change := os.Getenv("CHANGE"); change == "step" || change == "patched" && stint.Patched(ctx, "mail", "go") {
+		stint.Step(ctx, "mail", func(context.Context) (int, error) { os.Exit(9); return 0, nil })
+	}
+	_, err := stint.WaitFor[bool](ctx, "go", stint.Forever)
+	return stint.Patched(ctx, "late", "ship"), err
+})
+
 // A debugger stops the process in the same way.
 var breakpoint = stint.Define("breakpoint", func(ctx context.Context, _ struct{}) (int, error) {
 	os.WriteFile("stopped", nil, 0o600)
@@ -99,7 +107,7 @@ var breakpoint = stint.Define("breakpoint", func(ctx context.Context, _ struct{}
 func main() {
 	ctx := context.Background()
 	if len(os.Args) == 1 {
-		panic(stint.Serve(ctx, stint.Worker{Functions: []stint.Served{approve, breakpoint}, Flags: []string{"--name", "go"}}))
+		panic(stint.Serve(ctx, stint.Worker{Functions: []stint.Served{approve, breakpoint, order}, Flags: []string{"--name", "go"}}))
 	}
 	client, _ := stint.Open("")
 	job, _ := publish.Queue(ctx, client, os.Args[1])
@@ -142,6 +150,22 @@ pids+=($!)
 go_worker=$!
 pids+=("$go_worker")
 equal "a workflow runs across all three" $'holds <nil>\nHOLDS! <nil>' "$(timeout 120 ./app 'Redis holds the truth')"
+
+# ---- A check of new code ------------------------------------------------------------
+
+"$STINT" queue-task order --id order --args '[1]' >/dev/null
+has_paused() { [[ $(test_redis HGET '{stint:main}:state' order) == QUEUED*' at='* ]]; }
+until_true 30 "a workflow has paused" has_paused
+exits "check finds nothing in unchanged code" 0 "$STINT" check -- ./app
+exits "nor behind a patch" 0 env CHANGE=patched "$STINT" check -- ./app
+exits "but a new step" 1 env CHANGE=step "$STINT" check -- ./app
+contains "which it names" '1 would run `mail`, although it stands at `go`' "$out"
+"$STINT" queue-task order --id wrong --args '["text"]' --start-time +1h >/dev/null
+exits "and arguments that do not fit" 1 "$STINT" check -- ./app
+contains "of this task" main/wrong "$out"
+"$STINT" signal order --name go >/dev/null
+exits "a patch that is reached later" 0 "$STINT" wait order
+contains "is true" '"result":true,' "$("$STINT" task-status order --json --output)"
 
 # ---- A breakpoint -------------------------------------------------------------------
 

@@ -26,7 +26,7 @@ url_of() {
     echo "unix://$1:$(password_of "$1")@$socket"
 }
 roles="stint-deploy stint-client stint-durable stint-worker stint-broker
-    stint-monitor stint-admin"
+    stint-monitor stint-check stint-admin"
 
 start_redis "$socket" --aclfile "$deploy/users.acl"
 contains "without passwords nobody gets in" WRONGPASS \
@@ -131,7 +131,7 @@ for role in $roles; do
     done
     contains "nor call a function on it" NOPERM "$(as "$role" FCALL stint_fleet_list 1 other 1 0 0)"
 done
-for role in stint-monitor stint-deploy; do
+for role in stint-monitor stint-check stint-deploy; do
     for key in '{stint:main}'{,:task,:state,:settings,:limits,:queued,:wake} \
         '{stint}'{,:workers,:groups,:command}; do
         equal "$role may not write $key" "" "$(allowed "$role" "$key" True)"

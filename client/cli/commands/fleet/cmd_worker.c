@@ -343,6 +343,9 @@ static int given_check(const struct command *c, const struct common *common,
 {
     if (common->words.n)
         return usage_fail(c, "unexpected word %s", common->words.at[0]);
+    if (getenv("STINT_CHECK") != NULL)
+        return usage_fail(c, "no worker starts during stint check: name the "
+                             "module that only defines the tasks");
     if (g->concurrency != INT64_MIN &&
         (g->concurrency < 1 || g->concurrency > CONCURRENCY_MAX))
         return usage_fail(c, "--concurrency: must be from 1 to %d",

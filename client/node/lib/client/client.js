@@ -3,6 +3,7 @@
 'use strict';
 const {randomBytes} = require('node:crypto');
 
+const {checkMode} = require('../base/check_mode.js');
 const {abortable} = require('../base/abort.js');
 const {FIRST_OPEN, StintError, TaskFailed} = require('../base/errors.js');
 const {CHUNK_TASKS_MAX} = require('../base/generated.js');
@@ -49,6 +50,7 @@ const {hooksQueue} = require('../runs/hooks.js');
 const {traceQueue} = require('../runs/tracing.js');
 const {checksAdd} = require('./arguments.js');
 const {Job} = require('./job.js');
+const {mute} = require('./muted.js');
 
 const IS_LAZY = Symbol('a client leaves its errors to its calls');
 // The counts of a group, in the order of the reply of stats.lua.
@@ -213,6 +215,8 @@ class Client {
     }
 
     async #send(groups, given, keys, hooks) {
+        if (checkMode.isOn)
+            return given.map((task) => task.id);
         if (keys !== null) {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
@@ -951,5 +955,8 @@ checksAdd(Client);
 // fails with the reason. Modules rely on that when they make a client before .env is loaded.
 const LazyClient = new Proxy(Client, {
     get: (target, key, self) => key === IS_LAZY || Reflect.get(target, key, self)});
+
+if (checkMode.isOn)
+    mute(Client);
 
 module.exports = {Client, LazyClient};

@@ -4,6 +4,7 @@
 // or older than this package. Every call may be repeated: so calls without a
 // reply, and those that Redis cannot serve yet, are repeated until the deadline.
 'use strict';
+const {checkMode} = require('../base/check_mode.js');
 const {StintError} = require('../base/errors.js');
 const {luaText} = require('../base/files.js');
 const {CALL_DEADLINE_MS, SCRIPT_LIBRARY} = require('../base/generated.js');
@@ -284,7 +285,7 @@ class Caller {
         if (this.#root.#scripts === null || memory.active) {
             try {
                 return replyChecked(await this.command(
-                    key, ['FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0', ...args]));
+                    key, [checkMode.isOn ? 'FCALL_RO' : 'FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0', ...args]));
             } catch (err) {
                 if (!this.#lacksFunctions(err))
                     throw err;

@@ -2,6 +2,7 @@
 // Declares a task, or synchronizes the schedules of an owner. The procedures `declare` and
 // `sync_schedules` decide all steps. This module encodes the tasks, and answers what only a client knows.
 'use strict';
+const {checkMode} = require('../base/check_mode.js');
 const {Refused} = require('../base/errors.js');
 const {procedureRun} = require('../connection/procedure.js');
 const {memory} = require('../connection/testing_switch.js');
@@ -113,6 +114,12 @@ async function synchronize(groups, owner, schedules, options, kind) {
         throw new TypeError('syncSchedules: the name of an owner is wanted');
     const {release = process.env.STINT_RELEASE ?? '', rollback, allow_empty: empty, dry_run: dry} = options;
     const tasks = Array.from(schedules, (one, i) => declaration(one, i)).sort((a, b) => a.id < b.id ? -1 : 1);
+    if (checkMode.isOn) {
+        if (!dry)
+            checkMode.schedules[owner] = tasks.map(({id, group, function: fn, text}) =>
+                ({args: [], ...objectRead(text.slice(fn.length + 1), fn), id, group_name: group, function: fn}));
+        return {superseded: false, changes: []};
+    }
     const flags = [rollback && 'rollback', empty && 'empty', dry && 'dry', kind && `from=${kind}`]
         .filter(Boolean).join(' ');
     const worker = ownWorker.name || (isChild && process.env.STINT_WORKER) || '';

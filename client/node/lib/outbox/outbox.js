@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The databases that workers relay, and how a commit wakes their relays.
 'use strict';
+const {checkMode} = require('../base/check_mode.js');
 const {Refused} = require('../base/errors.js');
 const {GROUPS, namesCheck} = require('../base/option_names.js');
 const {setTimeout} = require('../base/real_timers.js');
@@ -80,7 +81,7 @@ function wakeAll() {
 // A process that is about to run tasks calls this. If it has an outbox, it gets a promise of the
 // first passes.
 function dutiesStart() {
-    if (duties.length === 0)
+    if (duties.length === 0 && !checkMode.isOn)
         outboxes.forEach((one) => duties.push(one.duty()));
     return duties.length > 0 ? Promise.all(duties.map((duty) => duty.begin())) : undefined;
 }

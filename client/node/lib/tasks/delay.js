@@ -3,6 +3,7 @@
 'use strict';
 const {setImmediate} = require('node:timers/promises');
 
+const {checkMode} = require('../base/check_mode.js');
 const {Refused} = require('../base/errors.js');
 const {CALLEE, MODULE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS} = require('../base/option_names.js');
 const {notOfOneRun} = require('../client/declared_schedules.js');
@@ -87,6 +88,8 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             currentRun()?.[DELAY_NOTE]?.(name);
         const all = {function: name, args, ...withDefaults(definition, chosen)};
         const {task, token} = rowMake({...all, [UNIQUE_ARGS]: key});
+        if (checkMode.isOn)
+            return Promise.resolve(new RowJob(clientGet, task.id, task.group, result, token));
         let failure;
         const inserted = traceQueue([task], async (headers) => {
             try {

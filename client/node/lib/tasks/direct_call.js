@@ -12,7 +12,7 @@ function directRun(name, args, {group = 'main', vars = {}}) {
         return steps ??= new DirectSteps(run);
     };
     const run = {
-        ...Object.fromEntries(['step', 'blob', 'sleep', 'waitFor', 'waitAny', 'call', 'map', 'startOver']
+        ...Object.fromEntries(['step', 'blob', 'patched', 'sleep', 'waitFor', 'waitAny', 'call', 'map', 'startOver']
             .map((method) => [method, async (...given) => stepsGet()[method](...given)])),
         id: '', runId: '', fence: 0, attempt: 1, isLastAttempt: true,
         function: name, groupName: group,

@@ -5,6 +5,7 @@
 'use strict';
 const {AsyncLocalStorage} = require('node:async_hooks');
 
+const {checkMode} = require('../base/check_mode.js');
 const {Cancelled} = require('../base/errors.js');
 const {lostWrite} = require('../base/json.js');
 const {isError} = require('../base/stored_error.js');
@@ -152,6 +153,19 @@ function answerOne({handler, schemas}, run) {
     }
 }
 
+/** Returns the answer to the frame "check", without its run.
+ * @param {{function: string, args: unknown[]}} task */
+async function argsCheck(task) {
+    const {schemas} = registry.tasks.get(task.function);
+    try {
+        if (schemas)
+            await argsRead(schemas, task.args).catch(mismatchThrow);
+        return {type: 'done'};
+    } catch (err) {
+        return failureFrame(err);
+    }
+}
+
 /** Returns why this process cannot run it, or undefined.
  * @param {Run} run */
 function lackOf(run) {
@@ -204,8 +218,9 @@ async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
         return result;
     };
     try {
-        const inner = registry.hooks.around.length > 0 ? forHooks(run, body) : body;
-        const value = await traceRun(runs, () => hooksAround(run, inner));
+        const hasHooks = registry.hooks.around.length > 0 && !checkMode.isOn; // Its replays are no runs.
+        const inner = hasHooks ? forHooks(run, body) : body;
+        const value = await (checkMode.isOn ? body() : traceRun(runs, () => hooksAround(run, inner)));
         if (frame === undefined && run.task.workflow?.undoing) // It must not count as undone.
             throw new Error('a hook has kept the workflow from undoing its work');
         return frame !== undefined && value === result ? frame : await frameOf(value);
@@ -266,4 +281,4 @@ class Outcomes {
     }
 }
 
-module.exports = {Outcomes, answerFrame, bareFrame, failedFrame, invoke, invokeBare};
+module.exports = {Outcomes, answerFrame, argsCheck, bareFrame, failedFrame, invoke, invokeBare};

@@ -5,6 +5,7 @@
 'use strict';
 const fs = require('node:fs');
 
+const {checkMode} = require('../base/check_mode.js');
 const {ChurnMap} = require('../base/churn_map.js');
 const {unsynchronized} = require('../client/declared_schedules.js');
 const {loading} = require('../connection/open.js');
@@ -18,7 +19,7 @@ const {sharedUseForget, sharedWatch} = require('../runs/shared_callbacks.js');
 const {allsWatch} = require('../workflows/branches/failed_alls.js');
 const {racesWatch} = require('../workflows/branches/racing_waits.js');
 const {FrameReader, FrameWriter} = require('./frames.js');
-const {answerFrame, bareFrame, failedFrame, invoke, invokeBare, Outcomes} = require('./invoke.js');
+const {answerFrame, argsCheck, bareFrame, failedFrame, invoke, invokeBare, Outcomes} = require('./invoke.js');
 const {flushed, outputFlushed, outputTap, outputUntap, outputWatch} = require('./output.js');
 const {Run} = require('./run.js');
 const {siblingsEnd, siblingsWatch} = require('./sibling_promises.js');
@@ -78,6 +79,7 @@ function helloFrame(isGuest) {
             ...registry.limits && {limits: Object.fromEntries(
                 Object.entries(registry.limits).map(([name, one]) => [name, one.settings]))},
             ...!isGuest && process.env.STINT_URL && {url: process.env.STINT_URL},
+            ...checkMode.isOn && {check: checkMode.schedules},
             name: `node ${process.versions.node}`};
 }
 
@@ -218,6 +220,9 @@ class Child {
         switch (frame.type) {
         case 'run':
             this.#begin(frame);
+            break;
+        case 'check':
+            argsCheck(frame.task).then((answer) => this.send({...answer, run: frame.run}));
             break;
         case 'cancel':
             this.#cancel(frame.run, String(frame.reason));

@@ -289,6 +289,10 @@ class Run {
         return Run.#stepsOf(this).undo(name, task, ...args);
     }
 
+    patched(name, options) {
+        return Run.#stepsOf(this).patched(name, options);
+    }
+
     sleep(name, until) {
         return Run.#stepsOf(this).sleep(name, until);
     }

@@ -113,6 +113,27 @@ class Steps {
         return this.step(name, fn, options, true);
     }
 
+    /** A true answer is a step. A false one leaves no trace, so the replay is that of the old code.
+     * @param {string} name @param {{before: string}} options */
+    patched(name, options) {
+        return this.#checked(() => {
+            if (typeof name !== 'string' || !name || typeof options?.before !== 'string' || !options.before)
+                throw new TypeError('pass the name of the change and of the step that follows it, as in ' +
+                                    "run.patched('mail', {before: 'ship'})");
+            namesCheck(options, ['before']);
+            const {flow} = this, {journal} = flow, next = flow.names.nextOf(options.before);
+            const mark = [`patched:${name}`, ...next.split('#').slice(1)].join(' '); // one for each round
+            const store = () => flow.begin('step', mark, async (counted) => {
+                if (!journal.steps.has(counted))
+                    await journal.complete(counted, 0, 'true');
+                return true;
+            });
+            const answer = () => journal.steps.has(next) && !journal.steps.has(mark)
+                ? Promise.resolve(false) : store();
+            return flow.replay === undefined || journal.isLoaded ? answer() : flow.load().then(answer, store);
+        });
+    }
+
     /** @param {string} name @param {number | string | Date} until */
     sleep(name, until) {
         return this.#checked(() => {

@@ -9,6 +9,7 @@ import weakref
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
+from .._base import check_mode
 from .._base.errors import Error
 from .._connection import call_order, open as _open, testing_switch
 from .._connection.aio_wire import (ClusterWire, FiberDeadline, SentinelWire,
@@ -73,7 +74,7 @@ async def queue(client: _Sync, options: Mapping[str, Any],
     with tracing.sending([options]) as (traced,):
         whole, context = hooked(traced)
         t = Task(whole, 0, keys_load(), context)
-        if t.is_simple:
+        if t.is_simple and not check_mode.is_on:
             gatherer = link.gatherer = link.gatherer or Gatherer(link)
             why = await gatherer.send(t)
             if why is None:

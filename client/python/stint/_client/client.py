@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice, takewhile
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from .._base import check_mode
 from .._base.errors import Error, NotFound, Refused, TaskFailed, WaitTimeout
 from .._base.generated import CHUNK_TASKS_MAX
 from .._base.ids import GROUP, id_text, random_digits
@@ -45,6 +46,7 @@ from .._queueing.send_shared import try_once
 from .._runs import tracing
 from .._runs.hooks import hooked
 from .arguments import checking
+from .muted import mute
 
 if TYPE_CHECKING:
     from uuid import UUID
@@ -970,3 +972,7 @@ class Client:
         action = ACTIONS["run-now"]
         self._change(action.verb, group, id, action.done_in, random_digits())
     # end generated: actions
+
+
+if check_mode.is_on:
+    mute(Client)

@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from .._base import check_mode
 from .._base.errors import Error, error
 from .._base.files import PACKAGE
 from .._base.generated import SCRIPT_LIBRARY
@@ -151,7 +152,8 @@ def _key(namespace: str, group: str | None) -> str:
 
 @functools.lru_cache(256)
 def _head(verb: Verb, namespace: str, group: str | None) -> tuple[Any, ...]:
-    return "FCALL", "stint_" + verb, 1, _key(namespace, group), PROTOCOL, "0"
+    return ("FCALL_RO" if check_mode.is_on else "FCALL", "stint_" + verb, 1,
+            _key(namespace, group), PROTOCOL, "0")
 
 
 class Caller:

@@ -11,6 +11,7 @@ import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Literal, cast
 
+from .._base import check_mode
 from .._base.errors import Error, Refused
 from .._connection import procedure, testing_switch
 from .._connection.routing import Link
@@ -47,17 +48,24 @@ def declaration(options: Mapping[str, Any], index: int = 0) -> Task:
     return task
 
 
+def _opened(payload: str) -> dict[str, Any]:
+    """Returns the JSON of a payload, decrypted."""
+    function, _, rest = payload.partition(" ")
+    o = dict(json.loads(rest))
+    if "sealed" in o:
+        o.update(unseal(str(o.pop("sealed")), function))
+    return o
+
+
 def _digests(payload: str) -> list[str]:
     """Returns the digests of what a payload means, and of its function and
     arguments. No encryption key changes them. Both are empty if the payload
     cannot be read."""
-    function, _, rest = payload.partition(" ")
+    function = payload.partition(" ")[0]
     try:
-        o = dict(json.loads(rest))
+        o = _opened(payload)
     except (TypeError, ValueError):
         return ["", ""]
-    if "sealed" in o:
-        o.update(unseal(str(o.pop("sealed")), function))
     for name in ("traceparent", "limits"):  # the rules compare the limits
         o.pop(name, None)
     return ["" if "locked" in o else
@@ -121,6 +129,13 @@ def synchronize(link: Link, owner: str, schedules: Iterable[Mapping[str, Any]],
     """`flags` are those of the verb fleet_owner."""
     tasks = sorted((declaration(one, i) for i, one in enumerate(schedules)),
                    key=lambda t: t.id)
+    if check_mode.is_on:
+        if "dry" not in flags.split():
+            check_mode.schedules[owner] = [
+                {"args": [], "vars": {}, "id": t.id, "group_name": t.group,
+                 "function": t.function, **_opened(t.text.decode())}
+                for t in tasks]
+        return {"superseded": False, "changes": []}
     if release is None:
         release = os.environ.get("STINT_RELEASE", "")
     worker = own_worker or (os.environ.get("STINT_WORKER", "") if _is_child

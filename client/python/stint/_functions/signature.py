@@ -177,6 +177,18 @@ class Signature:
         return any(p.kind == p.VAR_KEYWORD for p in every) and any(
             p.kind == p.POSITIONAL_ONLY and p.name in vars for p in every)
 
+    def _fits(self, args: Sequence[Any], vars: Mapping[str, Any]) -> bool:
+        """Raises WrongCall if the function surely refuses such a call."""
+        try:
+            self._own.bind(*args, **vars)
+        except TypeError as why:
+            # Before Python 3.13, bind refuses f(a=1) for f(a=0, /, **more).
+            if self._refuses and not self._is_past_bind(vars):
+                raise WrongCall({"args": "%s(): %s" % (self._name, why)}
+                                ) from None
+            return False
+        return True
+
     def encode(self, args: Sequence[Any], vars: Mapping[str, Any],
                checks: bool = True) -> Arguments:
         """Returns the arguments as they travel. Raises WrongCall. Without
@@ -185,13 +197,7 @@ class Signature:
         if shape in self._shapes and (
                 not checks or _are_json(*args, *vars.values())):
             return list(args), dict(vars)
-        try:
-            self._own.bind(*args, **vars)
-        except TypeError as why:
-            # Before Python 3.13, bind refuses f(a=1) for f(a=0, /, **more).
-            if self._refuses and not self._is_past_bind(vars):
-                raise WrongCall({"args": "%s(): %s" % (self._name, why)}
-                                ) from None
+        if not self._fits(args, vars):
             return list(args), dict(vars)
         if not self._converts and len(self._shapes) < _SHAPES_MAX:
             self._shapes.add(shape)
@@ -207,6 +213,11 @@ class Signature:
             return data if is_default else self._codecs[p.name].decode(data)
 
         return self._each(args, vars, decode)
+
+    def check(self, args: list[Any], vars: dict[str, Any]) -> None:
+        """Raises WrongCall if a run with these arguments would fail."""
+        self._fits(args, vars)
+        self.decode(args, vars)
 
     def _is_default(self, p: Parameter, data: Any) -> bool:
         codec = self._codecs[p.name]

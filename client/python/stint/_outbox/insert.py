@@ -8,6 +8,7 @@ import inspect
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from .._base import check_mode
 from .._client.job import Job
 from .._connection import testing_switch
 from .._runs import tracing
@@ -19,6 +20,10 @@ from .outbox import outboxes_in_test, relayed_check, wake_all
 def _inserting(db: Any, options: Mapping[str, Any]
                ) -> Iterator[tuple[Job[Any], Any]]:
     """Yields the job, and the result of the statement, which may be awaited."""
+    if check_mode.is_on:
+        t, token, _ = rows.row_write(options)
+        yield Job._of_row(t.id, t.group, token), None
+        return
     target, execute = adapters.inserter_of(db)
     if test := testing_switch.active:
         test._use_outboxes(outboxes_in_test(db, target))

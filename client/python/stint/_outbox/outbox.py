@@ -10,6 +10,7 @@ import time
 from datetime import timedelta
 from typing import Any
 
+from .._base import check_mode
 from .._base.errors import Error
 from .._client.default_client import default_client
 from .._connection import testing_switch
@@ -115,7 +116,7 @@ def outboxes_in_test(db: Any, target: Any) -> list[Outbox]:
 def duties_start(wait: Wait) -> list[Duty]:
     """A process that is about to run tasks calls this."""
     return [Duty(one._open, wait, one._group, one._period_s)
-            for one in outboxes]
+            for one in outboxes if not check_mode.is_on]
 
 
 def outbox(connect: Any, *, group: str = "main",

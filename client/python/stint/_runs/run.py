@@ -520,6 +520,12 @@ class Run:
         step did not complete."""
         return self._undone and self._undone()
 
+    def patched(self, name: str, *, before: str) -> Any:
+        """Tells whether the workflow gets the change `name` of its code. That
+        is false if it has already stored the step or wait `before`, which
+        follows the change. A true answer is stored."""
+        return self._steps.patched(name, before=before)
+
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
         """Lets the workflow go on after so many seconds, after a span such as

@@ -14,6 +14,7 @@ import traceback
 from collections.abc import Callable
 from typing import NoReturn
 
+from .._base import check_mode
 from .._base.files import PACKAGE
 from .._client.declared_schedules import sync_loaded
 from .._functions.registry import Handler, check_environment, handlers
@@ -146,7 +147,11 @@ def _serve(on_terminating: Callable[[], object] | None) -> None:
         tell(e)
         sys.exit(1)
     sigterm.install()
-    child.serve(options.get("threads") or 0)
+    with contextlib.ExitStack() as stack:
+        if check_mode.is_on:  # Its replays are no runs.
+            stack.enter_context(hooks.arounds.suspended())
+            stack.enter_context(tracing.rehearsal())
+        child.serve(options.get("threads") or 0)
     # Neither a stop hook nor threads that tasks left may keep the process.
     _end_after(max(GRACE_S, grace))
     child.stop()

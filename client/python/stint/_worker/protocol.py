@@ -28,7 +28,7 @@ from collections.abc import Callable
 from functools import cache, partial
 from typing import NoReturn
 
-from .._base import json as _json
+from .._base import check_mode, json as _json
 from .._base.generated import JSON_DEPTH_MAX
 from .._base.own_threads import to_own_thread
 from .._client.client import Client
@@ -452,6 +452,16 @@ class Session:
                 del self._active[run.run_id]
                 self._unrun(run, str(why))
 
+    def _on_check(self, o: Frame) -> None:
+        task = o["task"]
+        handler, answer = handlers[task["function"]], {"type": "done"}
+        try:
+            if not handler.collects:
+                handler.signature.check(task["args"], task["vars"])
+        except Exception as e:  # A validator may raise anything.
+            answer = outcome.failed(e)
+        self._send({**answer, "run": o["run"]})
+
     def _unrun(self, run: Run, why: str) -> None:
         self._send({"type": "failed", "error": why, "unrun": True}, run)
 
@@ -644,6 +654,7 @@ class Session:
             "threaded": [name for name in self._overlapping
                          if not handlers[name].is_async],
             **({"url": url} if url else {}),
+            **({"check": check_mode.schedules} if check_mode.is_on else {}),
             **({"limits": registry.limits} if registry.limits else {}),
             "settings": {name: dict(h.reported(), **unsynchronized(h),
                                     source=_checksum(h.origin.file))
@@ -718,6 +729,7 @@ class Session:
 
 _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ping": Session._on_ping, "run": Session._on_run,
+    "check": Session._on_check,
     "cancel": Session._on_cancel, "saved": Session._on_saved,
     "leave": Session._on_leave, "terminating": Session._on_terminating,
     "ready": lambda session, o: session._ready(o.get("worker", "")),

@@ -117,6 +117,9 @@ class Steps:
             "step", name, partial(work, rules=rules) if rules else work,
             self._is_async)
 
+    def patched(self, name: str, *, before: str) -> Any:
+        return self._flow.patched(name, before, self._is_async)
+
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
         return self._flow.begin(

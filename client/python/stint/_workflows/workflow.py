@@ -36,6 +36,7 @@ from .pause import Pause, Paused
 from .start_over import next_arguments
 from .steps.keys import step_key
 from .steps.names import StepNames
+from .steps.patches import Patch
 from .steps.rounds import StepRounds
 from .steps.slots import spend
 from .steps.work import inside, is_of_first_release, try_of
@@ -193,6 +194,13 @@ class Workflow:
         made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
         return made
 
+    def patched(self, name: str, before: str, is_async: bool | None) -> Any:
+        for one in name, before:
+            if not (isinstance(one, str) and _is_name(one)):
+                raise _wrong_name(one)
+        patch = Patch(self.journal, name, self.names.next_of(before))
+        return self.begin("step", patch.mark, patch, is_async)
+
     def _note_branch(self, task: Any, kind: str, name: str) -> None:
         self._open = self._open or OpenBranches(self.run)
         self._open.begin(task, kind, name)
@@ -244,6 +252,11 @@ class Workflow:
                 if not self._is_fresh:
                     if not journal.is_loaded:
                         await self._load(manner)
+                    if type(work) is Patch and work.is_passed(journal.steps):
+                        self.names.uncount(name)
+                        if self._open is not None and manner.is_async:
+                            self._open.note_outcome(kind, key, False)
+                        return False
                     if stored := journal.steps.get(name):
                         self._check_stored(kind, stored)
                     elif wait:

@@ -13,6 +13,7 @@
 const {createHash} = require('node:crypto');
 const {setTimeout: sleep} = require('node:timers/promises');
 
+const {checkMode} = require('../../base/check_mode.js');
 const {ChildFailed, Refused, StepFailed, StintError} = require('../../base/errors.js');
 const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX, TAGS_MAX} = require('../../base/generated.js');
 const {idJoin} = require('../../base/ids.js');
@@ -171,6 +172,8 @@ class Children {
         if (this.#isMap && (this.#stored === undefined || 'items' in this.#stored))
             this.#itemsFind();
         const hasEnded = ['COMPLETED', 'FAILED'].includes(this.#stored?.status);
+        if (!hasEnded && checkMode.isOn) // A run finds out when the children end.
+            this.#countCheck(this.#count);
         if (!hasEnded)
             this.#journal.begin(this.#name, 'begin_call');
         const step = hasEnded ? this.#stored
@@ -191,7 +194,7 @@ class Children {
             return;
         this.#places = placesOf(stored, now);
         this.#calls = this.#places?.map((place) => this.#calls[place]) ?? this.#calls;
-        if (this.#places === undefined && this.#journal.isStrict)
+        if (this.#places === undefined && (this.#journal.isStrict || checkMode.isOn))
             throw new Trouble(markFinal(new RangeError(`step ${this.#name} began with other items, so ` +
                 'an item would get the result of another: get them from a step')));
     }

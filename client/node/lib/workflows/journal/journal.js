@@ -2,6 +2,7 @@
 // The stored steps of a workflow as one run sees them, and the frames that read and
 // change them (worker/PROTOCOL.md, Workflows).
 'use strict';
+const {checkMode} = require('../../base/check_mode.js');
 const {StintError} = require('../../base/errors.js');
 const {jsonWrite} = require('../../base/json.js');
 const {isLarge} = require('../../control/large_values.js');
@@ -53,6 +54,7 @@ class Journal {
     #retryMs = Infinity; // when the first retry is due
     #replayMs = performance.now() + REPLAY_TICK_MS; // when to tell of the next stored step
     clockOffsetMs = 0; // Redis's clock less ours
+    isLoaded = false;
     isChanged = false; // this run has sent a step, and has not only replayed some
     mayUndo = false; // the worker knows undos
     isStrict = false; // the run only tests a replay, which must not differ
@@ -142,6 +144,9 @@ class Journal {
      * @param {string} name @param {string} op @param {number} [timeoutMs] */
     begin(name, op, detail = '', timeoutMs = undefined) {
         this.check();
+        if (checkMode.isOn)
+            this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},"op":"would_begin","name":${
+                JSON.stringify(name)}}`);
         if (this.mustLeave || (this.open.size > 0 ? this.#isOneLate() : this.isRetryDue()))
             throw LEAVES;
         if (this.restartClock === undefined)
@@ -211,6 +216,7 @@ class Journal {
             if (step.kind === 'part') // a page of a call's results
                 step.outcomes = step.result;
         }
+        this.isLoaded = true;
     }
 
     /** Gives a step its large result.

@@ -19,7 +19,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import cached_property, partial
 from typing import Any, NoReturn
 
-from ..._base import json as _json
+from ..._base import check_mode, json as _json
 from ..._base.errors import ChildFailed, Error, Refused, StepFailed, Unreachable
 from ..._base.generated import (CHUNK_TASKS_MAX, ERROR_BYTES_MAX,
                                 RESULT_BYTES_MAX, TAGS_MAX)
@@ -345,6 +345,8 @@ class Children:
         if self._is_map and (not step or "items" in step):
             self._find_items()
         if step.get("status") not in ("COMPLETED", "FAILED"):
+            if check_mode.is_on:  # A run finds out when the children end.
+                self._check_count(self._count)
             self._journal.begin(self._name, "begin_call")
             try:
                 step = await self._go_on()
@@ -384,7 +386,7 @@ class Children:
         if places := places_of(stored, now):
             self._calls = [self._calls[i] for i in places]
             self._places = [self._places[i] for i in places]
-        elif self._run._is_strict:
+        elif self._run._is_strict or check_mode.is_on:
             raise Trouble(ValueError(
                 "step %s began with other items, so an item would get the "
                 "result of another: get them from a step" % self._name))

@@ -19,7 +19,7 @@ from collections.abc import (Awaitable, Callable, Coroutine, Generator,
 from json.encoder import encode_basestring
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, Union
 
-from ..._base import json as _json
+from ..._base import check_mode, json as _json
 from ..._base.errors import Error
 from ..._base.generated import JOURNAL_STEPS_MAX, RESULT_BYTES_MAX
 from ..._client import aio_calls
@@ -259,6 +259,10 @@ class Journal:
                 or now >= (min(self.open.values()) if self.open
                            else self._retry_due)) and is_new:
             self.check()
+            if check_mode.is_on:
+                self._line.tell_step(run, (
+                    f'{self._head}0,"op":"would_begin",'
+                    f'"name":{encode_basestring(name)}}}'), None)
             raise Leaves
         if not run._has_steps:
             return False

@@ -87,6 +87,13 @@ class StepNames:
                 "swap their values. Give each step a name of its own." % given)
         return _counted(given, count)
 
+    def uncount(self, name: str) -> None:
+        """Forgets a call that has turned out to be no step."""
+        given = name.partition("#")[0]
+        self.counts[given] -= 1
+        if not self.counts[given]:
+            del self.counts[given]
+
     def follow_branch(self) -> None:
         """Is told that the current asyncio task gets the outcome of a step."""
         loop = asyncio._get_running_loop()

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MIT */
+#include "check_report.h"
+
+#include <ctype.h>
+#include <jansson.h>
+#include <string.h>
+
+enum { IDS_MAX = 5, GROUPS_MAX = 20 }; /* of one group, and of one function */
+
+static const struct {
+    const char *name, *one, *many;
+} kinds[VERDICT_N] = {
+    [VERDICT_GOES_ON] = {"go_on", "goes on", "go on"},
+    [VERDICT_UNCHECKED] = {"unchecked", "is not checked", "are not checked"},
+    [VERDICT_FAILS] = {"fails", "would fail", "would fail"},
+    [VERDICT_ENDS] = {"ends", "would end", "would end"},
+    [VERDICT_RUNS_STEP] = {"runs_step", "would run", "would run"},
+    [VERDICT_WAITS] = {"waits", "would wait at", "would wait at"},
+    [VERDICT_ARGUMENTS] = {"arguments", "has arguments that do not fit",
+                           "have arguments that do not fit"},
+    [VERDICT_NO_FUNCTION] = {"no_function",
+                             "needs this function, which the code lacks",
+                             "need this function, which the code lacks"},
+    [VERDICT_LOCKED] = {"locked", "cannot be read", "cannot be read"},
+};
+
+static json_int_t number_of(const json_t *o, const char *key)
+{
+    return json_integer_value(json_object_get(o, key));
+}
+
+static json_t *text_or_null(const char *text)
+{
+    return *text != '\0' ? json_of_text(text) : json_null();
+}
+
+/* Verdicts that differ only in their digits share a group. */
+static json_t *group_find(json_t *groups, const struct verdict *v)
+{
+    static const struct verdict others = {.error = "for further reasons"};
+    enum verdict_kind kind = v->kind;
+    char key[sizeof(*v) + 8];
+    snprintf(key, sizeof(key), "%c%s\n%s\n%s", 'a' + (int)kind, v->step,
+             v->stands_at, v->error);
+    char *to = key;
+    for (const char *at = key; *at != '\0'; at++)
+        if (!isdigit((unsigned char)*at) && (unsigned char)*at < 0x80)
+            *to++ = *at;
+    *to = '\0';
+    if (json_object_get(groups, key) == NULL && kind > VERDICT_UNCHECKED &&
+        json_object_size(groups) >= GROUPS_MAX) {
+        key[1] = '\0';
+        v = &others;
+    }
+    if (json_object_get(groups, key) == NULL)
+        json_put(groups, key,
+                 json_pack("{s:i, s:i, s:o, s:o, s:o, s:[]}", "kind", (int)kind,
+                           "count", 0, "step", text_or_null(v->step),
+                           "stands_at", text_or_null(v->stands_at), "error",
+                           text_or_null(v->error), "ids"));
+    return json_object_get(groups, key);
+}
+
+void check_report_add(json_t *report, const char *function, const char *ref,
+                      size_t n, const struct verdict *v)
+{
+    if (json_object_get(report, function) == NULL)
+        json_put(report, function, json_new_object());
+    json_t *group = group_find(json_object_get(report, function), v);
+    json_t *ids = json_object_get(group, "ids");
+    json_put(group, "count",
+             json_integer(number_of(group, "count") + (json_int_t)n));
+    if (ref != NULL && json_array_size(ids) < IDS_MAX)
+        json_array_append_new(ids, json_of_text(ref));
+}
+
+static void part_print(const char *before, const char *text, const char *after)
+{
+    if (*text == '\0')
+        return;
+    fputs(before, stdout);
+    text_print(stdout, text);
+    fputs(after, stdout);
+}
+
+static void group_print(const json_t *group)
+{
+    json_int_t n = number_of(group, "count"), kind = number_of(group, "kind");
+    const json_t *ids = json_object_get(group, "ids");
+    printf("  %lld %s", (long long)n,
+           n == 1 ? kinds[kind].one : kinds[kind].many);
+    part_print(" `", check_text(group, "step"), "`");
+    part_print(n == 1 ? ", although it stands at `"
+                      : ", although they stand at `",
+               check_text(group, "stands_at"), "`");
+    part_print(": ", check_text(group, "error"), "");
+    for (size_t i = 0; kind > VERDICT_UNCHECKED && i < json_array_size(ids);
+         i++)
+        part_print(i == 0 ? "\n    such as " : " ",
+                   json_string_value(json_array_get(ids, i)), "");
+    putchar('\n');
+}
+
+static json_t *finding_make(const char *function, const json_t *group)
+{
+    json_t *o = json_pack("{s:o}", "function", json_of_text(function));
+    json_object_update(o, (json_t *)(uintptr_t)group);
+    json_put(o, "kind", json_of_text(kinds[number_of(group, "kind")].name));
+    return o;
+}
+
+size_t check_report_print(json_t *report, bool as_json)
+{
+    json_int_t counts[VERDICT_N] = {0}, n_found = 0;
+    json_t *findings = json_array(), *groups, *group;
+    const char *function, *key;
+    json_object_foreach (report, function, groups) {
+        if (!as_json)
+            part_print("", function, "\n");
+        for (int kind = 0; kind < VERDICT_N; kind++)
+            json_object_foreach (groups, key, group) {
+                if (number_of(group, "kind") != kind)
+                    continue;
+                counts[kind] += number_of(group, "count");
+                if (kind > VERDICT_UNCHECKED) {
+                    n_found += number_of(group, "count");
+                    json_array_append_new(findings,
+                                          finding_make(function, group));
+                }
+                if (!as_json)
+                    group_print(group);
+            }
+    }
+    if (as_json)
+        json_print(json_pack("{s:b, s:I, s:I, s:O}", "ok", n_found == 0,
+                             "go_on", counts[VERDICT_GOES_ON], "unchecked",
+                             counts[VERDICT_UNCHECKED], "findings", findings));
+    else if (n_found == 0)
+        puts("ok");
+    json_decref(findings);
+    return (size_t)n_found;
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: MIT */
+/* stint check: says what a deployment would do to the unfinished tasks. */
+#include "cli.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "check_report.h"
+#include "check_tasks.h"
+#include "worker_application.h"
+
+const char cmd_check_usage[] =
+    "usage: stint check [options] [-- PROGRAM [ARGUMENT...]]\n"
+    "\n"
+    "Loads new code, and says what it would do to the tasks that are in "
+    "Redis.\n"
+    "It replays each paused workflow up to its first step without an outcome,\n"
+    "tries the arguments of tasks and schedules, and names the functions that\n"
+    "the code lacks. It exits with 1 if it has found something.\n"
+    "\n"
+    "It runs no step and no task, and changes nothing in Redis. But the code\n"
+    "of a workflow outside its steps does run, and so do imports, start "
+    "hooks,\n"
+    "and the main function of a Go PROGRAM up to Serve.\n"
+    "\n"
+    "  --python MODULE   Check the functions of a Python module. Repeat the\n"
+    "                    option for more modules.\n"
+    "  --node FILE       Check the functions of a JavaScript module.\n"
+    "  --django          Check the functions of the Django project in this\n"
+    "                    directory.\n"
+    "  --config FILE     Check the functions in this configuration of a\n"
+    "                    worker.\n"
+    "  --set KEY=VALUE   As for stint worker. Only cwd, env and start_timeout\n"
+    "                    matter here.\n"
+    "  --directory DIR   Work in this directory.\n"
+    "  --group G         Check the tasks of this group. For more, repeat the\n"
+    "                    option or write G,H. Default: as for the worker.\n"
+    "  --ignore NAME     Leave out this function, or the task with this id.\n"
+    "                    Repeat the option for more.\n"
+    "  --sample N        Check only N random tasks of each function.\n";
+
+struct given {
+    struct child_flags child;
+    struct words nodes, groups;
+    const char *config, *directory;
+    int64_t sample;
+};
+
+static int given_check(const struct command *c, const struct common *common,
+                       const struct given *g)
+{
+    bool has_flags = child_flags_are_given(&g->child);
+    if (g->nodes.n > 1)
+        return usage_fail(c, "--node is given twice: let one module import "
+                             "the others");
+    if (has_flags && common->words.n > 0)
+        return usage_fail(c, "unexpected word %s", common->words.at[0]);
+    if (!has_flags && common->words.n == 0 && g->config == NULL)
+        return usage_fail(c, "name the code: --python, --node, --django, "
+                             "--config or a program");
+    if (g->sample != INT64_MIN && g->sample < 1)
+        return usage_fail(c, "--sample: must be at least 1");
+    if (g->directory != NULL && chdir(g->directory) < 0)
+        return usage_fail(c, "--directory: %s: %s", g->directory,
+                          strerror(errno));
+    return child_flags_check(c, &g->child);
+}
+
+/* Returns the configuration that a worker would have, or NULL after a message. */
+static json_t *config_make(const struct given *g, const struct words *program)
+{
+    json_error_t why;
+    json_t *config = g->config != NULL ? json_load_file(g->config, 0, &why)
+                                       : json_new_object();
+    if (!json_is_object(config)) {
+        message("%s: %s", g->config,
+                config ? "must be a JSON object" : why.text);
+        json_decref(config);
+        return NULL;
+    }
+    if (!json_is_object(json_object_get(config, "tasks")))
+        json_put(config, "tasks", json_new_object());
+    json_t *tasks = json_object_get(config, "tasks"), *more = NULL;
+    if (child_flags_are_given(&g->child)) {
+        char *text = child_flags_write(&g->child);
+        more = text != NULL ? json_loads(text, 0, NULL) : NULL;
+        free(text);
+    } else if (program->n > 0) {
+        json_t *command = json_array();
+        for (size_t i = 0; i < program->n; i++)
+            json_array_append_new(command, json_of_text(program->at[i]));
+        more = json_pack("{s:{s:o}}", "*", "child", command);
+    }
+    json_object_update(tasks, more);
+    json_decref(more);
+    return config;
+}
+
+/* Lets the code read from the Redis that is checked. */
+static void url_pass(const struct common *common)
+{
+    const char *url = common->url != NULL ? common->url : getenv("STINT_URL");
+    if (url == NULL || *url == '\0')
+        return;
+    json_t *whole =
+        common->name_space == NULL || strstr(url, "namespace=")
+            ? json_string(url)
+            : json_sprintf("%s%cnamespace=%s", url,
+                           strchr(url, '?') ? '&' : '?', common->name_space);
+    if (whole != NULL)
+        setenv("STINT_URL", json_string_value(whole), 1);
+    json_decref(whole);
+}
+
+/* Starts the process of the entry "*", and learns which functions there are. Other
+ * entries may name processes that know nothing of a check, so they count as
+ * programs. Returns -1 after a message. */
+static int functions_find(struct check *c, json_t *tasks)
+{
+    const char *name;
+    json_t *entry;
+    c->child.entry = json_object_get(tasks, "*");
+    if (c->child.entry != NULL && check_child_start(&c->child) < 0)
+        return -1;
+    json_object_foreach (tasks, name, entry)
+        json_put(c->functions, name, json_false());
+    const json_t *names = json_object_get(c->child.hello, "functions");
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        name = json_string_value(json_array_get(names, i));
+        if (name != NULL &&
+            (json_object_get(tasks, name) == NULL ||
+             json_equal(json_object_get(json_object_get(tasks, name), "child"),
+                        json_object_get(c->child.entry, "child"))))
+            json_put(c->functions, name, json_true());
+    }
+    return 0;
+}
+
+/* Adds copies of the names in a JSON list, unless there are groups already. */
+static void groups_default(struct words *groups, const json_t *names)
+{
+    for (size_t i = 0, n = groups->n; n == 0 && i < json_array_size(names);
+         i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        if (name != NULL)
+            words_add(groups, text_copy(name, strlen(name)));
+    }
+}
+
+static int check_run(struct check *c, struct common *common,
+                     const struct given *g, json_t *config)
+{
+    struct words groups = {0};
+    int status = EXIT_FAILED;
+    json_t *django = NULL;
+    setenv("STINT_CHECK", "1", 1);
+    if (g->child.django)
+        django = application_ask(child_flags_django(&g->child));
+    if (common->url == NULL)
+        common->url = json_string_value(json_object_get(django, "url"));
+    c->s = common_open(common, &status);
+    url_pass(common);
+    if (c->s != NULL &&
+        functions_find(c, json_object_get(config, "tasks")) < 0) {
+        status = EXIT_FAILED;
+    } else if (c->s != NULL) {
+        words_split(&g->groups, &groups);
+        groups_default(&groups, json_object_get(django, "groups"));
+        groups_default(&groups, json_object_get(config, "groups"));
+        groups_default(&groups, json_object_get(c->child.hello, "groups"));
+        if (groups.n == 0)
+            words_add(&groups, text_copy("main", strlen("main")));
+        status = check_tasks(c, &groups);
+        check_child_stop(&c->child, false);
+        if (status == EXIT_DONE &&
+            check_report_print(c->report, common->json) > 0)
+            status = EXIT_FAILED;
+    }
+    stint_close(c->s);
+    words_free_copies(&groups);
+    json_decref(django);
+    return status;
+}
+
+int cmd_check_run(const struct command *c, int argc, char **argv)
+{
+    struct common common = {0};
+    struct given g = {.child = CHILD_FLAGS_INIT, .sample = INT64_MIN};
+    struct check check = {0};
+    const struct option_row rows[] = {
+        {"python", OPTION_WORDS, &g.child.python},
+        {"node", OPTION_WORDS, &g.nodes},
+        {"django", OPTION_FLAG, &g.child.django},
+        {"config", OPTION_TEXT, &g.config},
+        {"set", OPTION_WORDS, &g.child.set},
+        {"directory", OPTION_TEXT, &g.directory},
+        {"group", OPTION_WORDS, &g.groups},
+        {"ignore", OPTION_WORDS, &check.ignored},
+        {"sample", OPTION_COUNT, &g.sample},
+    };
+    int status =
+        options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
+    g.child.queues = &g.groups;
+    g.child.node = g.nodes.n > 0 ? g.nodes.at[0] : NULL;
+    if (status < 0)
+        status = given_check(c, &common, &g);
+    if (status < 0) {
+        json_t *config = config_make(&g, &common.words);
+        check.sample = g.sample > 0 ? (size_t)g.sample : 0;
+        check.functions = json_new_object();
+        check.report = json_new_object();
+        status = config ? check_run(&check, &common, &g, config) : EXIT_USAGE;
+        json_decref(check.child.hello);
+        json_decref(check.functions);
+        json_decref(check.report);
+        json_decref(config);
+    }
+    words_free(&g.child.python);
+    words_free(&g.child.set);
+    words_free(&g.nodes);
+    words_free(&g.groups);
+    words_free(&check.ignored);
+    words_free(&common.words);
+    return status;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads a task as its next run would get it, for `stint check`. */
+#ifndef STINT_LIB_REPLAY_H
+#define STINT_LIB_REPLAY_H
+
+#include <stint/client.h>
+
+/* Returns a JSON object as text, which you free(). It has these members:
+ *   task      as in the frame "run" (worker/PROTOCOL.md), without `parents`
+ *   status    the task's status
+ *   steps     of a QUEUED task, as in the answer to "load"
+ *   waits_at  the index of the step at which a workflow waits, if there is one
+ *   wanted_by the first step that waits for its limits, as the record has it
+ *   owner     the owner of a schedule, if it has one
+ *   ending    if a workflow only waits for its children, or undoes its work
+ *   locked    why something of the task cannot be decrypted, if that is so
+ * Returns NULL after an error. Errors: NOT_FOUND. */
+STINT_API char *stint_private_replay(stint *s, const char *group,
+                                     const char *id, struct stint_err *err);
+
+/* Returns the JSON of a step's large result, which you free(), or NULL. */
+STINT_API char *stint_private_step_value(stint *s, const char *group,
+                                         const char *id, const char *name,
+                                         struct stint_err *err);
+
+#endif
