@@ -287,7 +287,9 @@ local function end_run(c, id, r, result, outcome)
         recent.note_error(r, result.digest, now)
     end
     local ended, due = series.judge(r, status, now, result.next_match, result.advice)
-    r.start = math.max(r.start, math.min(r.start + (result.late or 0), now))
+    if result.late then
+        r.start = math.max(r.start, math.min(r.start + result.late, now))
+    end
     measures.tally(result, r.start, now)
     if status == 'COMPLETED' and (r.named_kept or r.step_count and steps.unheard(r) > 0) then
         c.unread = c.unread or {}
