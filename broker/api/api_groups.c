@@ -67,6 +67,10 @@ static int stats_add(const struct stint_stats *t, void *arg)
     json_put(o, "breakers_open", json_of_number(t->breakers_open));
     json_put(o, "events", json_of_number(t->events < 0 ? 0 : t->events));
     json_put(o, "parts", json_of_number(t->parts));
+    if (t->has_archive) {
+        json_put(o, "unarchived", json_of_number(t->unarchived));
+        json_put(o, "archive_lag_s", json_of_seconds(t->archive_lag_ms));
+    }
     json_add(to->groups, o);
     if (t->idle)
         json_put(to->idle, t->group, json_true());

@@ -153,6 +153,25 @@ static void outboxes_show(struct metric_writer *e, const struct snapshot *s)
     }
 }
 
+static void archives_show(struct metric_writer *e, const struct snapshot *s)
+{
+    static const char *const families[][2] = {
+        {"stint_tasks_unarchived", "Finished tasks that wait for an archiver."},
+        {"stint_archive_lag_seconds",
+         "How long ago the first of them has ended."}};
+    for (size_t i = 0; i < 2; i++) {
+        metric_family(e, families[i][0], METRIC_GAUGE, families[i][1]);
+        for (size_t k = 0; k < s->n_groups; k++) {
+            const struct stint_stats *t = &s->groups[k].stats;
+            const struct metric_label group = {"group", s->groups[k].name};
+            if (t->has_archive)
+                metric_number(e, &group, 1,
+                              i == 0 ? (double)t->unarchived
+                                     : (double)t->archive_lag_ms / 1000);
+        }
+    }
+}
+
 /* ---- Runs by function ------------------------------------------------------- */
 
 static void runs_ended_show(struct metric_writer *e, const struct snapshot *s)
@@ -376,6 +395,7 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         ended_show(&e, &snap);
         rates_show(&e, &snap);
         outboxes_show(&e, &snap);
+        archives_show(&e, &snap);
         runs_ended_show(&e, &snap);
         schedule_runs_show(&e, &snap);
         undos_show(&e, &snap);

@@ -5,6 +5,7 @@ target_sources(stint-cli PRIVATE
   main.c
   version.c)
 
+add_subdirectory(archive)
 add_subdirectory(bench)
 add_subdirectory(commands)
 add_subdirectory(completion)

@@ -52,6 +52,7 @@ static const struct command commands[] = {
     COMMAND("cron", cron, "print the next times of a cron expression"),
     COMMAND("fsck", fsck, "check and repair the data in Redis"),
     COMMAND("doctor", doctor, "check how Redis and the workers are set up"),
+    COMMAND("archive", archive, "write finished tasks to files"),
     COMMAND("spool", spool, "show or send tasks stored while Redis was away"),
     COMMAND("outbox", outbox,
             "print the SQL of the outbox, or pause its relay"),

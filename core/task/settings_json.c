@@ -51,6 +51,7 @@ static int part_keep(int part, int parts, const struct stint_stats *t,
     (void)part;
     json_put(arg, "parts", json_of_number(parts));
     json_put(arg, "paused", json_boolean(t->paused != 0));
+    json_put(arg, "archive", json_boolean(t->has_archive));
     json_put(arg, "events", json_of_number(t->events < 0 ? 0 : t->events));
     return 1;
 }

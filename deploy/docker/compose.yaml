@@ -90,12 +90,25 @@ services:
     depends_on:
       library: {condition: service_completed_successfully}
 
+#archive#  archiver:
+#archive#    <<: *stint
+#archive#    command: [archive, /archive]
+#archive#    environment:
+#archive#      STINT_URL: redis://stint-archiver@redis
+#archive#      STINT_PASSWORD_FILE: /run/secrets/archiver
+#archive#    volumes: [./secrets/archive:/archive] # Git and images leave out this folder.
+#archive#    secrets: [archiver]
+#archive#    healthcheck: {disable: true}
+#archive#    depends_on:
+#archive#      library: {condition: service_completed_successfully}
+#archive#
 configs: {worker.json: {file: ./worker.json}} # for worker.json
 secrets:
   users.acl: {file: ./secrets/users.acl.readable}
   deploy: {file: ./secrets/deploy}
   broker: {file: ./secrets/broker}
   worker: {file: ./secrets/worker}
+#archive#  archiver: {file: ./secrets/archiver}
   users: {file: ./secrets/users}
   tokens: {file: ./secrets/tokens}
 

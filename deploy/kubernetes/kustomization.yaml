@@ -15,5 +15,6 @@ resources:
   - worker.yaml
   - worker-config.yaml # for worker.json
   - broker.yaml
+#archive#  - archiver.yaml
   # - autoscale-keda.yaml
   # - autoscale-hpa.yaml

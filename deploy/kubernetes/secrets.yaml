@@ -40,3 +40,12 @@ stringData:
   tokens: "… read reader"   # TOKEN ROLE NAME a line, for programs
   token: "…"                # the one that KEDA shows
   metrics-token: "…"        # the one that Prometheus shows
+---
+# Only archiver.yaml needs this one.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: stint-archiver
+  namespace: stint
+stringData:
+  archiver: "…"

@@ -157,13 +157,21 @@ groups:
         annotations:
           summary: Workers lost their lease and gave up what they ran
           description: stint doctor says more, and what to do.
+      - alert: StintArchiveBehind
+        expr: max by (group) (stint_trouble{job="stint",code="archive_behind"})
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: finished tasks are not archived"
+          description: >-
+            They stay, so Redis fills up, and then refuses new tasks. Start stint
+            archive, or release them with stint group GROUP --archive off.
       # All warnings that have no rule above or in schedules.yaml.
       - alert: StintTrouble
         expr: >-
           max by (code, shard, group) (stint_trouble{job="stint",severity="warning",
           code!~"group_.*|workers_behind|function_unserved|breaker_open|limit_clogged",
           code!~"runs_failing|release_failing|worker_dead|worker_impaired|results_waiting",
-          code!~"no_workers|runs_lost|schedule_(failing|late|overdue)"})
+          code!~"archive_behind|no_workers|runs_lost|schedule_(failing|late|overdue)"})
         for: 5m
         labels: {severity: ticket}
         annotations:

@@ -23,6 +23,7 @@ local request = require 'task.request'
 local retention = require 'task.retention'
 local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
+local archive = require 'features.retention.archive'
 local events = require 'features.observing.events'
 local indexes = require 'features.observing.indexes'
 local FOLLOWS = require('features.fleet.functions').FOLLOWS
@@ -363,6 +364,10 @@ function lone.report(base, worker, argv, now, now_us)
         or names and limit_work.are_awaited(base, names) then
         return nil
     end
+    local events_kept, archives = archive.read_settings(base)
+    if archives then
+        return nil
+    end
     local outcome = rules.discard_results and '' or argv[7]
     if not complete(base, k, worker, id, outcome, now + (rules.result_ttl or DAY)) then
         return nil
@@ -380,7 +385,6 @@ function lone.report(base, worker, argv, now, now_us)
                    #outcome < bounds.LARGE and id .. '\n' .. text .. '\n' .. outcome or id)
     end
     measures.count_run(base, offers.was_handed(ticket) and 'H' or 'C', fn, now - start)
-    local events_kept = events.events_kept(base)
     if events_kept > 0 then
         events.add_event(base, events_kept, 'report', 1, 'COMPLETED ' .. worker .. ' '
                          .. match(ticket, '^%d+') .. ' ' .. fn .. ' ' .. id)

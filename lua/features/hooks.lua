@@ -10,9 +10,11 @@
 -- grow a table even to store nil in a field that the table does not have.
 local keys = require 'base.keys'
 local payloads = require 'base.payloads'
+local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local outcomes = require 'task.outcomes'
 local recent = require 'task.recent'
+local archive = require 'features.retention.archive'
 local batch_mail = require 'features.links.batch_mail'
 local batches = require 'features.links.batches'
 local broadcasts = require 'features.links.broadcasts'
@@ -103,6 +105,9 @@ end
 -- Called when a new or an existing task becomes QUEUED. `r` still has the status that it had
 -- before. Returns when the task is due, and its turn. A feature may have changed both.
 function hooks.on_requeue(w, id, r, due, task, turn)
+    if w.archives ~= false and ENDED[r.status] then
+        archive.forget(w, id)
+    end
     -- A waiting workflow that is stopped may still end in this call.
     if w.events ~= false and not (r.clears and r.status == 'QUEUED') then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
@@ -247,6 +252,9 @@ end
 
 -- Called when a task has ended, and `r` has its end state.
 function hooks.after_end(w, id, r)
+    if w.archives ~= false then
+        archive.note_end(w, id, r)
+    end
     events.tell(w, id, r)
     if r.has_children then -- hooks.settle() will tell the children when the call flushes.
         w.ended[#w.ended + 1] = {id, dependencies.end_word(r)}
@@ -271,6 +279,9 @@ function hooks.on_erase(w, id, r)
     if r.result_bytes or r.values_bytes then
         large.drop_result(w, id, r)
         large.drop_steps(w, id, r)
+    end
+    if w.archives ~= false then
+        archive.forget(w, id)
     end
     if r.undos and not r.is_waived then
         w.owing = w.owing or {}

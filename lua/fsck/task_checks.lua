@@ -13,6 +13,7 @@ local failures = require 'task.failures'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local retention = require 'task.retention'
+local archive = require 'features.retention.archive'
 local damage = require 'features.ending.damage'
 local steps = require 'features.workflows.steps'
 local unique = require 'features.limits.unique'
@@ -43,7 +44,8 @@ local function check_placement(f, id, r, task)
     elseif kind == 'Z' and math.floor(found) ~= score
         -- A parked task keeps its score when it loses its slots, and older versions use r.next.
         and not (r.parked and r.limits and found + 0 >= r.next and found + 0 < f.now + 1)
-        and not (ENDED[r.status] and retention.may_have(r, tonumber(found))) then
+        and not (ENDED[r.status] and (retention.may_have(r, tonumber(found))
+            or retention.is_held(tonumber(found)) and archive.has_been_on(f.base))) then
         faults.report(f, id .. ': is in ' .. home .. ' at ' .. found .. ' instead of '
                       .. num(score))
         found = false

@@ -161,7 +161,8 @@ options.STATS_REPLY = {
     'queued', 'parked', 'disabled', 'assigned', 'running', 'due', 'completed', 'failed',
     'timeout', 'stopped', 'expired', 'retained', 'oldest_due', 'workers', 'next_due', 'waiting',
     'broadcasts', 'paused', 'events', 'parts', 'counted', 'breakers', 'failed_runs', 'due_held',
-    'idle', 'behind', 'behind_wait', 'outbox_wait', 'outbox_refused', 'relay_due', 'relay_taken'
+    'idle', 'behind', 'behind_wait', 'outbox_wait', 'outbox_refused', 'relay_due', 'relay_taken',
+    'unarchived', 'archive_lag'
 }
 
 -- Pairs of schema/synonyms.toml: " other=own ", without underscores.

@@ -90,7 +90,7 @@ function retention.spared_score(r)
     return ms == retention.FAILURES and retention.score(r.stop) or retention.held_score(r.stop + ms)
 end
 
--- Returns true if prune may have given the ended task this score.
+-- Returns true if prune may have given the ended task this score, unless it was for an archive.
 function retention.may_have(r, score)
     local has_failed = failures.counts(r)
     return score == tonumber(retention.FOR_GOOD) or has_failed and score == r.stop / 1000

@@ -215,6 +215,15 @@ static void ended_lately(void)
          NULL, NULL);
 }
 
+static void unarchived(void)
+{
+    ended_lately();
+    eval("redis.call('HSET', '" G ":settings', 'archive', '1')"
+         "for i = 1, 250 do redis.call('ZADD', '" G
+         ":unarchived', 1, 'e' .. i) end",
+         NULL, NULL);
+}
+
 /* As many ids as two hours keep in their first buckets. */
 static void kept_ids(void)
 {
@@ -954,6 +963,11 @@ static const struct one ones[] = {
     {"fleet_memory", "none", .args = {NULL}},
     {"fleet_limit_home", "one", .args = {"llm", "main"}},
     {"fleet_set_memory", "both", .args = {"limits", "70", "1000"}},
+    {"set_archive", "off, with 250 tasks", .prepare = unarchived,
+     .args = {"0"}},
+    {"unarchived", "250 tasks", .prepare = unarchived, .args = {"a", "1000"}},
+    {"archived", "one task", .prepare = unarchived,
+     .args = {"a", "1", "e1", "1"}},
     {"set_retention", "an hour", .args = {"3600"}},
     {"trim", "250, whose ids are kept", .prepare = ended_lately,
      .args = {"completed", "0", "99999999", "99999999999999", "0"}},

@@ -47,13 +47,15 @@ function(system_test name script)
     COMMAND bash ${path} ${arg_ARGS})
 endfunction()
 
-stint_find_tests(names system/*/test_*.sh test_embedded test_golden_celery test_init
+stint_find_tests(names system/*/test_*.sh test_archive test_embedded test_golden_celery test_init
   test_tutorial)
 foreach(name IN LISTS names)
   system_test(system/${name} ${name})
 endforeach()
 system_test(system/test_embedded test_embedded NEEDS embedded_helper
   ARGS $<TARGET_FILE:embedded_helper>)
+system_test(system/test_archive test_archive WITH duckdb)
+system_test(system/test_archive_guide test_guides WITH duckdb ARGS archive.md)
 system_test(system/test_golden_celery test_golden_celery WITH celery-5.7)
 system_test(system/test_init test_init WITH celery-5.7 deploy-tools kubernetes-schemas)
 foreach(language python node)

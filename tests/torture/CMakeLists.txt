@@ -110,3 +110,12 @@ function(outbox_test name)
 endfunction()
 outbox_test(outbox --transactions 600 --faults 6)
 outbox_test(outbox_long)
+
+# The archive, while archivers, workers and Redis are killed.
+function(archive_test name)
+  stint_add_test(torture/${name} WITH duckdb NEEDS noop ENV ${python_env}
+    COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/archive.py $<TARGET_FILE:stint-cli>
+            $<TARGET_FILE:noop> ${ARGN})
+endfunction()
+archive_test(archive --tasks 4000 --waves 4)
+archive_test(archive_long)

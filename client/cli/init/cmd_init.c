@@ -22,6 +22,7 @@ const char cmd_init_usage[] =
     "For an image, it adds two lines to .dockerignore.\n"
     "\n"
     "  --dir DIR         Write into this directory. Default: deploy-stint.\n"
+    "  --archive         Add a service that runs stint archive.\n"
     "  --python MODULE   The worker serves this Python module.\n"
     "  --node FILE       The worker serves this JavaScript module.\n"
     "  --django          The worker serves this Django project.\n"
@@ -71,11 +72,13 @@ static const struct file {
     {KUBERNETES, ALL_LANGUAGES, "kubernetes/worker.yaml", NULL},
     {KUBERNETES, PROGRAMS, "kubernetes/worker-config.yaml", NULL},
     {KUBERNETES, ALL_LANGUAGES, "kubernetes/broker.yaml", NULL},
+    {KUBERNETES, ARCHIVE, "kubernetes/archiver.yaml", NULL},
     {KUBERNETES, ALL_LANGUAGES, "kubernetes/autoscale-hpa.yaml", NULL},
     {KUBERNETES, ALL_LANGUAGES, "kubernetes/autoscale-keda.yaml", NULL},
     {SYSTEMD, ALL_LANGUAGES, "systemd/stint-worker@.service",
      "systemd/@NAME@-worker.service"},
     {SYSTEMD, ALL_LANGUAGES, "systemd/stint-broker.service", NULL},
+    {SYSTEMD, ARCHIVE, "systemd/stint-archiver.service", NULL},
     {SYSTEMD, ALL_LANGUAGES, "systemd/stint.sysusers", NULL},
     {SYSTEMD, ALL_LANGUAGES, "systemd/stint.tmpfiles", NULL},
     {SYSTEMD, ALL_LANGUAGES, "redis/redis.conf", "systemd/redis.conf"},
@@ -241,7 +244,8 @@ static int files_write(enum kind kind, const struct application *app,
     int status = EXIT_DONE;
     for (const struct file *f = files; f < files + sizeof files / sizeof *files;
          f++) {
-        if (!(f->kinds & kind) || !(f->languages & app->language))
+        if (!(f->kinds & kind) ||
+            !(f->languages & ((int)app->language | app->extras)))
             continue;
         char pattern[100];
         snprintf(pattern, sizeof pattern, "@DIR@/%s", f->to ? f->to : f->from);
@@ -293,7 +297,7 @@ static int kind_write(const struct kind_row *k, const struct application *app,
 
 struct given {
     const char *dir, *python, *node, *celery;
-    int django;
+    int django, archive;
 };
 
 /* Returns how the application's package manager installs an archive. */
@@ -340,7 +344,7 @@ static int init_run(const struct command *c, const struct kind_row *k,
                           "--dir: the way there and back may have only " PLAIN);
     struct application app = {
         PROGRAMS, name_make(here, name), "--config=/etc/stint/worker.json", dir,
-        context,  add_command_find()};
+        context,  add_command_find(),    g->archive ? ARCHIVE : 0};
     const struct {
         enum language language;
         const char *option, *value;
@@ -376,9 +380,12 @@ int cmd_init_run(const struct command *c, int argc, char **argv)
      * same holds for vendor-stint. */
     struct given g = {.dir = "deploy-stint"};
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &g.dir},       {"python", OPTION_LIST, &g.python},
-        {"node", OPTION_TEXT, &g.node},     {"django", OPTION_FLAG, &g.django},
+        {"dir", OPTION_TEXT, &g.dir},
+        {"python", OPTION_LIST, &g.python},
+        {"node", OPTION_TEXT, &g.node},
+        {"django", OPTION_FLAG, &g.django},
         {"celery", OPTION_TEXT, &g.celery},
+        {"archive", OPTION_FLAG, &g.archive},
     };
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);

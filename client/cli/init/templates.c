@@ -66,6 +66,7 @@ static const struct {
     {"@celery@", CELERY},
     {"@own@", ALL_LANGUAGES & ~CELERY},
     {"@app@", APPS},
+    {"#archive#", ARCHIVE},
 };
 
 static void text_add(struct buf *to, const char *text, size_t len)
@@ -82,8 +83,7 @@ static char *text_take(struct buf *from)
 }
 
 /* Adds the line without its mark, if it is for the language. */
-static void line_choose(struct buf *to, const char *line,
-                        enum language language)
+static void line_choose(struct buf *to, const char *line, int language)
 {
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
         const char *mark = strstr(line, marks[i].mark);
@@ -97,7 +97,7 @@ static void line_choose(struct buf *to, const char *line,
     text_add(to, line, strlen(line));
 }
 
-static char *lines_choose(const char *text, enum language language)
+static char *lines_choose(const char *text, int language)
 {
     struct buf out;
     buf_init(&out, TEXT_BYTES_MAX);
@@ -163,7 +163,8 @@ char *template_fill(const char *path, const struct application *app)
     while (file->path != NULL && strcmp(file->path, path) != 0)
         file++;
     check(file->path != NULL);
-    char *chosen = lines_choose((const char *)file->text, app->language);
+    char *chosen = lines_choose((const char *)file->text,
+                                (int)app->language | app->extras);
     char *edited = edits_apply(chosen, path, app->language, edits,
                                sizeof edits / sizeof *edits);
     char *text = template_expand(edited, app);

@@ -14,7 +14,8 @@ enum language {
     DJANGO = 16,
     PYTHONS = PYTHON | CELERY | DJANGO,
     APPS = PYTHONS | NODE,
-    ALL_LANGUAGES = PROGRAMS | APPS
+    ALL_LANGUAGES = PROGRAMS | APPS,
+    ARCHIVE = 32 /* In a table, this stands for any language with --archive. */
 };
 
 /* None of its texts but `add` needs quotes in YAML, JSON, a unit or a shell. */
@@ -25,6 +26,7 @@ struct application {
     const char *dir;     /* the way from the application to the files */
     const char *context; /* the way back */
     const char *add;     /* what stands before an archive to install it */
+    int extras;          /* ARCHIVE or 0 */
 };
 
 /* Returns the text of deploy/PATH for the application. Free it. */

@@ -1300,6 +1300,11 @@ struct stint_stats {
     int64_t relay_due, relay_taken;
     /* Those of `retained` that have failed. */
     int64_t failed_kept;
+    /* 1 if the group has an archive. */
+    int64_t has_archive;
+    /* The finished tasks that wait for `stint archive`, and how long ago the first
+     * of them has ended. */
+    int64_t unarchived, archive_lag_ms;
 };
 
 /* Receives the counts of one group. Return non-zero to stop. */

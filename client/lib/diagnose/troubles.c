@@ -174,13 +174,13 @@ struct trouble_group *trouble_group_find(const struct trouble_look *l,
                                       sizeof(*l->groups), name_compare);
 }
 
-/* Only a group with unfinished tasks, failed runs or an outbox needs a closer
- * look. */
+/* Only a group with unfinished tasks, failed runs, an outbox or unarchived tasks
+ * needs a closer look. */
 static int may_have_trouble(const struct stint_stats *t)
 {
     return t->queued + t->unknown + t->due_held + t->disabled + t->assigned +
                t->running + t->waiting + t->broadcasts + t->failed_runs +
-               t->failed_kept + t->has_outbox >
+               t->failed_kept + t->has_outbox + t->unarchived >
            0;
 }
 
@@ -201,6 +201,19 @@ static const struct {
     {"cronlines", trouble_look_cronlines, 1},
 };
 
+#define ARCHIVE_LAG_MS 60000
+
+static int archive_look(struct trouble_look *l, const struct trouble_group *g)
+{
+    int64_t lag_ms = g->stats.archive_lag_ms;
+    if (lag_ms > ARCHIVE_LAG_MS)
+        trouble_tell(l, &(struct trouble_facts){
+                            TROUBLE_ARCHIVE_BEHIND, .group = g->name,
+                            .n = g->stats.unarchived, .time_ms = lag_ms,
+                            .value = (double)lag_ms / 1000});
+    return 0;
+}
+
 static const struct {
     const char *what;
     int (*look)(struct trouble_look *l, const struct trouble_group *g);
@@ -210,6 +223,7 @@ static const struct {
     {"runs", trouble_look_runs},
     {"retries", trouble_look_retries},
     {"failed tasks", trouble_look_failed},
+    {"archive", archive_look},
     {"schedules", trouble_look_schedules},
     {"workflows", trouble_look_workflows},
 };

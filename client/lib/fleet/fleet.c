@@ -424,7 +424,10 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
     t->idle &= reply_i64(r, STATS_REPLY_IDLE);
     t->due_held += reply_i64(r, STATS_REPLY_DUE_HELD);
     t->broadcasts += reply_i64(r, STATS_REPLY_BROADCASTS);
-    t->has_outbox |= reply_n(r) > STATS_REPLY_OUTBOX_WAIT;
+    t->has_archive |= reply_n(r) > STATS_REPLY_UNARCHIVED;
+    t->unarchived += reply_i64(r, STATS_REPLY_UNARCHIVED);
+    if (reply_i64(r, STATS_REPLY_ARCHIVE_LAG) > t->archive_lag_ms)
+        t->archive_lag_ms = reply_i64(r, STATS_REPLY_ARCHIVE_LAG);
     t->outbox_wait_ms += reply_i64(r, STATS_REPLY_OUTBOX_WAIT);
     t->outbox_refused += reply_i64(r, STATS_REPLY_OUTBOX_REFUSED);
     t->relay_due += reply_i64(r, STATS_REPLY_RELAY_DUE);
@@ -432,6 +435,8 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
     if (reply_i64(r, STATS_REPLY_PAUSED) > t->paused)
         t->paused = reply_i64(r, STATS_REPLY_PAUSED);
     size_t len;
+    reply_str(r, STATS_REPLY_OUTBOX_WAIT, &len);
+    t->has_outbox |= len > 0;
     reply_str(r, STATS_REPLY_EVENTS, &len);
     t->events = len > 0 ? reply_i64(r, STATS_REPLY_EVENTS) : -1;
 }

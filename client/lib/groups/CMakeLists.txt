@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The settings, limits, breakers and parts of groups.
 target_sources(stintcore PRIVATE
+  archive.c
   breakers.c
   forget.c
   limits.c

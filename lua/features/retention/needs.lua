@@ -4,6 +4,7 @@
 -- - by the workflow that has called it, until that workflow has completed
 -- (features/workflows/callers.lua);
 -- - by its batch, until the batch and the tasks that wait for it have ended;
+-- - by its group's archive, until an archiver has written it (features/retention/archive.lua);
 -- - by a client that has waited for it, until that client has been woken
 -- (features/observing/watch.lua).
 --
@@ -30,6 +31,7 @@ local put = require('base.writer').put
 local failures = require 'task.failures'
 local kind_of = require('task.kind').of
 local retention = require 'task.retention'
+local archive = require 'features.retention.archive'
 local batch_home = require 'features.links.batch_home'
 local batches = require 'features.links.batches'
 local callers = require 'features.workflows.callers'
@@ -138,7 +140,7 @@ end
 -- Returns whether something needs the ended task: see the top of this file. `is_over` says that
 -- the task would otherwise go by its age or by a maximum.
 function needs.of(w, id, r, now, is_over)
-    if r.woke and watch.is_unheard(w.base, id, r, now) then
+    if archive.needs(w, id) or r.woke and watch.is_unheard(w.base, id, r, now) then
         return 'NEEDED'
     elseif r.caller and callers.must_keep(w, id, r, now) then
         return callers.is_near(w.base, r) and 'NEEDED' or 'ASKED'

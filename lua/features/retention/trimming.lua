@@ -23,6 +23,7 @@ local put = require('base.writer').put
 local failures = require 'task.failures'
 local outcomes = require 'task.outcomes'
 local retention = require 'task.retention'
+local archive = require 'features.retention.archive'
 local callers = require 'features.workflows.callers'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.retention.kept_ids'
@@ -108,7 +109,7 @@ end
 local function meet(w, s, id, text, now)
     local r = records.decode(text or '')
     if s.failed and (failures.counts(r) or r.status == 'QUEUED' and r.times_failed) then
-        return meet_failure(w, s, id, r)
+        return archive.needs(w, id) or meet_failure(w, s, id, r)
     end
     return not ENDED[r.status] or r.stop > now - YOUNG_MS or retention.is_for_good(r)
         or meet_ended(w, s, id, r, now)

@@ -8,7 +8,7 @@
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
 --        <broadcasts> <paused> <events> [<parts> [<counted> [<breakers> <failed_runs> <due_held>
 --        <idle:0|1> <behind> <behind_wait> [<outbox_wait> <outbox_refused> <relay_due:0|1>
---        <relay_taken:0|1>]]]]
+--        <relay_taken:0|1> [<unarchived> <archive_lag>]]]]]
 --   queued          How many tasks are QUEUED.
 --   parked          How many due tasks are set aside, because no worker could run them. Those
 --                   whose function a live worker has named in `offer` count as queued and due,
@@ -47,16 +47,20 @@
 --                   have room, and the tasks before them only wait for a worker.
 --   behind_wait     How long the oldest of those tasks has been due, in ms.
 --   outbox_wait     How long the oldest unsent row of the group's outbox has waited, in ms. While
---                   the relay does not run, it is how long a row may have waited. The reply has
---                   this only if the group has an outbox.
+--                   the relay does not run, it is how long a row may have waited. It is absent or
+--                   empty unless the group has an outbox.
 --   outbox_refused  How many rows of that outbox have an error.
 --   relay_due       1 if no worker has relayed that outbox for half a minute.
 --   relay_taken     1 if a worker has.
+--   unarchived      How many finished tasks wait for an archiver. The reply has this only if the
+--                   group has an archive.
+--   archive_lag     How long ago the first of those tasks has ended, in ms.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local archive = require 'features.retention.archive'
 local breaker = require 'features.limits.breaker'
 local census = require 'features.observing.census'
 local measures = require 'features.observing.measures'
@@ -120,7 +124,15 @@ return function(KEYS, ARGV)
             or 0
         reply[#reply + 1], reply[#reply + 2] = num(behind),
             num(behind > 0 and counts.behind_wait or 0)
+        local n = #reply
         relays.add_stats(reply, base, now)
+        if archive.is_on_in(base) then
+            if #reply == n then
+                reply[n + 1], reply[n + 2], reply[n + 3], reply[n + 4] = '', '0', '0', '0'
+            end
+            local unarchived, oldest = archive.lag(base)
+            reply[n + 5], reply[n + 6] = num(unarchived), num(oldest > 0 and math.max(now - oldest, 0) or 0)
+        end
     end
     return reply
 end

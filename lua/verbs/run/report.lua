@@ -61,6 +61,7 @@ local retention = require 'task.retention'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local simple = require 'task.simple'
+local archive = require 'features.retention.archive'
 local batches = require 'features.links.batches'
 local breaker = require 'features.limits.breaker'
 local costs = require 'features.limits.costs'
@@ -338,7 +339,7 @@ local function end_simple(c, from)
     local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
     local i, n_states, n_running, n_finished = from, #states, #running, #finished
     local text, word, result, status, record, rules, start, unique_key, line, event
-    local kept_until, has_children, drops_key, failed, has_state
+    local kept_until, has_children, drops_key, failed, unarchived, has_state
     -- Neighbours often have the same record or the same result, and then share the work on it.
     -- From the index `first` on, the tasks have the same result, rules and start.
     local first, first_result, first_rules, first_start = from, nil, nil, nil
@@ -373,6 +374,8 @@ local function end_simple(c, from)
                 first, first_result, first_rules, first_start = i, result, rules, start
                 kept_until = num(c.now + (rules.result_ttl or DAY))
                 failed = result.has_failed and writer.list(w, 'ZADD', w.base .. keys.FAILED)
+                unarchived = w.archives ~= false and archive.is_on(w)
+                    and writer.list(w, 'ZADD', w.base .. keys.UNARCHIVED)
                 has_children, drops_key = rules.has_children, not rules.unique_for
             end
             event = w.events ~= false and events.id_list(w, status, c.worker, match(ticket, '^%d+'),
@@ -389,6 +392,9 @@ local function end_simple(c, from)
         end
         if failed then
             failed[#failed + 1], failed[#failed + 2] = c.now_text, id
+        end
+        if unarchived then
+            unarchived[#unarchived + 1], unarchived[#unarchived + 2] = c.now_text, id
         end
         if event then
             event[#event + 1] = id

@@ -9,7 +9,8 @@ doc_clients
 guides=$doc
 doc_pause=0 # the pages wait for their workers
 
-[ $# -gt 0 ] || set -- $(cd "$guides" && grep -l '^```console' -- *.md)
+# archive.md needs DuckDB, and is the test system/test_archive_guide.
+[ $# -gt 0 ] || set -- $(cd "$guides" && grep -l '^```console' --exclude archive.md -- *.md)
 for page in "$@"; do
     doc=$guides/$page
     mkdir "$tmp/$page"

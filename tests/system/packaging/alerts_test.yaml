@@ -27,6 +27,7 @@ tests:
       - {series: 'stint_trouble{job="stint",code="worker_dead",severity="warning",subject="v"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="worker_impaired",severity="warning",subject="w"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="results_waiting",severity="warning",subject="w"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="archive_behind",severity="warning",group="j"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="schedule_missing",severity="warning",group="i",subject="s"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="schedule_late",severity="warning",group="i",subject="t"}', values: '1x30'}
     alert_rule_test:
@@ -111,6 +112,15 @@ tests:
             exp_annotations:
               summary: "Results wait in workers because Redis does not take them"
               description: *doctor
+      - eval_time: 1m
+        alertname: StintArchiveBehind
+        exp_alerts:
+          - exp_labels: {severity: ticket, group: j}
+            exp_annotations:
+              summary: "j: finished tasks are not archived"
+              description: >-
+                They stay, so Redis fills up, and then refuses new tasks. Start stint
+                archive, or release them with stint group GROUP --archive off.
       - eval_time: 12m
         alertname: StintTrouble
         exp_alerts:

@@ -30,7 +30,7 @@ kube = deploy / "kubernetes"
 files = sorted(kube.glob("*.yaml"))
 listed = documents(kube / "kustomization.yaml")[0]["resources"]
 apart = {"kustomization.yaml", "secrets.yaml", "autoscale-keda.yaml",
-         "autoscale-hpa.yaml", "servicemonitor.yaml"}
+         "autoscale-hpa.yaml", "servicemonitor.yaml", "archiver.yaml"}
 check({f.name for f in files} - apart == set(listed),
       "kustomization.yaml: the files are others: %s" % listed)
 objects = {}

@@ -71,6 +71,7 @@ def on_this_host(word: str) -> str:
     word = re.sub(r"/run/[\w/-]*/", os.getcwd() + "/deploy-stint/secrets/",
                   word)
     word = re.sub(r"@redis(:6379)?", "@127.0.0.1:" + os.environ["port"], word)
+    word = re.sub(r"^/archive", "archive", word)
     word = word.replace("0.0.0.0:7420", "127.0.0.1:0")
     return word.replace("/etc/stint/", "deploy-stint/")
 

@@ -27,7 +27,7 @@ project_make() {
         exits "$1: init $kind" 0 stint init "$kind" "${@:2}"
         echo "$out" >"$kind.steps"
     done
-    equal "$1: no variable or mark is left" "" "$(grep -rE '@[A-Za-z]+@|# for worker' .)"
+    equal "$1: no variable or mark is left" "" "$(grep -rE '@[A-Za-z]+@|# for worker|#archive' .)"
 }
 
 # steps KIND: the commands that init has printed
@@ -70,6 +70,8 @@ containers_check() {
     task_check "$what" \
         "redis://$user:$(sed -n "s/^$user //p" deploy-stint/secrets/passwords)@127.0.0.1:$port"
     [ "$language" = python ] || return 0
+    mkdir -p archive
+    exits "$what: the archiver gets in" 0 sh -c "$("${check[@]}" command "$1" archiver) --once"
     : >"$tmp/broker.out"
     container_start "$1" broker
     until_true 30 "$what: the broker listens" test -s "$tmp/broker.out"
@@ -194,7 +196,7 @@ systemd_check() {
     kill_hard "$redis"
 }
 
-for words in "python --python tasks" "node --node tasks.mjs" "celery --celery shop:app" programs; do
+for words in "python --python tasks --archive" "node --node tasks.mjs" "celery --celery shop:app" programs; do
     language=${words%% *}
     # shellcheck disable=SC2086
     project_make $words

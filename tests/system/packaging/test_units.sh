@@ -7,14 +7,14 @@ deploy=$here/../../deploy
 
 # The units, with our program in place of the installed one.
 mkdir "$tmp/units"
-for unit in stint-worker@.service stint-broker.service; do
+for unit in stint-worker@.service stint-broker.service stint-archiver.service; do
     sed "s|/usr/bin/stint|$STINT|" "$deploy/systemd/$unit" >"$tmp/units/$unit"
 done
 if [ -n "$(command -v systemd-analyze)" ]; then
     exits "the units are well-formed" 0 systemd-analyze verify --man=no \
-        "$tmp/units/stint-worker@.service" "$tmp/units/stint-broker.service"
+        "$tmp"/units/*.service
     equal "nothing is warned of" "" "$(grep -F "$tmp/units" <<<"$errout")"
-    for unit in stint-worker@ stint-broker; do
+    for unit in stint-worker@ stint-broker stint-archiver; do
         level=$(systemd-analyze security --offline=true \
             "$tmp/units/$unit.service" 2>/dev/null |
             sed -n 's/.*exposure level for .*: \([0-9.]*\) .*/\1/p')

@@ -26,7 +26,7 @@ url_of() {
     echo "unix://$1:$(password_of "$1")@$socket"
 }
 roles="stint-deploy stint-client stint-durable stint-worker stint-broker
-    stint-monitor stint-check stint-admin"
+    stint-monitor stint-check stint-archiver stint-admin"
 
 start_redis "$socket" --aclfile "$deploy/users.acl"
 contains "without passwords nobody gets in" WRONGPASS \

@@ -7,6 +7,7 @@
 #include "commands/matching.h"
 #include "commands/record.h"
 #include "commands/unused.h"
+#include "groups/archive.h"
 
 const char cmd_group_usage[] =
     "usage: stint group GROUP [options]\n"
@@ -28,6 +29,9 @@ const char cmd_group_usage[] =
     "those\n"
     "                    that have ended already. It may have a unit, as in\n"
     "                    90m, 12h or 7d. 0 lifts that.\n"
+    "  --archive on|off  Keep each task that ends until stint archive has\n"
+    "                    written it. With off, those that wait are not "
+    "written.\n"
     "  --events N        Keep about N entries of events. 0 means none.\n"
     "  --parts N         Spread the group over N parts, from 1 to 256.\n"
     "  --purge           Delete its QUEUED tasks of every kind, including\n"
@@ -54,6 +58,8 @@ struct showing {
     int parts;
     bool paused; /* One of its parts is paused. */
     bool is_cluster;
+    bool has_archive;
+    int64_t unarchived;
 };
 
 static int part_show(int part, int parts, const struct stint_stats *t,
@@ -77,6 +83,8 @@ static int part_show(int part, int parts, const struct stint_stats *t,
     }
     g->parts = parts;
     g->paused |= t->paused != 0;
+    g->has_archive |= t->has_archive != 0;
+    g->unarchived += t->unarchived;
     if (!g->json) {
         table_add_count(&g->table, part, PAINT_NONE);
         table_add_count(&g->table, t->queued, PAINT_NONE);
@@ -194,6 +202,8 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
     if (g.all) {
         if (retention > 0)
             json_put(g.all, "retention", json_of_number(retention));
+        if (g.has_archive)
+            json_put(g.all, "unarchived", json_of_number(g.unarchived));
         if (!rc)
             rc = breakers_put(s, group, g.all, err);
         json_print(g.all);
@@ -203,6 +213,8 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
         table_print(&g.table);
         if (retention > 0)
             printf("retention: at most %" PRId64 " s\n", retention);
+        if (g.has_archive)
+            printf("archive: on, %" PRId64 " to be written\n", g.unarchived);
         rc = breakers_show(s, group, colour, err);
     }
     table_free(&g.table);
@@ -211,9 +223,10 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
 
 struct group_options {
     const char *group;
-    int64_t parts;     /* 0 if it is not given */
-    int64_t keep;      /* how many events; -1 leaves it as it is */
-    int64_t retention; /* in seconds; -1 leaves it as it is */
+    int64_t parts;       /* 0 if it is not given */
+    int64_t keep;        /* how many events; -1 leaves it as it is */
+    int64_t retention;   /* in seconds; -1 leaves it as it is */
+    const char *archive; /* "on", "off" or NULL */
     /* The text of --breaker, from which the next two are read, or NULL. */
     const char *breaker;
     int64_t failures;
@@ -245,7 +258,7 @@ static int group_show(const struct common *common,
         return status;
     struct record r = {.kind = "groups", .name = g->group};
     if (g->parts || g->keep >= 0 || g->breaker || g->close || g->pause ||
-        g->resume || g->retention >= 0)
+        g->resume || g->retention >= 0 || g->archive)
         r = record_begin(s, r);
     int rc =
         g->parts
@@ -263,6 +276,10 @@ static int group_show(const struct common *common,
     if (!rc && g->keep >= 0)
         rc = group_record(s, &r, "events",
                           stint_keep_events(s, g->group, g->keep, &err));
+    if (!rc && g->archive)
+        rc = group_record(s, &r, "archive",
+                          stint_private_set_archive(
+                              s, g->group, !strcmp(g->archive, "on"), &err));
     if (!rc && g->retention >= 0)
         rc = group_record(s, &r, "retention",
                           stint_set_retention(s, g->group, g->retention, &err));
@@ -315,6 +332,10 @@ static int group_check(const struct command *c, struct group_options *g,
     if (g->breaker && !rate_parse(g->breaker, &g->failures, &g->window_s))
         return usage_fail(c,
                           "--breaker: must be N/SECONDS, such as 20/60, or 0");
+    if (g->archive && strcmp(g->archive, "on") && strcmp(g->archive, "off"))
+        return usage_fail(c, "--archive: must be on or off");
+    if (g->purge && g->archive)
+        return usage_fail(c, "--purge changes no archive");
     if (g->purge && g->retention >= 0)
         return usage_fail(c, "--purge changes no retention");
     if (g->purge && (g->breaker || g->close))
@@ -351,6 +372,7 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
         {"parts", OPTION_TEXT, &parts},
         {"events", OPTION_TEXT, &events},
         {"retention", OPTION_TEXT, &retention},
+        {"archive", OPTION_TEXT, &g.archive},
         {"breaker", OPTION_TEXT, &g.breaker},
         {"close-breaker", OPTION_TEXT, &g.close},
         {"pause", OPTION_FLAG, &g.pause},

@@ -21,14 +21,14 @@ Verb = Literal[
     "pause_group", "resume_group", "keep_events", "set_retention", "parts",
     "set_parts", "set_limit", "limits", "set_breaker", "close_breaker",
     "breakers", "join_batch", "change_batch", "batches", "relay_outbox",
-    "change_outbox", "outboxes", "absorber", "wake", "expire", "fire",
-    "settle", "recover", "rewind", "prune", "trim", "sample", "messages",
-    "deliver", "fleet_heartbeat", "fleet_list", "fleet_notice",
-    "fleet_command", "fleet_reader", "fleet_session", "fleet_set_session",
-    "fleet_memory", "fleet_limit_home", "fleet_seed", "fleet_set_memory",
-    "fleet_audit", "fleet_add_audit", "fleet_owner", "fsck", "repair",
-    "fsck_keys", "repair_keys", "repair_parents", "fsck_batches",
-    "repair_batch", "quarantine"]
+    "change_outbox", "outboxes", "absorber", "set_archive", "unarchived",
+    "archived", "wake", "expire", "fire", "settle", "recover", "rewind",
+    "prune", "trim", "sample", "messages", "deliver", "fleet_heartbeat",
+    "fleet_list", "fleet_notice", "fleet_command", "fleet_reader",
+    "fleet_session", "fleet_set_session", "fleet_memory", "fleet_limit_home",
+    "fleet_seed", "fleet_set_memory", "fleet_audit", "fleet_add_audit",
+    "fleet_owner", "fsck", "repair", "fsck_keys", "repair_keys",
+    "repair_parents", "fsck_batches", "repair_batch", "quarantine"]
 
 
 class StatsReply:
@@ -64,3 +64,5 @@ class StatsReply:
     OUTBOX_REFUSED = 29
     RELAY_DUE = 30
     RELAY_TAKEN = 31
+    UNARCHIVED = 32
+    ARCHIVE_LAG = 33
