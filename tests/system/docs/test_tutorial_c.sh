@@ -21,7 +21,8 @@ export CFLAGS="-Wall -Werror"
 doc_pause=0 # the page waits for what it starts
 doc_run
 equal "every command has run" "$(grep -c '^\$ ' "$doc")" $((commands + ${#pids[@]}))
-build/checkout 1 ada 2>/dev/null
+exits "a name that is not UTF-8 is refused" 1 build/checkout 6 $'M\xfcller'
+exits "a second checkout fails" 1 build/checkout 1 ada
 equal "a second checkout sends no second mail" 1 "$(stint list --id receipt-1 | grep -c COMPLETED)"
 
 equal "the README's lines are the tutorial's" "" "$(sed -n '/^```c$/,/^```$/{/^```/!p}' "$docs/../README.md" |
