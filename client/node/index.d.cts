@@ -805,7 +805,8 @@ export interface TaskStatus {
     times_run: number;
     /** How many runs have failed since the last success. */
     times_failed: number;
-    /** The worker that has the task, or had it last. It is empty if there was none. */
+    /** The worker that has the task, or on which it ended. It is empty while the task is
+     * QUEUED, and if it ended in the queue. */
     worker: string;
     /** A few words on why the task is in its state, such as `waiting for a worker`. It
      * may be empty. */

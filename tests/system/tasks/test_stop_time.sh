@@ -59,10 +59,9 @@ shut_down() {
 
 # Its supervisor would do this for a worker that it has seen die.
 lose() {
-    local name
-    name=$(field worker lost)
-    kill -KILL "$(stint workers --json | grep -F "$name" | json_field pid)" "$worker"
-    cli FCALL stint_recover 1 '{stint:main}' 1 0 100 0 "$name" '' >/dev/null
+    lost_worker=$(field worker lost)
+    kill -KILL "$(stint workers --json | grep -F "$lost_worker" | json_field pid)" "$worker"
+    cli FCALL stint_recover 1 '{stint:main}' 1 0 100 0 "$lost_worker" '' >/dev/null
 }
 
 start_worker
@@ -71,6 +70,8 @@ has_reason cut "a run was cut off, and stop_time passed"
 interrupt lost lose
 has_reason lost "a run was lost with its worker, and stop_time passed"
 contains "why names the loss" "lost with its worker" "$(stint why lost)"
+equal "it has ended on no worker" "" "$(stint task-status lost --json | json_field worker)"
+contains "its runs name the lost worker" "$lost_worker" "$(stint task-status lost --runs)"
 has_reason late "stop_time passed before it could start"
 fsck_clean
 passed
