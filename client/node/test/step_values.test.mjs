@@ -312,6 +312,28 @@ scenario('a result has the copies of its errors', async () => {
             name: 'TypeError', message: 'no', code: 7, cause: {name: 'Error', message: 'why'}}}]);
 });
 
+scenario('an error that is returned lacks the credentials of its request, also with toJSON', async () => {
+    const config = {headers: {Authorization: 'SECRET'}}, data = {password: 'is too short'};
+    const bare = () => Object.assign(new Error('no'), {config, response: {status: 400, config, data}});
+    class Declared extends Error {
+        toJSON() { return {text: this.message, ...bare()}; }
+    }
+    const response = {status: 400, data}, both = () => [bare(), new Declared('no')];
+    const flowOf = async (run) => {
+        const errors = await run.step('a', both);
+        note([errors[0].response.status, errors[0].response.data]);
+        await run.sleep('s', 1);
+        return errors;
+    };
+    for (const handler of [both, flowOf]) {
+        const job = await queue(handler);
+        assert.deepEqual(await job.result(),
+                         [{name: 'Error', message: 'no', response}, {text: 'no', response}]);
+        await secretLacks(job);
+    }
+    assert.deepEqual(done, Array(2).fill([400, data]));
+});
+
 scenario('an error does not bring a client into a step', async () => {
     const job = await queue(async (run) => {
         await run.step('holds', () => Object.assign(new Page(), {error: new Error('x')}));

@@ -80,6 +80,20 @@ function member(owner, name, depth = DEPTH_MAX, isAnswer = false) {
     return {[TAG]: (name === 'headers' && headersOf(owner)) || isObject(v)};
 }
 
+/** Returns a part of an error itself, or its JSON without the fields that `member` leaves out.
+ * @param {any} given that does not refer to itself @returns {unknown} */
+function withoutSecrets(given) {
+    if (!isObject(given) || ArrayBuffer.isView(given))
+        return given;
+    const v = typeof given.toJSON === 'function' ? given.toJSON() : given;
+    const all = isObject(v) ? Object.entries(v) : [];
+    const kept = all.filter(([name]) => !SECRET.test(name))
+        .map(([name, one]) => [name, ANSWER.test(name) ? one : withoutSecrets(one)]);
+    if (kept.length === all.length && kept.every(([, one], i) => Object.is(one, all[i][1])))
+        return given;
+    return Array.isArray(v) ? kept.map(([, one]) => one) : Object.fromEntries(kept);
+}
+
 /** Returns the headers of what has the status of a response, with null for each value that may be a
  * credential or is long.
  * @param {any} owner @returns {Record<string, string | null> | undefined} */
@@ -370,4 +384,4 @@ function firstMiss(onMiss) {
 }
 
 module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, errorJson,
-                  firstMiss, headersBuilt, headersOf, isCopy, isError, storedOf};
+                  firstMiss, headersBuilt, headersOf, isCopy, isError, storedOf, withoutSecrets};

@@ -8,7 +8,7 @@ const {isDeepStrictEqual} = require('node:util');
 
 const {JSON_DEPTH_MAX} = require('../base/generated.js');
 const {lostRead} = require('../base/json.js');
-const {errorJson, isCopy, isError} = require('../base/stored_error.js');
+const {errorJson, isCopy, isError, withoutSecrets} = require('../base/stored_error.js');
 const {travelled, valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal} = require('./outcome.js');
 
@@ -68,8 +68,13 @@ function withoutHeld(whole, replace, replaceError = (error) => error) {
         if (given === null || typeof given !== 'object' || ArrayBuffer.isView(given))
             return given;
         const hasJson = typeof given.toJSON === 'function';
-        if (isInstance(given) && isError(given) && (!hasJson || isCopy(given)))
-            return replaceError(given);
+        if (isInstance(given) && isError(given)) {
+            if (!hasJson || isCopy(given))
+                return replaceError(given);
+            const rest = withoutSecrets(given); // The toJSON of axios has the request's headers.
+            if (rest !== given)
+                return walk(rest, false);
+        }
         const value = hasJson ? given.toJSON(place.at(-1) ?? '') : given;
         if (value === null || typeof value !== 'object')
             return given;

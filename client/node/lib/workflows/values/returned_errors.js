@@ -2,16 +2,20 @@
 // Keeps the errors within the value of a step, as in {data, error} or from Promise.allSettled. The
 // step's result has what JSON makes of each. Their copies are stored beside it, by their places.
 'use strict';
-const {causeBuilt, causeStored, isError} = require('../../base/stored_error.js');
+const {causeBuilt, causeStored, isError, withoutSecrets} = require('../../base/stored_error.js');
 const {isHolder} = require('../../runs/held_objects.js');
 
 /** @typedef {[string[], object]} Placed the keys that lead to an error, and its stored copy */
 
-/** @param {unknown} value */
-const isOtherHolder = (value) => isHolder(value) && !isError(value);
+/** Tells whether a field of an error is another instance, or has credentials.
+ * @param {string} key @param {unknown} one */
+function isOnlyInCopy(key, one) {
+    const field = {[key]: one};
+    return (isHolder(one) && !isError(one)) || withoutSecrets(field) !== field;
+}
 
 /** Returns the value with plain objects in the place of its errors, and adds these to `found`.
- * Of another instance within an error, only the error's copy has anything.
+ * Of another instance within an error, or of a field with credentials, only the error's copy has anything.
  * @param {any} value that has JSON @param {Placed[]} found @param {string[]} place
  * @returns {unknown} */
 function withoutErrors(value, found, place = []) {
@@ -20,7 +24,7 @@ function withoutErrors(value, found, place = []) {
     const nBefore = found.length;
     if (isError(value))
         found.push([place, causeStored(value)]);
-    const members = Object.entries(value).filter(([, one]) => !(isError(value) && isOtherHolder(one)))
+    const members = Object.entries(value).filter(([key, one]) => !(isError(value) && isOnlyInCopy(key, one)))
         .map(([key, one]) => [key, withoutErrors(one, found, [...place, key])]);
     return found.length === nBefore ? value
         : Array.isArray(value) ? members.map(([, one]) => one) : Object.fromEntries(members);
