@@ -200,7 +200,9 @@ TEST(test_a_deletion_by_kind_leaves_what_a_workflow_has_called)
         rules_group = "main";
         ENDS("COMPLETED");
         rules_group = group;
-        BY_KIND(strcmp(group, "main") ? "NEEDED" : "OK", "k");
+        /* The end stops the child: at once, or else by a message. */
+        BY_KIND(strcmp(group, "main") ? "NEEDED" : "LEFT", "k");
+        STATUS_IS("k", strcmp(group, "main") ? "QUEUED" : "STOPPED");
     }
 }
 

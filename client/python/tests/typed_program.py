@@ -86,6 +86,7 @@ def fulfil(order: Order) -> str:
 async def steps(run: stint.Run) -> None:
     assert_type(run.step("a", charge, 1), bytes)
     assert_type(await run.step("a", fetch, "x"), str)
+    run.step("a", add.options(limits=["api"]), 1, b=2)
     assert_type(run.step("a", add.delay, 1, b=2), str)
     assert_type(await run.step("a", add.adelay, 1, b=2), str)
     assert_type(run.step("a", json.loads, "[]"), Any)

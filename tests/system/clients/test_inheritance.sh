@@ -100,8 +100,9 @@ exits "and in Node.js" 0 node --input-type=module -e "
     import {syncSchedules, task} from '$root/client/node/index.js';
     task('daily', {cronline: '0 0 29 2 *', unique: true, on_duplicate: 'refuse'}, () => {});
     await syncSchedules('node');
+    await task('one', {unique: true}, () => {}).schedule('hourly', '0 0 29 2 *');
     process.exit();"
-for id in nightly weekly daily; do
+for id in nightly weekly daily hourly; do
     equal "$id has no unique key" false "$(field unique "$id")"
 done
 

@@ -6,7 +6,7 @@ const {setImmediate} = require('node:timers/promises');
 const {checkMode} = require('../base/check_mode.js');
 const {Refused} = require('../base/errors.js');
 const {CALLEE, MODULE, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS} = require('../base/option_names.js');
-const {notOfOneRun} = require('../client/declared_schedules.js');
+const {notOfOneRun, withoutUniqueness} = require('../client/declared_schedules.js');
 const {Job, RowJob, YOUNG_MS} = require('../client/job.js');
 const {memory} = require('../connection/testing_switch.js');
 const {moduleName} = require('../functions/origin.js');
@@ -149,7 +149,7 @@ function methodsMake(definition, declared, clientGet, chosen = {}) {
             if (typeof cronline !== 'string')
                 throw new TypeError('schedule: pass an id and a cronline');
             const args = schemas ? await checked(given) : argsTrim(given);
-            return clientGet().schedule(id, name, {...declared, cronline, args});
+            return clientGet().schedule(id, name, {...withoutUniqueness(declared, chosen), cronline, args});
         },
         ...direct && {direct}};
     methods.delay[QUEUES] = true;

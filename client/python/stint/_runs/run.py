@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from .._client.client import Client
     from .._client.job import Job
     from .._workflows.method_types import (AwaitedSteps, Child, ChildOfOne,
-                                           Item, P, T)
+                                           Item, P, T, WithOptions)
     from .._workflows.steps.blobs import Blob
     from .._workflows.workflow import Workflow
 
@@ -481,7 +481,7 @@ class Run:
     def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
              **vars: P.kwargs) -> T: ...
     @overload
-    def step(self, name: str, fn: Child[P, Any], /, *args: P.args,
+    def step(self, name: str, fn: WithOptions[P, Any], /, *args: P.args,
              **vars: P.kwargs) -> Any: ...
     def step(self, name: str, fn: Any, /, *args: Any, **vars: Any) -> Any:
         """Calls the function with the arguments, and returns its value once

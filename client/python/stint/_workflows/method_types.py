@@ -24,6 +24,13 @@ class Child(Protocol[P, R]):
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]: ...
 
 
+class WithOptions(Child[P, R], Protocol):
+    """Only what `options` returns."""
+
+    @property
+    def _declared(self) -> object: ...
+
+
 class ChildOfOne(Protocol[A, R]):
     """The same, for a function that can take one argument."""
 

@@ -23,7 +23,9 @@ function spendInStep(limit, cost) {
 /** Returns the limit that a Retry holds, with the ms.
  * @param {{error?: unknown} | undefined} failure */
 function holdOf(failure) {
-    const {limit, retry} = failure ? failureFrame(failure.error) : {};
+    /** @type {{type?: string, limit?: string, retry?: unknown}} */
+    const frame = failure ? failureFrame(failure.error) : {};
+    const {limit, retry} = frame;
     return limit ? {[limit]: Math.round(Math.min(Number(retry) || 0, TEN_YEARS_S) * 1000)} : {};
 }
 
