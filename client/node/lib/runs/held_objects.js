@@ -14,7 +14,7 @@ const {markFinal} = require('./outcome.js');
 
 const UNSTORED = '(not stored)';
 const CREDENTIALS = new Set(['apiKey', 'password', 'secret', 'secretAccessKey', 'privateKey',
-                             'authorization']);
+                             'authorization', 'Authorization']);
 const MEMBERS_MAX = 32 << 20; // jsonWrite refuses a value with more
 /** @type {WeakMap<object, string>} the errors of marks, with a text behind "it" */
 const refusals = new WeakMap();

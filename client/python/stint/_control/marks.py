@@ -10,7 +10,7 @@ from .._base.stored_error import TAG
 
 MARK = "(not stored)"
 _CREDENTIALS = ("apiKey", "password", "secret", "secretAccessKey", "privateKey",
-                "authorization")
+                "authorization", "Authorization")
 
 
 class _Marked(dict[str, Any]):
