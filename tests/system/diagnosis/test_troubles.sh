@@ -235,7 +235,10 @@ S queue-task fine --group mail --start-time -2m --priority -1
 until_true 60 "the remedy names the workflows" has 'Workflows of checkout have called'
 follow 'function checkout'
 until_true 60 "and ends the flood" are_called 0
-equal "a workflow that waits for a signal goes on" 1 "$(count --function checkout --kind paused)"
+# A stopped workflow ends when it has heard of its child's end.
+is_one_paused() { [ "$(count --function checkout --kind paused)" = 1 ]; }
+until_true 60 "only the workflow that waits for a signal goes on" is_one_paused
+has_status QUEUED ordered || fail "the workflow that waits for a signal was stopped"
 
 # ---- A worker dies, and another takes its place ------------------------------------------
 
