@@ -174,4 +174,33 @@ TEST(test_a_child_ends_after_the_join_and_the_clock_goes_back)
     goes_on_after_a_jump();
 }
 
+TEST(test_a_stop_waits_for_a_child_whose_announcement_is_under_way)
+{
+    flow_start("");
+    flow_queue("other", "k", flow_call("c"));
+    rules_group = "other";
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "k");
+    rules_group = "main";
+    STEP_OK("await_children", "c", "", "", "other/k");
+    PAUSES();
+    EXPECT("STOPPING", "stop_task", "a");
+    flow_deliver_all();
+    STATUS_IS("a", "QUEUED");
+    rules_group = "other";
+    EXPECT_START("OK", "report", "w1", "k", rules_ticket("k"), "STOPPED", "");
+    flow_deliver_all();
+    STATUS_IS("a", "STOPPED");
+}
+
+TEST(test_an_undo_after_the_end_of_the_children_leaves_no_fault)
+{
+    flow_start("");
+    STEP_OK("store_part", "c#owed", "", "{}");
+    flow_queue("main", "k", flow_call("c"));
+    flow_run("main", "k", "COMPLETED");
+    DONE("c");
+    ENDS("FAILED !final");
+    FIELD_IS("ending", "FAILED");
+}
+
 RULES_MAIN()

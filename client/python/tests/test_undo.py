@@ -41,6 +41,16 @@ def shipping(what):
     current_run().wait_for("go")
 
 
+@task
+def buggy(depth, group):
+    run = current_run()
+    if depth:
+        return run.call("c", buggy.options(group=group), depth - 1, group)
+    book(run, "box")
+    if "code" in broken:
+        raise KeyError("bug")
+
+
 UNDONE = ["car", "hotel", "undo hotel: COMPLETED hotel",
           "undo car: COMPLETED car"]
 
@@ -246,6 +256,26 @@ class Children(UndoCase):
             self.assertEqual(self.status(job), "STOPPED")
             self.assertRegex(self.why(job),
                              r"child %s/\S+ has not undone" % group)
+
+    def test_a_child_with_a_bug_undoes_when_its_workflow_does(self):
+        broken.add("code")
+        for group in "main", "other":
+            for depth in 0, 1, 2:
+                done.clear()
+                self.failure(self.queue(lambda run, args=(depth, group): [
+                    book(run, "car"),
+                    run.call("c", buggy.options(group=args[1]), *args)]))
+                self.assertEqual(done, ["car", "box", "undo box: COMPLETED box",
+                                        *UNDONE[3:]])
+
+    def test_a_child_with_a_bug_keeps_its_undos_for_a_requeue(self):
+        broken.add("code")
+        job = self.queue(lambda run: run.call("c", buggy, 1, "other"))
+        self.failure(job)
+        broken.clear()
+        self.client.requeue_task(job.id)
+        job.get()
+        self.assertEqual(done, ["box"])
 
     def test_children_end_with_their_workflow_unless_it_has_a_bug(self):
         for error, effects in ((None, [2]), (NoRetry(), [2]),

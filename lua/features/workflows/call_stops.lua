@@ -29,16 +29,16 @@ local call_stops = {}
 
 -- Stops the task `id` for that life of the workflow `from`, unless it has ended, has another caller,
 -- or was requeued after its announcement at the time `at`. A workflow that waits for the end passes
--- its waiting_since as `mark`.
+-- its waiting_since as `mark`. If that workflow `is_ending`, a task that has failed undoes its work.
 --
 -- Returns the work that this has taken. Unless the task will tell the workflow of its end, this also
 -- returns the word with which it would have done so.
-function call_stops.stop(w, id, from, life, at, now, mark)
+function call_stops.stop(w, id, from, life, at, now, mark, is_ending)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
     if not callers.is_called_by(r, from, life) or r.detached or w.gone[id]
         or tonumber(at) < tonumber(r.called_at or 0) then
         return 1, 'GONE'
-    elseif records.ENDED[r.status] then
+    elseif records.ENDED[r.status] and not (is_ending and undo.follow_caller(w, id, r, now)) then
         return 1, dependencies.end_word(r)
     end
     local task = r.parked and redis.call('HGET', w.base .. keys.TASK, id)
@@ -67,12 +67,14 @@ local function stop_member(w, s, member, now)
         return 1
     end
     local cost, word, mark = 1, nil, waiter and waiter.waiting_since
+    local is_ending = waiter and waiter.ending
     at = waiter and num(math.max(at + 0, waiter.stop)) or at
     if part == dependencies.own_group(w.base) then
-        cost, word = call_stops.stop(w, task, s.ref, s.life, at, now, mark)
+        cost, word = call_stops.stop(w, task, s.ref, s.life, at, now, mark, is_ending)
     else
         dependencies.post(w, now, 'stop', ref, s.ref,
-                          format(mark and '%s@%s@%s' or '%s@%s', s.life, at, mark))
+                          format(is_ending and '%s@%s@%s@ending' or mark and '%s@%s@%s' or '%s@%s',
+                                 s.life, at, mark))
     end
     if word ~= 'GONE' and (waiter or part == dependencies.own_group(w.base)) then
         w.stopped[ref] = s.ref

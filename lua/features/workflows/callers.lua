@@ -205,6 +205,15 @@ function callers.note(w, id, life, call, refs, at, is_new)
     end
 end
 
+-- Notes the tasks in other parts for which the call at `index` waits. Their announcements may still be
+-- under way when the workflow is stopped, and it has to wait for their ends all the same.
+function callers.expect(w, id, r, index, refs)
+    local key, score = callers.key(w.base, id, r.life), num(callers.call_number(r.cuts or 0, index))
+    for _, ref in ipairs(refs) do
+        put(w, 'ZADD', key, score, format('%s 0', ref))
+    end
+end
+
 -- Announces the tasks with these ids to their caller. They all have the options of the record `r`.
 function callers.announce(w, ids, r, now)
     local ref, life, near, call = caller_of(w.base, r)

@@ -310,6 +310,12 @@ function journal.unjoin(w, id, r)
     r.joins, r.open_parents, r.waiting_since, r.clears = nil, nil, nil, nil
 end
 
+-- Prepares an ended workflow to go on. Its open calls become REQUEUED, and the steps that have
+-- failed in this round are open again. Both are derived when a step is read.
+function journal.note_requeue(r)
+    r.requeues, r.requeued_round, r.open_failure = num((r.requeues or 0) + 1), r.round, nil
+end
+
 -- Ends the delays of all steps that wait for their retries. Returns true if there are any.
 function journal.hurry(r)
     if r.retry_at then

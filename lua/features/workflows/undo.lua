@@ -29,6 +29,7 @@ local dependencies = require 'features.links.dependencies'
 local journal = require 'features.workflows.journal'
 local measures = require 'features.observing.measures'
 local open_calls = require 'features.workflows.open_calls'
+local unique = require 'features.limits.unique'
 
 local format, match = string.format, string.match
 
@@ -38,6 +39,13 @@ local LACK_MS = 5000    -- the pause after a run that could not undo
 local undo = {}
 
 -- ---- Waiting for the children -----------------------------------------------------
+
+-- Returns a true value if the ended task is a workflow that has failed and kept its undos or its
+-- children for a requeue.
+local function has_kept_work(r)
+    return (r.undos or r.life) and (r.status == 'FAILED' or r.status == 'TIMEOUT')
+        and not (r.ending or r.has_undone or r.is_waived)
+end
 
 -- Returns false if all children of that life are known to have ended cleanly.
 local function has_work(base, id, life)
@@ -50,7 +58,7 @@ local function has_work(base, id, life)
         end
         local text = redis.call('HGET', base .. keys.STATE, child)
         local r = text and records.decode(text)
-        if r and (not records.ENDED[r.status] or dependencies.is_unclean(r)) then
+        if r and (not records.ENDED[r.status] or dependencies.is_unclean(r) or has_kept_work(r)) then
             return true
         end
     end
@@ -98,6 +106,9 @@ function undo.go_on(w, id, r, now)
         wait_for_children(w, id, r, life, now)
     else
         r.waiting_since = nil
+        if life then -- That marks them as settled.
+            callers.stop_all(w, id, life)
+        end
     end
     r.parked, r.doomed_until, r.stop = nil, nil, now
     moves.requeue(w, id, r, now)
@@ -141,6 +152,36 @@ function undo.puts_off(w, id, r, status, now, outcome)
         undo.begin(w, id, r, status, now, outcome)
     end
     return is_due
+end
+
+-- Takes a workflow that has failed out of the ended tasks, so that it can undo its work.
+function undo.reopen(w, id, r, now)
+    series.reopen(w, id, r)
+    journal.note_requeue(r)
+    if r.unique then -- If another task has its key by now, it undoes without the key.
+        unique.take_again(w, id, r, now)
+    end
+    if r.batch then
+        batches.requeue_member(w, r, now)
+    end
+end
+
+-- Called for an ended child of a workflow that is ending. If the child has kept work for a requeue, it
+-- now stops its own children and runs its undos, and then ends as it did before. Returns true if so.
+function undo.follow_caller(w, id, r, now)
+    if not has_kept_work(r) or not r.undos and not has_work(w.base, id, r.life) then
+        return false
+    end
+    local status = recent.is_schedule(r) and 'STOPPED' or r.status
+    local outcome = redis.call('HGET', w.base .. keys.RUN, id)
+    for i = #w.ended, 1, -1 do -- Whoever has not heard of its first end hears of the second.
+        if w.ended[i][1] == id and not w.ended[i][3] then
+            table.remove(w.ended, i)
+        end
+    end
+    undo.reopen(w, id, r, now)
+    undo.begin(w, id, r, status, now, outcome)
+    return true
 end
 
 -- Called when the last child for which a workflow with r.clears waits has ended.

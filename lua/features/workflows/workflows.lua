@@ -269,11 +269,4 @@ function workflows.repeat_from(w, id, r, name)
     end
 end
 
--- Prepares an ended workflow to go on. Its open calls become REQUEUED, and the steps that have
--- failed in this round are open again. features/workflows/journal.lua derives both when it reads a
--- step.
-function workflows.reopen(r)
-    r.requeues, r.requeued_round, r.open_failure = num((r.requeues or 0) + 1), r.round, nil
-end
-
 return workflows

@@ -204,7 +204,7 @@ local function reopen(w, id, r, mark, reset, now)
         steps.forget_state(w, id, r)
     end
     if r.step_count then
-        workflows.reopen(r)
+        journal.note_requeue(r)
         open_calls.reopen(w, id, r)
         -- The keys of the steps contain the time for which the run was planned.
         r.planned = planned

@@ -18,27 +18,16 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
-local series = require 'task.series'
-local batches = require 'features.links.batches'
 local callers = require 'features.workflows.callers'
 local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
 local stopping = require 'features.ending.stopping'
 local undo = require 'features.workflows.undo'
-local unique = require 'features.limits.unique'
-local workflows = require 'features.workflows.workflows'
 
 -- Queues a workflow that has failed, so that it runs the undos that it still owes.
 local function undo_failed(w, id, r, now, now_us)
     local status = r.status
-    series.reopen(w, id, r)
-    workflows.reopen(r)
-    if r.unique then -- If another task has its key by now, it undoes without the key.
-        unique.take_again(w, id, r, now)
-    end
-    if r.batch then
-        batches.requeue_member(w, r, now)
-    end
+    undo.reopen(w, id, r, now)
     if r.caller then
         callers.announce_again(w, id, r, now)
     end

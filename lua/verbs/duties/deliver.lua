@@ -31,8 +31,9 @@
 --                 - For `needed` and `freed`, it is the workflow's LIFE. For `stop`, it is
 --                   `LIFE@MS`, with the time of the announcement, or `LIFE@delete` if a user has
 --                   deleted the workflow. `@BORN` follows MS if the workflow waits for the task's
---                   end. For `called`, it is `LIFE.CALL@MS`, with the number of the call.
---                   `@again` follows if a requeued task announces itself.
+--                   end, and then `@ending` if a task that has failed is to undo its work. For
+--                   `called`, it is `LIFE.CALL@MS`, with the number of the call. `@again` follows
+--                   if a requeued task announces itself.
 -- Reply: <now_us> <handled>
 --   handled  How many messages the call has applied.
 -- end generated: call
@@ -115,11 +116,12 @@ local function note_called(w, id, from, word)
 end
 
 local function stop_called(w, id, from, word, now, now_us)
-    local life, at, mark = match(word, '^(%d+)@(%w+)@?(%d*)$')
+    local life, at, mark, rest = match(word, '^(%d+)@(%w+)@?(%d*)@?(%l*)$')
     if at == 'delete' then
         deleting.follow_caller(w.base, id, from, life, now, now_us)
     elseif tonumber(at or '') then
-        local _, ended = call_stops.stop(w, id, from, life, at, now, mark ~= '' and mark or nil)
+        local _, ended = call_stops.stop(w, id, from, life, at, now, mark ~= '' and mark or nil,
+                                         rest == 'ending')
         if ended and mark ~= '' then
             dependencies.post(w, now, 'ended', from, dependencies.own_group(w.base) .. '/' .. id,
                               string.format('%s@%s', ended, mark))

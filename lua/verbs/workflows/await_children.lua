@@ -32,6 +32,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local put = require('base.writer').put
+local callers = require 'features.workflows.callers'
 local dependencies = require 'features.links.dependencies'
 local open_calls = require 'features.workflows.open_calls'
 local step_verbs = require 'features.workflows.step_verbs'
@@ -91,6 +92,7 @@ function verb.apply(c)
     r.waiting_since = r.waiting_since or num(math.max(c.now_us, tonumber(r.fence)))
     if open[1] then
         dependencies.link_later(w, c.now, c.id, open, '@' .. r.waiting_since)
+        callers.expect(w, c.id, r, c.step.index, open)
     end
     local n_new = #near + #open
     link_near(c, near, open)
