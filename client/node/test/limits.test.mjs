@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import {limit, Retry, task, testing} from '../index.js';
+import {Blob, limit, Retry, task, testing} from '../index.js';
 
 let t, body;
 const ask = task('ask', (run) => body(run));
@@ -56,6 +56,24 @@ scenario('a step has limits, and a branch beside it goes on', async () => {
     body = (run) => Promise.all([run.sleep('nap', 10).then(() => run.step('woken', now)),
                                  ...[1, 2, 3].map(() => run.step('s', now, options))]);
     assert.deepEqual(await (await ask.delay()).result(), [10, 0, 60, 120]);
+});
+
+scenario('a blob has limits, and its undo gets the handle', async () => {
+    const now = clock(t.now), options = {limits: ['llm'], costs: {llm: 1000}}, undone = [];
+    const discard = task('discard', options, async (run) =>
+        undone.push([now(), run.undoneValue instanceof Blob && await run.undoneValue.get()]));
+    body = async (run) => {
+        for (const name of ['first', 'second']) {
+            run.undo(name, discard);
+            await run.blob(name, now, options);
+        }
+        await run.waitFor('go');
+    };
+    const job = await ask.delay();
+    await t.advance(61);
+    await job.stop();
+    await assert.rejects(job.result(), {status: 'STOPPED'});
+    assert.deepEqual(undone, [[120, 60], [180, 0]]);
 });
 
 scenario('a step corrects its cost, and holds its key', async () => {

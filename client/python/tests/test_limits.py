@@ -19,6 +19,11 @@ def refund(note):
     undone.append(note)
 
 
+@stint.task(limits=["llm"], costs={"llm": 500})
+def discard():
+    undone.append(stint.current_run().undone_value.get())
+
+
 undone = []
 
 
@@ -148,6 +153,24 @@ class Limits(Case):
         self.assertEqual(undone, [])
         self.t.advance(2)
         self.assertEqual((undone, job.status()["status"]), (["s"], "STOPPED"))
+
+    def test_a_blob_has_limits_and_its_undo_gets_the_handle(self):
+        stint.limit("llm", rate=500, per=60)
+        undone.clear()
+
+        def flow(run):
+            for name in "first", "second":
+                run.undo(name, discard)
+                run.blob(name, ask, self.clock)
+            run.wait_for("go")
+
+        job = self.queue(flow)
+        self.t.advance(61)
+        self.client.stop_task(job.id)
+        self.t.advance(60)
+        self.assertEqual(undone, [60])
+        self.t.advance(60)
+        self.assertEqual((undone, job.status()["status"]), ([60, 0], "STOPPED"))
 
     def test_a_cost_at_no_limit_of_the_run_is_a_warning(self):
         job = self.queue(lambda run: run.spend("lm", 5), limits=["llm"])

@@ -728,7 +728,8 @@ class Workflow {
         }
         if (step === undefined || step.status === 'RETRYING') {
             if (rules.limits !== undefined && rules.spent === undefined)
-                return withSlots(this, name, rules, (taken) => this.step(name, fn, schema, taken, timers),
+                return withSlots(this, name, rules,
+                                 (taken) => this.step(name, fn, schema, taken, timers, isBlob),
                                  () => this.#retrying ??= new Map());
             this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
             const startMs = performance.now(), {run} = this, {nCancelLooks} = this.journal;
