@@ -8,6 +8,7 @@ target_sources(stinthttp PRIVATE
   api_copy.c
   api_counts.c
   api_cron.c
+  api_id_for.c
   api_errors.c
   api_events.c
   api_failed.c

@@ -164,6 +164,9 @@ API_HANDLER(workers_terminate);
 API_HANDLER(workers_kill);
 /* api_cron.c */
 API_HANDLER(cron_next);
+
+/* api_id_for.c */
+API_HANDLER(id_for);
 /* api_events.c */
 API_HANDLER(events);
 API_HANDLER(events_newest);

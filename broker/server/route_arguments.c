@@ -73,6 +73,7 @@ const struct route_arguments route_arguments[] = {
     {"GET", "/api/v1/events/newest", "group_name limit", NULL},
     {"GET", "/api/v1/events/stream", "group_name", NULL},
     {"GET", "/api/v1/cron/next", "expression timezone from count", NULL},
+    {"GET", "/api/v1/id-for", "id key", NULL},
     {"GET", "/api/v1/overview", "", NULL},
     {"GET", "/api/v1/memory", "", NULL},
     {"GET", "/api/v1/troubles", "reminders", NULL},

@@ -133,6 +133,7 @@ static const struct route routes[] = {
     {"GET", "/api/v1/releases", ROLE_READ, ROUTE_SHARED, api_releases},
 
     {"GET", "/api/v1/cron/next", ROLE_READ, 0, api_cron_next},
+    {"GET", "/api/v1/id-for", ROLE_READ, 0, api_id_for},
     {"GET", "/api/v1/events", ROLE_READ, 0, api_events},
     {"GET", "/api/v1/events/newest", ROLE_READ, ROUTE_SHARED,
      api_events_newest},

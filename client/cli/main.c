@@ -50,6 +50,7 @@ static const struct command commands[] = {
     COMMAND("audit", audit, "show who has changed what"),
     COMMAND("top", top, "watch groups, workers and tasks live"),
     COMMAND("cron", cron, "print the next times of a cron expression"),
+    COMMAND("id-for", id_for, "make an id that lies in the part of a key"),
     COMMAND("fsck", fsck, "check and repair the data in Redis"),
     COMMAND("doctor", doctor, "check how Redis and the workers are set up"),
     COMMAND("archive", archive, "write finished tasks to files"),

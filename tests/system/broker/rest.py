@@ -980,6 +980,13 @@ def stream():
     c.seen.setdefault(("GET", f"{API}/events/stream"), set()).add(200)
 
 
+def id_for():
+    same("the id", "order-1-2ru3",
+         c.get(f"{API}/id-for?id=order-1&key=acme")["id"])
+    c.refused("GET", f"{API}/id-for?id=order-1", None, "key")
+    c.get(f"{API}/id-for?id=a+b&key=acme", 400)
+
+
 def cron():
     a = c.get(f"{API}/cron/next?expression={quoted('0 12 * * 1')}"
               "&timezone=Europe/Rome&from=2026-03-20T00:00:00Z&count=3")
@@ -1076,7 +1083,7 @@ def main():
     good = bulk()
     for test in (pages, actions):
         timed(test, good)
-    for test in (groups, batches, breaker, limits, events, stream, cron,
+    for test in (groups, batches, breaker, limits, events, stream, cron, id_for,
                  copied_and_requeued, schedules,
                  service, workers):
         timed(test)

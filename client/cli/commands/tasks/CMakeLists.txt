@@ -8,6 +8,7 @@ target_sources(stint-cli PRIVATE
   cmd_events.c
   cmd_follow.c
   cmd_graph.c
+  cmd_id_for.c
   cmd_list.c
   cmd_queue_task.c
   cmd_signal.c
