@@ -296,6 +296,8 @@ int64_t reload_tick(stint_worker *sw, int64_t now_ms)
 {
     const struct executor *e = sw->config->executors[EXECUTOR_CHILDREN];
     if (e != NULL && children_executor_is_deserted(e)) {
+        if (!sw->w.stop.is_deserted)
+            trouble_note_desertion(&sw->w);
         sw->w.stop.is_deserted = 1;
         sw->w.stop.n_asked = 2;
     }

@@ -96,10 +96,12 @@ static json_t *record_names(const struct worker *w)
         json_array_append_new(functions, json_string(w->config->types[i].name));
     /* fleet_heartbeat.lua looks for load_error in the first place. */
     const char *error = w->record.load_error;
-    return json_pack("{s:s*, s:s, s:s, s:I, s:o, s:o}", "load_error",
-                     *error != '\0' ? error : NULL, "name", w->record.shown,
-                     "host", w->record.host, "pid", (json_int_t)w->record.pid,
-                     "groups", groups, "functions", functions);
+    return json_pack("{s:s*, s:o*, s:s, s:s, s:I, s:o, s:o}", "load_error",
+                     *error != '\0' ? error : NULL, "deserted",
+                     *error != '\0' && w->stop.is_deserted ? json_true() : NULL,
+                     "name", w->record.shown, "host", w->record.host, "pid",
+                     (json_int_t)w->record.pid, "groups", groups, "functions",
+                     functions);
 }
 
 static void record_add(json_t *o, const char *key, int64_t n)

@@ -199,7 +199,7 @@ int64_t stop_tick(struct worker *w, int64_t now_ms)
         return sooner(pass_ms, at_once ? now_ms + AGAIN_MS
                                        : sooner(limit_ms, now_ms + 1000));
     if (!w->redis.is_connected) {
-        if (*w->record.load_error == '\0' ||
+        if (*w->record.load_error == '\0' || w->stop.is_deserted ||
             now_ms >= w->stop.mono_ms + CONNECT_MS)
             worker_gone(w);
     } else if (w->stop.phase == WORKER_TERMINATING) {

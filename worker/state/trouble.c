@@ -60,6 +60,27 @@ void trouble_set_load_error(struct worker *w, const char *text)
     text_mend(w->record.load_error);
 }
 
+void trouble_note_desertion(struct worker *w)
+{
+    char text[sizeof(w->record.load_error)] = "";
+    int left = w->held.in[HELD_RUNNING].n;
+    size_t len = 0;
+    for (const struct held *h = w->held.in[HELD_RUNNING].first; h != NULL;
+         h = h->next, left--) {
+        size_t room = sizeof(text) - sizeof(", and 1000000 more") - len;
+        int n = snprintf(text + len, room, "%s%s (%s)", len > 0 ? ", " : "",
+                         h->run.function, h->run.id);
+        if (n < 0 || (size_t)n >= room) {
+            if (len > 0)
+                snprintf(text + len, sizeof(text) - len, ", and %d more", left);
+            break;
+        }
+        len += (size_t)n;
+    }
+    if (*text != '\0')
+        trouble_set_load_error(w, text);
+}
+
 void trouble_clear(struct worker *w, const char *key)
 {
     struct troubles *all = &w->troubles;

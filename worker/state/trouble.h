@@ -28,6 +28,8 @@ void trouble_set(struct worker *w, const char *key, const char *fmt, ...)
 /* Notes why the worker cannot load its tasks. Redis keeps that when the worker
  * has left. */
 void trouble_set_load_error(struct worker *w, const char *text);
+/* Notes in the same place which tasks were running when the application ended. */
+void trouble_note_desertion(struct worker *w);
 /* Ends the trouble, if the worker has it. */
 void trouble_clear(struct worker *w, const char *key);
 

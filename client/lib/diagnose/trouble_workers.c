@@ -185,6 +185,14 @@ static void load_error_judge(const struct load_error *e, void *arg)
     const char *code = trouble_table[TROUBLE_LOAD_FAILING].code;
     const json_t *name;
     size_t i;
+    if (e->is_deserted) {
+        if (age_ms < LOAD_FAILING_MS)
+            trouble_tell(l, &(struct trouble_facts){
+                                TROUBLE_APPLICATION_ENDED, .subject = e->shown,
+                                .name = e->shown, .detail = e->text,
+                                .time_ms = age_ms});
+        return;
+    }
     json_array_foreach (e->groups, i, name) {
         struct trouble_group *g =
             json_is_string(name)

@@ -22,7 +22,8 @@ int load_errors_each(struct stint *s, load_error_fn fn, void *arg,
             .shown = json_string_value(json_object_get(record, "name")),
             .text = json_string_value(json_object_get(record, "load_error")),
             .groups = json_object_get(record, "groups"),
-            .at_ms = reply_i64(r, i + 1)};
+            .at_ms = reply_i64(r, i + 1),
+            .is_deserted = json_is_true(json_object_get(record, "deserted"))};
         if (e.text != NULL)
             fn(&e, arg);
         json_decref(record);

@@ -3,6 +3,7 @@
 #include "cli.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 const char cmd_errors_usage[] =
     "usage: stint errors [options]\n"
@@ -73,6 +74,16 @@ static int row_print(const struct stint_failure *f, void *arg)
     return ferror(stdout);
 }
 
+/* Lost runs are no failures, so the table lacks a task that crashes its
+ * application until it has done so too often. */
+static int crash_tell(const struct stint_trouble *t, void *arg)
+{
+    (void)arg;
+    if (strcmp(t->code, "application_ended") == 0)
+        message("%s", t->text);
+    return 0;
+}
+
 static int errors_show(const struct common *common,
                        const struct stint_search_options *o)
 {
@@ -91,6 +102,10 @@ static int errors_show(const struct common *common,
         status = error_print(&err);
     else if (!complete)
         message("there are more errors: choose a --function or a --group");
+    struct stint_trouble_options all = STINT_TROUBLE_OPTIONS_INIT;
+    if (!failed && !common->json &&
+        stint_troubles(s, &all, crash_tell, NULL, &err))
+        message("cannot look for applications that have crashed: %s", err.text);
     stint_close(s);
     return status;
 }
