@@ -3,6 +3,7 @@
 --
 -- A call takes as many tasks from the front of the list as it has time for. It queues those that belong
 -- under its key, the *home*, and leaves the others to the next call. If it refuses one, it queues none.
+local keys = require 'base.keys'
 local num = require('base.numbers').num
 local memo = require 'base.memo'
 local payloads = require 'base.payloads'
@@ -110,10 +111,14 @@ local function identify(q, i, form)
     end
     made = made == '' and not task.id and place.new_id(q.home, format('%d %s', i, form.arguments)) or made
     -- Limits decide the part before a unique key does. Otherwise each part would send the task to the other.
-    local line = q.home.parts > 1 and (form.limit or key and inherited_limits(q, form))
+    local line = q.home.parts > 1 and (form.limit or (key or task.caller) and inherited_limits(q, form))
     local slot = q.slots[i] or line and customers.of(line).slot
     q.is_made[i] = not task.id
-    return task.id or slot and partition.with_slot(made, slot) or place.fit_id(q.home, made, key), rules
+    -- Each run of a workflow has to get the same id for a child, whichever part it calls first.
+    local stays = task.caller and not key
+        and not (q.home.parts > 1 and functions.makes_unique(q.reader or {base = q.home.base}, rules, task['function']))
+    return task.id or slot and partition.with_slot(made, slot) or stays and made
+        or place.fit_id(q.home, made, key), rules
 end
 
 -- Returns the payload of task i, and the number of the key that encrypts it.
@@ -203,7 +208,7 @@ local function take(q, i, form, id, rules, pick)
     local n = #argv
     argv[n + 1], argv[n + 2], argv[n + 3], argv[n + 4] = id, task['function'], start, task.stop_time or ''
     argv[n + 5], argv[n + 6] = seal and joined(rules, format('seal=%s', seal), ' ') or rules, payload
-    pick[#pick + 1], pick.ids[i] = i, id
+    pick[#pick + 1], pick.ids[i], pick.last = i, id, i
     if task.id then
         pick.is_earlier[id] = true
     end
@@ -211,10 +216,10 @@ local function take(q, i, form, id, rules, pick)
     return true
 end
 
--- Returns a list of the indexes of the tasks that this call queues, with their `ids`, the `argv` of
+-- Returns a list of the indexes of the tasks that this call queues, with their `ids` up to `last`, the `argv` of
 -- queue_task, and `elsewhere`, the key of the first task that belongs under another one.
 local function pick_tasks(q)
-    local pick = {ids = {}, argv = {}, is_earlier = {}, batches = {}, replicas = 0, cost = 0}
+    local pick = {ids = {}, argv = {}, is_earlier = {}, batches = {}, replicas = 0, cost = 0, last = 0}
     local words, home, text, form = q.words, q.home, nil, nil
     for i = 1, #words / WORDS do
         local at = WORDS * (i - 1)
@@ -238,6 +243,8 @@ local function pick_tasks(q)
         local key = id and place.key_of(home, form.task.group_name or home.group, id)
         if key and key ~= home.base then
             pick.elsewhere = pick.elsewhere or key
+        elseif id and form.task.caller and q.is_made[i] and redis.call('HEXISTS', key .. keys.TASK, id) == 1 then
+            pick.ids[i], pick.last = id, i -- An earlier run has queued this child, perhaps with other arguments.
         elseif not id or not take(q, i, form, id, rules, pick) then
             q.next = not pick[1] and not pick.elsewhere and q.next or nil
             break
@@ -302,7 +309,7 @@ local function queue_picked(q, pick)
     if pick.is_far then
         ties.announce(q, q.home.name)
     end
-    q.answer = {ids = pick.ids, last = pick[#pick], duplicates = duplicates, replicas = pick.replicas,
+    q.answer = {ids = pick.ids, last = pick.last, duplicates = duplicates, replicas = pick.replicas,
                 key = pick.elsewhere}
 end
 
@@ -320,7 +327,7 @@ function queueing.run(q)
     repeat -- Each round gives further tasks their keys.
         local pick = pick_tasks(q)
         if not q.answer and not q.next and not pick[1] then
-            q.answer = {ids = {}, last = 0, duplicates = {}, replicas = 0, key = pick.elsewhere}
+            q.answer = {ids = pick.ids, last = pick.last, duplicates = {}, replicas = 0, key = pick.elsewhere}
         end
         is_again = not q.answer and not q.next and queue_picked(q, pick)
     until not is_again

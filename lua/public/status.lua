@@ -166,13 +166,27 @@ end
 
 -- `reply` is that of task_status with the detail "runs 0". A list adds the outcome as reply.last,
 -- and does not repeat its error as the reason. `left_out` is a set of fields.
-local function write(group, id, reply, budget, left_out)
+-- With a list `unsplit`, each JSON that exceeds the budget goes there as it is, and its fields are left out.
+local function write(group, id, reply, budget, left_out, unsplit)
     local r = reply[2] ~= '' and records.decode(reply[2]) or records.fresh(count(reply[4]))
     local now = math.floor(reply[1] / 1000)
     local fn, at = match(reply[3], '^(%S*) ?()')
-    local queued = syntax.members(string.sub(reply[3], at), budget)
-    local last = read_outcome(r, reply.last or status.last_outcome(r, reply[5], reply[6][1]), budget)
-    local saved = syntax.members(reply[7] or '', budget)
+    local function whole(members, text, names)
+        if not unsplit or text == '' or not syntax.is_spent(budget) then
+            return members
+        end
+        unsplit[#unsplit + 1] = text
+        for name in string.gmatch(names, '%S+') do
+            left_out[name] = true
+        end
+        return {}
+    end
+    local payload = string.sub(reply[3], at)
+    local outcome = reply.last or status.last_outcome(r, reply[5], reply[6][1])
+    local last = whole(read_outcome(r, outcome, budget), outcome, 'result output error error_class')
+    local saved = whole(syntax.members(reply[7] or '', budget), reply[7] or '', '')
+    local queued = whole(syntax.members(payload, budget), payload, 'args vars context task_name')
+    budget = unsplit and {} or budget
     local fields = {
         id = quote(id), ['function'] = quote(fn), task_name = queued.task_name or quote(fn),
         group_name = quote(group), status = quote(r.status),
@@ -204,19 +218,22 @@ local function write(group, id, reply, budget, left_out)
     for _, column in ipairs(columns()) do
         local name, option = column.name, column.option
         local value = fields[name]
-        if not value and option then
+        if not value and option and (option.field or not left_out.args) then
             value = (r[option.field] or queued[name]) and status.option_value(name, r, queued) or option.usual
         end
         if value and not left_out[name] then -- A value may be large, so it is copied only once.
             members[n + 1], members[n + 2], n = column.key, value, n + 2
         end
     end
-    members[n + 1] = '}'
+    for i, text in ipairs(unsplit or {}) do
+        members[n + 1], members[n + 2], n = i == 1 and ',"unsplit":[' or ',', text, n + 2
+    end
+    members[n + 1] = unsplit and unsplit[1] and ']}' or '}'
     return table.concat(members)
 end
 
 function status.write(group, id, reply)
-    return write(group, id, reply, {}, {})
+    return write(group, id, reply, syntax.soft_budget(syntax.MARKS_MAX), {}, {})
 end
 
 -- Writes a row of public/pages.lua as a list has it.

@@ -459,9 +459,15 @@ class Show(unittest.TestCase):
     def test_refusals(self):
         self.assertRegex(refusal(show, "nothing"), "^NOTFOUND")
         self.assertRegex(refusal(show, "s/a"), "^KEY {stint:s} ")
-        id = stint("queue-task", "f", "--group", "s", "--args",
+
+    def test_arguments_with_too_many_values_stay_unsplit(self):
+        id = stint("queue-task", "f", "--group", "s", "--tag", "red", "--args",
                    json.dumps([""] * 7000))
-        self.assertRegex(refusal(show, id, "s"), "^TOOBIG")
+        shown = show(id, "s")
+        self.assertEqual(shown["unsplit"],
+                         [{"args": [""] * 7000, "tags": ["red"]}])
+        self.assertEqual((shown["status"], {"args", "tags"} & shown.keys()),
+                         ("QUEUED", set()))
 
     def test_counts(self):
         add("c")

@@ -165,7 +165,13 @@ local function complete(rules, text)
     return joined(rules, concat(more, ' ')), unique
 end
 
--- The same for a text of the form OPTIONS|RULES, with the results as a list.
+-- Returns a true value if a new task with these rules becomes unique by its function.
+function functions.makes_unique(w, rules, fn)
+    local _, unique = complete(rules, read_once(w, fn))
+    return unique
+end
+
+-- The same as complete for a text of the form OPTIONS|RULES, with the results as a list.
 local completed = memo.of(function(both)
     local text, rules = match(both, '^(.-) |(.*)$')
     return {complete(rules, text)}

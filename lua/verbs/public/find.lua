@@ -10,7 +10,7 @@
 -- Reply: <page>
 --   page  A JSON object with `tasks`, `cursor` and `scanned`, as HTTP returns it. If it has
 --         `key`, the next call needs that key. `skipped` names the tasks that may fit, but that
---         are encrypted or too large for a script.
+--         are encrypted or too large for a script. With `fits`, it is known that one does.
 -- Refuses: INVALID, KEY, TOOBIG
 -- end generated: call
 local num = require('base.numbers').num
@@ -53,7 +53,8 @@ local function add(page, here, f, row)
     if syntax.is_spent(budget) and not is_first then
         return false
     elseif why then
-        page.skipped[#page.skipped + 1] = request.object({'id', syntax.quote(row[2]), 'reason', syntax.quote(why)})
+        page.skipped[#page.skipped + 1] = request.object({'id', syntax.quote(row[2]), 'reason', syntax.quote(why),
+                                                          'fits', fits and 'true' or false})
     end
     return true
 end

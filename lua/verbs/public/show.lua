@@ -5,15 +5,15 @@
 -- Arguments: <id>
 --   ARGV[1] id  The id of a task.
 -- Reply: <status>
---   status  The JSON that `stint task-status --json --output` prints.
--- Refuses: INVALID, KEY, NOTFOUND, TOOBIG
+--   status  The JSON that `stint task-status --json --output` prints. If the task has too many
+--           values for a script, some fields are missing. They are then among the members of the
+--           objects in the list `unsplit`.
+-- Refuses: INVALID, KEY, NOTFOUND
 -- end generated: call
 local place = require 'public.place'
 local request = require 'public.request'
 local status = require 'public.status'
 local task_status = require 'verbs.look.task_status'
-
-local BYTES_MAX = 524288 -- A script needs too long to copy more.
 
 return function(KEYS, ARGV)
     local here = place.enter(KEYS)
@@ -24,9 +24,6 @@ return function(KEYS, ARGV)
     local reply = place.call(here, task_status, 'runs 0', id)
     if reply[3] == '' or reply[3] == '-' then
         return redis.error_reply('NOTFOUND the group has no task with this id')
-    elseif #reply[3] + #reply[5] + #(reply[6][1] or '') + #(reply[7] or '') > BYTES_MAX then
-        return redis.error_reply('TOOBIG the task is too large for a script: use stint '
-                                 .. 'task-status, HTTP or stint_task_status')
     end
     return status.write(here.group, id, reply)
 end
