@@ -21,9 +21,11 @@ type Client struct {
 	// Timeout is how long a call is repeated while Redis is away. It is 10 s, unless
 	// you set it before the first call.
 	Timeout time.Duration
+	// Middleware wraps the queueing. Set it before the first call.
+	Middleware []Middleware
 
+	url              string // if Open has made the client
 	redis            redis.UniversalClient
-	ownsRedis        bool
 	namespace        string
 	serverDurability string
 	keys             keyFile
@@ -45,14 +47,26 @@ func Open(url string) (*Client, error) {
 	if err != nil {
 		return nil, &Error{Code: "INVALID", Message: "the URL of Redis: " + err.Error(), cause: err}
 	}
-	c := NewClient(redis.NewUniversalClient(options), own["namespace"])
-	c.ownsRedis, c.serverDurability = true, own["server_durability"]
+	c := newClient(redis.NewUniversalClient(options), own["namespace"])
+	c.url, c.serverDurability = url, own["server_durability"]
 	return c, nil
 }
 
-// NewClient returns a client that uses your connections, which Close leaves
-// open. The empty namespace stands for "stint".
+// ownRedis ends with the first call of NewClient. Its cause is the address of that Redis.
+var ownRedis, noteOwnRedis = context.WithCancelCause(context.Background())
+
+// NewClient returns a client that uses your connections, which Close leaves open. For waiting, it opens
+// further ones with the same options. The empty namespace stands for "stint".
 func NewClient(rdb redis.UniversalClient, namespace string) *Client {
+	address := ""
+	if single, ok := rdb.(*redis.Client); ok {
+		address = single.Options().Network + "://" + single.Options().Addr
+	}
+	noteOwnRedis(errors.New(address))
+	return newClient(rdb, namespace)
+}
+
+func newClient(rdb redis.UniversalClient, namespace string) *Client {
 	c := &Client{
 		Timeout: 10 * time.Second, redis: rdb, namespace: cmp.Or(namespace, "stint"),
 		serverDurability: os.Getenv("STINT_SERVER_DURABILITY"),
@@ -66,7 +80,7 @@ func NewClient(rdb redis.UniversalClient, namespace string) *Client {
 // Close ends the calls that wait.
 func (c *Client) Close() error {
 	c.end()
-	if c.ownsRedis {
+	if c.url != "" {
 		return c.redis.Close()
 	}
 	return nil
@@ -112,9 +126,18 @@ func (c *Client) call(ctx context.Context, function, key string, answer any, arg
 		case time.Now().After(until):
 			return &Error{"UNKNOWN", "Redis has not answered: " + err.Error(), err}
 		}
+		reloadSlots(ctx, c.redis)
 		if err := c.sleep(ctx, pause, nil); err != nil {
 			return err
 		}
+	}
+}
+
+// reloadSlots makes the client of a cluster look for new primaries. By itself, go-redis may call a dead
+// node for a minute.
+func reloadSlots(ctx context.Context, rdb redis.UniversalClient) {
+	if cluster, ok := rdb.(interface{ ReloadState(context.Context) }); ok {
+		cluster.ReloadState(ctx)
 	}
 }
 

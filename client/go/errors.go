@@ -36,14 +36,15 @@ var (
 	ErrUnknown  error = &Error{Code: "UNKNOWN"}  // Redis has not answered, but may have done it.
 )
 
-// How a task has ended, for [errors.Is] on a [TaskError]. ErrTimeout, ErrStopped
-// and ErrShutdown are also the [context.Cause] of a run that is cancelled.
+// How a task has ended, for [errors.Is] on a [TaskError]. ErrTimeout, ErrStopped,
+// ErrShutdown and ErrPaused are also the [context.Cause] of a run that is cancelled.
 var (
 	ErrFailed   = errors.New("the task has failed")
 	ErrTimeout  = errors.New("the task has timed out")
 	ErrStopped  = errors.New("the task was stopped")
 	ErrExpired  = errors.New("the task has expired")
 	ErrShutdown = errors.New("the worker shuts down")
+	ErrPaused   = errors.New("the workflow pauses")
 )
 
 var endings = map[string]error{"FAILED": ErrFailed, "TIMEOUT": ErrTimeout, "STOPPED": ErrStopped, "EXPIRED": ErrExpired}
@@ -75,6 +76,7 @@ func (e *TaskError) Unwrap() error { return endings[e.Status] }
 type advice struct {
 	error
 	isPermanent bool
+	isFault     bool // Stint has found it, so the workflow does not give up
 	after       time.Duration
 	limit       string
 }
@@ -94,6 +96,9 @@ func RetryAfter(err error, delay time.Duration) error { return Hold(err, "", del
 func Hold(err error, limit string, delay time.Duration) error {
 	return advise(advice{error: err, after: max(delay, 0), limit: limit})
 }
+
+// fault is like Permanent, but a workflow keeps its work, so that it can go on after a fix.
+func fault(err error) error { return advise(advice{error: err, isPermanent: true, isFault: true}) }
 
 func advise(a advice) error {
 	if a.error == nil {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"sync"
 	"time"
 )
 
@@ -80,8 +81,25 @@ func (t Task) with(options []Option) Task {
 	if err == nil && t.body.Context != nil {
 		_, err = marshal(t.body.Context, contextBytesMax)
 	}
+	if zone, ok := t.options["timezone"].(string); ok && err == nil {
+		err = checkZone(zone)
+	}
 	t.text, t.err = string(text), err
 	return t
+}
+
+var knownZones sync.Map
+
+// checkZone does what Redis cannot. A host without any time zones leaves it to the workers.
+func checkZone(name string) error {
+	if _, isKnown := knownZones.Load(name); !isKnown {
+		_, err := time.LoadLocation(name)
+		if _, none := time.LoadLocation("Etc/UTC"); err != nil && none == nil || name == "Local" {
+			return errorf("INVALID", "timezone: %.64q is unknown: write it as in Europe/Rome", name)
+		}
+		knownZones.Store(name, true)
+	}
+	return nil
 }
 
 // Task returns a call of the function.
@@ -101,7 +119,13 @@ func (f *RemoteFunction[A, R]) Task(arg A, options ...Option) Task {
 
 // Queue queues a task of the function. Calls at the same time share a round trip.
 func (f *RemoteFunction[A, R]) Queue(ctx context.Context, c *Client, arg A, options ...Option) (*Job[R], error) {
-	e, err := c.queueOne(ctx, f.Task(arg, options...))
+	var e *entry
+	_, err := c.aroundQueue(ctx, []Task{f.Task(arg, options...)}, func(ctx context.Context, tasks []Task) (ids []string, err error) {
+		if e, err = c.queueOne(ctx, tasks[0]); err != nil {
+			return nil, err
+		}
+		return []string{e.id}, nil
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +177,10 @@ func (f *Function[A, R]) argument(args []json.RawMessage, vars json.RawMessage) 
 	case len(args) > 0:
 		return arg, errorf("INVALID", "%s takes either one positional argument or named ones", f.name)
 	case hasVars:
-		text = vars
+		text, err = vars, checkNames[A](f.name, vars)
+	}
+	if err != nil {
+		return arg, err
 	}
 	return unmarshal[A](text)
 }
@@ -166,7 +193,7 @@ func (f *Function[A, R]) check(args []json.RawMessage, vars json.RawMessage) err
 func (f *Function[A, R]) invoke(ctx context.Context, args []json.RawMessage, vars json.RawMessage) (any, error) {
 	arg, err := f.argument(args, vars)
 	if err != nil {
-		return nil, Permanent(err)
+		return nil, fault(err)
 	}
 	return f.handler(ctx, arg)
 }

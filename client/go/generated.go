@@ -18,6 +18,7 @@ const resultBytesMax = 262144
 const sealBytesMax = 4194304
 const sealPlainBytes = 2048
 const signalBytesMax = 65536
+const tagsMax = 16
 const valueBytesMax = 65536
 
 // The options that a worker declares for a function.
@@ -237,6 +238,12 @@ func WithUniqueFor(d time.Duration) Option {
 // options and times. Default: keep.
 func WithOnDuplicate(value string) Option {
 	return Option{"on_duplicate", value}
+}
+
+// WithDetached sets the option detached. The task goes on if the workflow that has called it is
+// stopped.
+func WithDetached(on bool) Option {
+	return Option{"detached", on}
 }
 
 // WithContext sets the option context. Values that travel with the task, such as a tenant, as a

@@ -15,21 +15,43 @@ import (
 )
 
 const (
-	lookAgain = 20 * time.Second       // without a wake-up
-	pollPause = 250 * time.Millisecond // while the inbox cannot be read
+	lookAgain  = 20 * time.Second       // without a wake-up
+	pollPause  = 250 * time.Millisecond // while the inbox cannot be read
+	blockedMax = 256                    // connections to one node; a waiter blocks one for each part of a group
 )
 
 // inbox wakes those who wait for tasks, with one connection for each key. A wake-up is only a hint.
 type inbox struct {
 	client *Client
 	name   string
+	redis  redis.UniversalClient // for the reads that block. Without it, the inbox polls.
 
+	once    sync.Once
 	mu      sync.Mutex
 	byID    map[string]map[*waiter]bool
 	readers map[string]map[*waiter]bool // by key: those who sleep there
 }
 
 type waiter struct{ wake chan struct{} }
+
+// connect gives the inbox connections of its own, so that waits leave the application's pool alone.
+func (in *inbox) connect() {
+	switch theirs := in.client.redis.(type) {
+	case *redis.Client:
+		o := *theirs.Options()
+		o.PoolSize, o.MinIdleConns, o.MaxActiveConns = blockedMax, 0, 0
+		o.PushNotificationProcessor, o.MaintNotificationsConfig = nil, nil
+		in.redis = redis.NewClient(&o)
+	case *redis.ClusterClient:
+		o := *theirs.Options()
+		o.PoolSize, o.MinIdleConns, o.MaxActiveConns = blockedMax, 0, 0
+		o.PushNotificationProcessor, o.MaintNotificationsConfig = nil, nil
+		in.redis = redis.NewClusterClient(&o)
+	default:
+		return
+	}
+	context.AfterFunc(in.client.life, func() { in.redis.Close() })
+}
 
 func (in *inbox) init(c *Client) {
 	in.client, in.name = c, fmt.Sprintf("%020d", rand.Uint64())
@@ -87,16 +109,21 @@ func (in *inbox) sleep(ctx context.Context, key string, w *waiter) error {
 
 // read passes on the wake-ups of a key, for as long as somebody sleeps there.
 func (in *inbox) read(key string) {
-	rdb, ctx, list := in.client.redis, in.client.life, key+":inbox:"+in.name
+	in.once.Do(in.connect)
+	rdb, ctx, list := in.redis, in.client.life, key+":inbox:"+in.name
 	for sleepers := 1; sleepers > 0; {
 		var popped []redis.Z
-		first, err := rdb.BZPopMin(ctx, lookAgain, list).Result()
+		first, err := &redis.ZWithKey{}, errors.ErrUnsupported
+		if rdb != nil {
+			first, err = rdb.BZPopMin(ctx, lookAgain, list).Result()
+		}
 		if err == nil {
 			if sleepers > 8 { // Otherwise each wake-up would take a round trip.
 				popped, err = rdb.ZPopMin(ctx, list, 100).Result()
 			}
 			popped = append(popped, first.Z)
 		} else if err != redis.Nil {
+			reloadSlots(ctx, rdb)
 			time.Sleep(pollPause)
 		}
 		in.mu.Lock()

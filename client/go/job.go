@@ -37,7 +37,10 @@ func (c *Client) Job(group, id string) *Job[json.RawMessage] {
 type ending struct {
 	Status, Reason string
 	Ended          bool
+	Stopping       bool // It has not ended, but is being stopped.
 	Outcome        outcome
+
+	id, key string
 }
 
 // An outcome is what a run has left. If it is a reference, that is in Rest.
@@ -64,14 +67,8 @@ func (j *Job[R]) result(ctx context.Context, key string, a *ending) (result R, e
 			return a.Ended, err
 		})
 	}
-	if a.Outcome.Rest != nil && strings.HasPrefix(a.Outcome.Sealed, referenceKey) {
-		a.Outcome = *a.Outcome.Rest
-	}
-	if err == nil {
-		err = c.keys.open(a.Outcome.Sealed, &a.Outcome)
-	}
-	if large := a.Outcome.Large; err == nil && large != nil {
-		a.Outcome.Result, err = c.load(ctx, key, j.ID, "", large.Digest)
+	if a.id, a.key = j.ID, key; err == nil {
+		err = c.openOutcome(ctx, a)
 	}
 	if err != nil {
 		return result, err
@@ -79,6 +76,18 @@ func (j *Job[R]) result(ctx context.Context, key string, a *ending) (result R, e
 		return result, &TaskError{j.ID, a.Status, cmp.Or(a.Outcome.Error, a.Reason), a.Outcome.Class}
 	}
 	return readResult[R](j.ID, a.Outcome.Result)
+}
+
+// openOutcome decrypts what a task has left, and loads a large result.
+func (c *Client) openOutcome(ctx context.Context, a *ending) error {
+	if a.Outcome.Rest != nil && strings.HasPrefix(a.Outcome.Sealed, referenceKey) {
+		a.Outcome = *a.Outcome.Rest
+	}
+	err := c.keys.open(a.Outcome.Sealed, &a.Outcome)
+	if large := a.Outcome.Large; err == nil && large != nil {
+		a.Outcome.Result, err = c.load(ctx, a.key, a.id, "", large.Digest)
+	}
+	return err
 }
 
 // Results waits for tasks of one group, and returns their results in the order of the ids. It reads
@@ -235,11 +244,20 @@ type Status struct {
 	LastRunTime time.Time `json:"last_run_time"`
 }
 
+type shown Status // An embedded Status would hide its field Status.
+
 // Status returns the status of the task, with what its last run has left.
-func (j *Job[R]) Status(ctx context.Context) (s Status, err error) {
+func (j *Job[R]) Status(ctx context.Context) (Status, error) {
+	var a struct {
+		shown
+		Unsplit []json.RawMessage // the parts that are too large for Redis to read
+	}
 	key := j.client.key(j.Group)
-	err = j.client.callAt(ctx, "show", &key, &s, j.ID)
-	return s, err
+	err := j.client.callAt(ctx, "show", &key, &a, j.ID)
+	for _, part := range a.Unsplit {
+		err = errors.Join(err, json.Unmarshal(part, &a.shown))
+	}
+	return Status(a.shown), err
 }
 
 // Act does an action to the task, such as [Stop] or [Requeue].

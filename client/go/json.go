@@ -23,7 +23,7 @@ func marshal(value any, most int) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return text, checkPortable(text)
+	return portable(text, value)
 }
 
 func marshalAny(value any, most int) (json.RawMessage, error) {
@@ -39,44 +39,45 @@ func marshalAny(value any, most int) (json.RawMessage, error) {
 	return b.Bytes()[:b.Len()-1], nil
 }
 
-// checkPortable takes valid JSON, and finds what a worker would refuse in it.
-func checkPortable(text []byte) error {
-	depth, inString := 0, false
+// portable takes the JSON of a value, and fails for what a worker would refuse in it. It gives large
+// floats an exponent, because other languages would take them for integers.
+func portable(text []byte, value any) ([]byte, error) {
+	var floats map[string]string
+	var changed []byte // stands for text[:copied]
+	depth, copied, inString := 0, 0, false
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '"':
 			inString = !inString
 		case c == '\\':
 			if i++; bytes.HasPrefix(text[i:], []byte("u0000")) {
-				return errorf("INVALID", "a string has a NUL character")
+				return nil, errorf("INVALID", "a string has a NUL character")
 			}
 		case inString:
 		case c == '[' || c == '{':
 			if depth++; depth > jsonDepthMax {
-				return errorf("INVALID", "a value is nested too deeply")
+				return nil, errorf("INVALID", "a value is nested too deeply")
 			}
 		case c == ']' || c == '}':
 			depth--
 		case c == '-' || c >= '0' && c <= '9':
 			number := text[i : len(text)-len(bytes.TrimLeft(text[i:], "0123456789+-.eE"))]
-			if i += len(number) - 1; len(number) > 18 && !bytes.ContainsAny(number, ".eE") {
-				if _, err := strconv.ParseInt(string(number), 10, 64); err != nil {
-					return errorf("INVALID", "the integer %s does not fit into an int64", number)
-				}
+			if i += len(number) - 1; len(number) < 16 || bytes.ContainsAny(number, ".eE") {
+				continue
+			} else if floats == nil {
+				floats = largeFloats(value)
+			}
+			if form, ok := floats[string(number)]; ok {
+				changed, copied = append(append(changed, text[copied:i+1-len(number)]...), form...), i+1
+			} else if _, err := strconv.ParseInt(string(number), 10, 64); err != nil {
+				return nil, errorf("INVALID", "the integer %s does not fit into an int64", number)
 			}
 		}
 	}
-	return nil
-}
-
-// unmarshal returns the zero value for no JSON.
-func unmarshal[T any](text json.RawMessage) (value T, err error) {
-	if len(text) > 0 {
-		if err = json.Unmarshal(text, &value); err != nil {
-			err = &Error{Code: "INVALID", Message: err.Error(), cause: err}
-		}
+	if changed != nil {
+		text = append(changed, text[copied:]...)
 	}
-	return value, err
+	return text, nil
 }
 
 // digest returns the default unique key of a task (docs/keys.md). Redis cannot

@@ -49,8 +49,12 @@ type Blob[T any] struct {
 }
 
 // StepBlob is like [Step], but returns a handle. A replay does not load the value.
-func StepBlob[T any](ctx context.Context, name string, work func(context.Context) (T, error)) (Blob[T], error) {
-	_, s, err := doStep[json.RawMessage](ctx, "step", name, true, stepWork(ctx, work, true))
+func StepBlob[T any](ctx context.Context, name string, work func(context.Context) (T, error), options ...Option) (Blob[T], error) {
+	rules, err := readStepOptions(options)
+	if err != nil {
+		return Blob[T]{}, err
+	}
+	_, s, err := doStep[json.RawMessage](ctx, "step", name, true, stepWork(ctx, work, true, rules))
 	if err != nil {
 		return Blob[T]{}, err
 	}

@@ -61,12 +61,12 @@ func makeID() string {
 	return string(append(append(id, 'e', digits[lastID.count/32], digits[lastID.count%32], '8'), lastID.random...))
 }
 
-func (c *Client) encode(t Task) (*entry, error) {
+func (c *Client) encode(t Task, made string) (*entry, error) {
 	if t.err != nil {
 		return nil, t.err
 	}
 	var err error
-	e := &entry{group: groupOf(t.options), options: t.text, made: makeID()}
+	e := &entry{group: groupOf(t.options), options: t.text, made: made}
 	if e.plain, err = marshal(t.body, argsBytesMax); err != nil {
 		return nil, err
 	}
@@ -88,10 +88,14 @@ func (c *Client) encode(t Task) (*entry, error) {
 // QueueAll queues any number of tasks, and returns their ids in the same order. Parents must stand
 // before their children. After an error, the tasks that were not queued have an empty id.
 func (c *Client) QueueAll(ctx context.Context, tasks []Task) ([]string, error) {
+	return c.aroundQueue(ctx, tasks, c.queueAll)
+}
+
+func (c *Client) queueAll(ctx context.Context, tasks []Task) ([]string, error) {
 	ids, entries := make([]string, len(tasks)), make([]*entry, len(tasks))
 	var err error
 	for i, t := range tasks {
-		if entries[i], err = c.encode(t); err != nil {
+		if entries[i], err = c.encode(t, makeID()); err != nil {
 			return ids, fmt.Errorf("task %d: %w", i, err)
 		}
 	}
@@ -121,7 +125,7 @@ func (c *Client) lane(group string) *lane {
 }
 
 func (c *Client) queueOne(ctx context.Context, t Task) (*entry, error) {
-	e, err := c.encode(t)
+	e, err := c.encode(t, makeID())
 	if err != nil {
 		return nil, err
 	}

@@ -9,9 +9,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
+
+	"stint.invalid/stint/internal/harness"
 )
 
 const textBytesMax = 32 << 10 // of an error, a traceback or a piece of output
@@ -23,11 +26,13 @@ type Run struct {
 	Tags          []string
 	Context       map[string]json.RawMessage
 	Parents       json.RawMessage
+	Priority      int
 	Traceparent   string
-	Group         string `json:"group_name"`
-	RunID         string `json:"run_id"`
-	IsLastAttempt bool   `json:"is_last_attempt"`
-	ScheduledTime string `json:"scheduled_time"`
+	Trace         map[string]string `json:"-"` // the other headers of the trace, such as baggage
+	Group         string            `json:"group_name"`
+	RunID         string            `json:"run_id"`
+	IsLastAttempt bool              `json:"is_last_attempt"`
+	ScheduledTime string            `json:"scheduled_time"`
 
 	task
 	session *session
@@ -35,6 +40,7 @@ type Run struct {
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	ending  atomic.Pointer[object] // the answer, if a step has ended the run
+	err     error                  // what the function has returned
 	workflow
 }
 
@@ -45,8 +51,8 @@ type task struct {
 	RetryFailed *int   `json:"retry_failed"`
 	QueuedTime  string `json:"queued_time"`
 	Workflow    struct {
-		Generation, Steps int
-		Unscheduled       bool
+		Generation, Steps    int
+		Unscheduled, Undoing bool
 	}
 }
 
@@ -62,6 +68,11 @@ func (r *Run) start(s *session, f frame) {
 	r.session, r.name, r.answers = s, f.Run, make(chan frame, 1)
 	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(s.ctx, runKey{}, r))
 	r.mustLeave.Store(f.Leave)
+	r.mayUndo = f.Undos
+	if headers, ok := r.Context[harness.TraceKey]; ok {
+		r.Trace, _ = unmarshal[map[string]string](headers)
+		delete(r.Context, harness.TraceKey)
+	}
 	s.runs.Store(r.name, r)
 	go r.perform()
 }
@@ -81,14 +92,24 @@ func (r *Run) perform() {
 		r.cancel(nil)
 		_ = r.send(answer) // Its values are checked.
 	}()
-	r.loadSteps()
-	result, err := r.session.functions[r.Function].invoke(r.ctx, r.Args, r.Vars)
-	if err == nil {
+	result, err := around(r.ctx, r.session.middleware, "", func(ctx context.Context) (any, error) {
+		if r.Workflow.Undoing {
+			return r.undoAll(ctx)
+		}
+		r.loadSteps()
+		result, err := r.session.functions[r.Function].invoke(ctx, r.Args, r.Vars)
+		if r.ending.Load() != nil { // A step on another goroutine has ended the run.
+			runtime.Goexit()
+		} else if err != nil {
+			return nil, err
+		}
 		result, err = marshal(result, largeBytesMax)
-		err = Permanent(err)
-	}
+		return result, fault(err)
+	})
 	if answer = (object{"type": "done", "result": result}); err != nil {
-		answer = failure(err)
+		var a *advice
+		answer, r.err = failure(err), err
+		answer["gives_up"] = answer["retry"] == "never" && !(errors.As(err, &a) && a.isFault)
 	}
 }
 
@@ -115,7 +136,7 @@ func classOf(err error) string {
 	for errors.Unwrap(err) != nil {
 		err = errors.Unwrap(err)
 	}
-	if s, ok := err.(*StepError); ok {
+	if s := (*StepError)(nil); errors.As(err, &s) {
 		return s.Class
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%T", err), "*")
@@ -177,14 +198,14 @@ func (o output) Write(p []byte) (int, error) {
 
 // Progress shows how far the run is, from 0 to 100.
 func Progress(ctx context.Context, percent float64, text string) {
-	if r := RunOf(ctx); r != nil && r.unreplayed.Load() <= 0 {
+	if r := RunOf(ctx); r != nil && r.unreplayed.Load() <= 0 && r.ending.Load() == nil {
 		_ = r.send(object{"type": "progress", "percent": min(max(percent, 0), 100), "text": clean(text)}) // NaN is dropped.
 	}
 }
 
-// Spend says what the run has really cost at a limit. The calls of one run add up.
+// Spend says what the run has really cost at a limit, or the step if that has the limit. The calls add up.
 func Spend(ctx context.Context, limit string, cost int) {
-	if r := RunOf(ctx); r != nil {
+	if r := RunOf(ctx); r != nil && !r.slots.Load().spend(limit, max(cost, 0)) {
 		_ = r.send(object{"type": "spend", "limit": clean(limit), "cost": max(cost, 0)})
 	}
 }

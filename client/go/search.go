@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"iter"
 	"time"
 )
@@ -41,7 +42,10 @@ func (c *Client) Find(ctx context.Context, filter Filter) iter.Seq2[Status, erro
 			var page struct {
 				onward
 				Tasks   []Status
-				Skipped []struct{ ID, Reason string }
+				Skipped []struct {
+					ID, Reason string
+					Fits       bool
+				}
 			}
 			request, err := json.Marshal(struct {
 				Filter
@@ -61,7 +65,12 @@ func (c *Client) Find(ctx context.Context, filter Filter) iter.Seq2[Status, erro
 			}
 			for _, s := range page.Skipped {
 				code := cmp.Or(map[string]string{"encrypted": "LOCKED"}[s.Reason], "TOOBIG")
-				if !yield(Status{ID: s.ID}, errorf(code, "the task %s may fit, but is %s", s.ID, s.Reason)) {
+				status, err := Status{ID: s.ID}, errorf(code, "the task %s may fit, but is %s", s.ID, s.Reason)
+				if s.Fits {
+					status, err = c.Job(filter.Group, s.ID).Status(ctx)
+					status.Result, status.Output = nil, ""
+				}
+				if !errors.Is(err, ErrNotFound) && !yield(status, err) {
 					return
 				}
 			}
@@ -76,6 +85,7 @@ type Action struct {
 	Priority   *int   `json:"priority,omitempty"`
 	Reset      bool   `json:"reset,omitempty"`      // as for stint requeue
 	Dependents bool   `json:"dependents,omitempty"` // likewise
+	Now        bool   `json:"now,omitempty"`        // as for stint stop-task: without undos
 	FromStep   string `json:"from_step,omitempty"`  // likewise, for one task
 	DryRun     bool   `json:"dry_run,omitempty"`    // With a filter, only count the tasks.
 }
@@ -114,7 +124,7 @@ func (c *Client) act(ctx context.Context, group string, request actRequest, body
 		return sum, nil
 	}
 	key, reason := c.key(group), ""
-	request.Key = rand.Text() // Redis then knows a call that is repeated after a lost reply.
+	request.Key = cmp.Or(request.Key, rand.Text()) // Redis then knows a call that is repeated after a lost reply.
 	for isFirst := true; err == nil && (isFirst || request.Cursor != ""); isFirst = false {
 		var a struct {
 			onward

@@ -14,6 +14,8 @@ import (
 	"net"
 	"sync"
 	"syscall"
+
+	"stint.invalid/stint/internal/harness"
 )
 
 // A frame is what the worker sends (worker/PROTOCOL.md).
@@ -21,14 +23,15 @@ type frame struct {
 	Type, Run, Reason, Worker string
 	N                         int64
 	Task                      *Run
-	Leave                     bool
+	Leave, Undos              bool
 
 	// The answer to a step.
-	Step        *step
-	Steps       []*step
-	Next        *string
-	Result      json.RawMessage
-	Error, Code string
+	Step            *step
+	Steps           []*step
+	Next            *string
+	Result          json.RawMessage
+	Error, Code     string
+	Caller, Verdict string
 }
 
 var cancelCauses = map[string]error{"timeout": ErrTimeout, "stopped": ErrStopped, "shutdown": ErrShutdown}
@@ -42,6 +45,10 @@ type session struct {
 	logger    *slog.Logger
 	out       chan []byte
 	runs      sync.Map // a *Run for each name
+
+	middleware []Middleware
+	client     func() (*Client, error) // for the children of workflows
+	direct     *harness.Run            // if stinttest plays the worker
 }
 
 func newSession(ctx context.Context, conn net.Conn, functions map[string]Served, logger *slog.Logger) *session {
@@ -113,7 +120,6 @@ func (s *session) serve(hello object, declare chan<- string) error {
 		known, _ := s.runs.Load(f.Run)
 		switch r, _ := known.(*Run); {
 		case f.Type == "run":
-			delete(f.Task.Context, "stint.trace") // Other packages carry OpenTelemetry's baggage there.
 			f.Task.start(s, f)
 		case f.Type == "check":
 			err = s.checkArguments(f)

@@ -102,7 +102,11 @@ func TestArgumentsAndResults(t *testing.T) {
 	one, all, large := Define("one", echo[size], f.in), Define("all", echo[Args], f.in), Define("large", echo[[]size], f.in)
 	f.serve(Worker{}, one, all, large)
 	equal(t, must(call(f, one, size{1<<53 + 1})), size{1<<53 + 1})
-	equal(t, must(call(f, all, Args{"ü<", true})), Args{"ü<", true})
+	mixed := Args{"ü<", true, 7.0, int64(1<<53 + 1), 1e19, float64(1 << 60), object{"n": []any{int64(-1 << 62)}}}
+	equal(t, must(call(f, all, mixed)), mixed)
+	_, err := must(Remote[Vars, size]("one", f.in).Queue(f.ctx, f.c, Vars{"width": 3, "dry_run": true})).Wait(f.ctx)
+	equal(t, strings.Contains(fmt.Sprint(err), `no field for the named argument "dry_run"`), true)
+	equal(t, must(must(Remote[Args, size]("one", f.in).Queue(f.ctx, f.c, Args{Vars{"width": 3, "old": 1}})).Wait(f.ctx)), size{3})
 	equal(t, must(call(f, large, make([]size, 7000))), make([]size, 7000))
 	equal(t, must(must(Remote[Vars, size]("one", f.in).Queue(f.ctx, f.c, Vars{"width": 3})).Wait(f.ctx)), size{3})
 	equal(t, f.stint("queue-task", "one", "--group", f.group, "--args", `[{"width": 4}]`, "--wait"), `{"Width":4}`)
@@ -212,6 +216,8 @@ func TestOptions(t *testing.T) {
 
 	_, err := later.Queue(f.ctx, f.c, nil, WithDurability("3"))
 	is(t, err, ErrInvalid)
+	_, err = later.Queue(f.ctx, f.c, nil, WithCronline("@daily"), WithTimezone("Mars/Phobos"))
+	is(t, err, ErrInvalid)
 	_, err = later.Queue(f.ctx, f.c, nil, WithDurability("replicas=1"))
 	is(t, err, ErrUnknown)
 	_, err = later.Job(f.c, "nobody").Wait(f.ctx)
@@ -244,6 +250,39 @@ func TestSearchAndActions(t *testing.T) {
 	equal(t, len(found), 51)
 	_, err = f.c.Act(f.ctx, Delete, Filter{Group: f.group})
 	is(t, err, ErrInvalid)
+}
+
+func TestStatusOfATaskWithManyValues(t *testing.T) {
+	f := begin(t)
+	job := must(Remote[[]string, any]("idle", f.in).Queue(f.ctx, f.c, make([]string, 300_000), WithTags("x")))
+	all := []Status{must(job.Status(f.ctx))}
+	for s, err := range f.c.Find(f.ctx, Filter{Group: f.group}) {
+		all = append(all, must(s, err))
+	}
+	for _, s := range []Status{all[0], all[1]} {
+		equal(t, []any{s.ID, s.Status, s.Tags, len(s.Args) > 900_000}, []any{job.ID, "QUEUED", []string{"x"}, s.Locked == ""})
+	}
+}
+
+func TestMiddleware(t *testing.T) {
+	f := begin(t)
+	refusal := errors.New("no")
+	all := []Middleware{{Queue: func(ctx context.Context, tasks []Task, next queueFunc) ([]string, error) {
+		if tasks[0].Function() == "refused" {
+			return nil, refusal
+		}
+		tasks[0] = tasks[0].WithDefaults(WithContext(object{"tenant": "acme", "own": "theirs"}))
+		return next(ctx, tasks)
+	}}, {Run: func(ctx context.Context, next func(context.Context) error) error {
+		return fmt.Errorf("%s %s %w", RunOf(ctx).Context["tenant"], RunOf(ctx).Context["own"], next(ctx))
+	}}}
+	fail := Define("fail", func(context.Context, int) (any, error) { return nil, refusal }, f.in)
+	f.c.Middleware = all
+	f.serve(Worker{Middleware: all}, fail)
+	_, err := call(f, fail, 0, WithContext(object{"own": "mine"}))
+	equal(t, err.(*TaskError).Message, `"acme" "mine" no`)
+	_, err = f.c.QueueAll(f.ctx, []Task{Remote[int, any]("refused").Task(0)})
+	is(t, err, refusal)
 }
 
 func TestFailures(t *testing.T) {
@@ -359,6 +398,15 @@ func TestDeclarations(t *testing.T) {
 		Schedules: []Task{tick.Task("a", WithID(f.group), WithPeriod(time.Hour))}}
 	f.serve(w, tick, ask)
 	equal(t, <-ticks, "a")
+	other := Define("other", echo[int], f.in)
+	end := f.serve(Worker{Owner: f.group}, other)
+	must(call(f, other, 1))
+	own := tick.Task("c", WithID(f.group+"c"), WithCronline("0 0 29 2 *"))
+	equal(t, []string{must(f.c.Schedule(f.ctx, own)), must(f.c.Schedule(f.ctx, own))}, []string{"created", "unchanged"})
+	_, err := f.c.Schedule(f.ctx, tick.Task("c", WithCronline("never")))
+	is(t, err, ErrInvalid)
+	end()
+	equal(t, must(tick.Job(f.c, f.group).Status(f.ctx)).Status, "QUEUED")
 	plain := Remote[none, int]("ask", f.in)
 	job := must(plain.Queue(f.ctx, f.c, none{}, WithDisabled(true)))
 	equal(t, must(plain.Queue(f.ctx, f.c, none{})).ID, job.ID)

@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -83,7 +84,7 @@ func parseURL(text string) (*redis.UniversalOptions, map[string]string, error) {
 		Username: decode(m[3]), Password: decode(m[4]), IsClusterMode: kind == "+cluster",
 		SentinelUsername: own["sentinel_user"], SentinelPassword: own["sentinel_password"],
 		Protocol: 2, DisableIdentity: true, ContextTimeoutEnabled: true, MaxRetries: -1,
-		PoolSize: 256, // A waiter blocks one connection for each part of a group.
+		PoolSize: 256, // Each goroutine that waits for a task asks Redis by itself.
 	}
 	db, port := strings.TrimPrefix(path, "/"), "6379"
 	if kind == "+sentinel" {
@@ -106,6 +107,7 @@ func parseURL(text string) (*redis.UniversalOptions, map[string]string, error) {
 	}
 	if isTLS {
 		o.TLSConfig, err = tlsConfig(own)
+		o.Dialer = tlsDialer(o.TLSConfig, o.Addrs[0])
 	}
 	return o, own, errors.Join(fault, err, readPassword(&o.Password, own["password_file"]),
 		readPassword(&o.SentinelPassword, own["sentinel_password_file"]))
@@ -150,4 +152,30 @@ func tlsConfig(own map[string]string) (*tls.Config, error) {
 		return nil, errors.New("tls_verify must be full or none; for another name, give tls_name")
 	}
 	return c, nil
+}
+
+// tlsDialer also accepts the name of the URL's first host for a node that is known only by its address,
+// because clusters and sentinels often announce addresses.
+func tlsDialer(given *tls.Config, firstNode string) func(ctx context.Context, network, node string) (net.Conn, error) {
+	first, _, _ := net.SplitHostPort(firstNode)
+	return func(ctx context.Context, network, node string) (net.Conn, error) {
+		host, _, _ := net.SplitHostPort(node)
+		c := given.Clone()
+		if c.ServerName == "" && net.ParseIP(host) != nil && net.ParseIP(first) == nil {
+			if c.ServerName = first; !c.InsecureSkipVerify {
+				c.InsecureSkipVerify, c.VerifyConnection = true, func(s tls.ConnectionState) error {
+					leaf, o := s.PeerCertificates[0], x509.VerifyOptions{DNSName: first, Roots: c.RootCAs, Intermediates: x509.NewCertPool()}
+					for _, certificate := range s.PeerCertificates[1:] {
+						o.Intermediates.AddCert(certificate)
+					}
+					if leaf.VerifyHostname(host) == nil {
+						o.DNSName = host
+					}
+					_, err := leaf.Verify(o)
+					return err
+				}
+			}
+		}
+		return (&tls.Dialer{NetDialer: &net.Dialer{Timeout: 5 * time.Second}, Config: c}).DialContext(ctx, network, node)
+	}
 }

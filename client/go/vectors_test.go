@@ -128,6 +128,34 @@ func TestURLs(t *testing.T) {
 	}
 }
 
+func TestIDFor(t *testing.T) {
+	for _, key := range []string{"acme", "acme@hook", "ü x/", "a/b", strings.Repeat("k/", 100)} {
+		equal(t, IDFor("order-1", key), fixture{T: t}.stint("id-for", "order-1", key))
+	}
+}
+
+func TestBytesInBothAlphabets(t *testing.T) {
+	type inner struct{ Data *[]byte }
+	type outer struct {
+		inner
+		Name  string
+		Files map[string][][]byte `json:"all"`
+	}
+	data := []byte{0xfb, 0xff, 0xbf}
+	equal(t, must(unmarshal[outer]([]byte(`{"data": "-_-_", "name": "-_-_", "all": {"a": ["-_-_", "+/+/"]}}`))),
+		outer{inner{&data}, "-_-_", map[string][][]byte{"a": {data, data}}})
+}
+
+func TestDurations(t *testing.T) {
+	for _, d := range []Duration{1, -1, 60e9, math.MaxInt64, math.MinInt64} {
+		equal(t, must(unmarshal[Duration](must(marshal(d, 100)))), d)
+	}
+	for _, text := range []string{`30`, `"P"`, `"PT"`, `"P1M"`, `"P300Y"`, `"30s"`} {
+		_, err := unmarshal[Duration]([]byte(text))
+		is(t, err, ErrInvalid)
+	}
+}
+
 func TestIDsAscend(t *testing.T) {
 	ids := make([]string, 5000)
 	for i := range ids {
@@ -150,11 +178,18 @@ func TestValuesThatOtherLanguagesCannotRead(t *testing.T) {
 func FuzzParsers(f *testing.F) {
 	f.Add(`{"args":[1.5,"\u0000",-12345678901234567890]}`)
 	f.Add("rediss+sentinel://u:p@a,[::1]:1/m/2?tls_name=x")
+	f.Add("-P1Y2DT3H4M5.6S")
+	f.Add(`{"a":["-_-_"]}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if !strings.Contains(text, "_file") && !strings.Contains(text, "tls_c") { // These read files.
 			_, _, _ = parseURL(text)
 		}
 		parseKeys(text)
+		_, _ = unmarshal[map[string][][]byte]([]byte(text))
+		_, _ = unmarshal[Args]([]byte(text))
+		if d := new(Duration); d.UnmarshalText([]byte(text)) == nil {
+			equal(t, must(unmarshal[Duration](must(marshal(d, 100)))), *d)
+		}
 		if body, err := marshal(json.RawMessage(text), 1000); err == nil && body[0] == '{' {
 			digest("f", body)
 		}

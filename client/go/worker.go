@@ -5,10 +5,8 @@
 package stint
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -19,6 +17,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -34,8 +33,12 @@ type Worker struct {
 	Limits map[string]Limit
 	// Schedules are all schedules of the application Owner: those that it had besides are removed. Each
 	// has a cronline or a period. Its id is the name of its function, unless it has the option id.
+	// With nil, the worker leaves the schedules alone. An empty list removes them all.
 	Schedules []Task
 	Owner     string
+
+	Middleware []Middleware // wraps runs and steps, and the queueing of children
+	Client     *Client      // queues the children of workflows. Default: one for URL, with this Middleware.
 
 	URL     string       // as for [Open], but the worker starts the embedded Redis
 	Program string       // Default: stint, from $PATH.
@@ -127,11 +130,24 @@ func Serve(ctx context.Context, w Worker) error {
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
+	if w.Schedules == nil {
+		w.Owner = ""
+	}
+	s := newSession(context.WithoutCancel(ctx), nil, functions, w.Logger)
+	s.middleware, s.client = w.Middleware, sync.OnceValues(func() (*Client, error) { return w.open(s.ctx) })
 	if isChecked {
-		return newSession(ctx, nil, functions, w.Logger).serveCheck(hello, w.Groups, w.Owner, w.Schedules)
+		return s.serveCheck(hello, w.Groups, w.Owner, w.Schedules)
+	}
+	if ownRedis.Err() != nil && w.missesOwnRedis() {
+		return errNoURL
 	}
 	serving, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
+	defer context.AfterFunc(ownRedis, func() {
+		if w.missesOwnRedis() {
+			stop(errNoURL)
+		}
+	})()
 	cmd, conn, err := w.start(serving)
 	if err != nil {
 		return err
@@ -142,64 +158,56 @@ func Serve(ctx context.Context, w Worker) error {
 		stop(err)
 		declared <- err
 	}()
-	err = newSession(context.WithoutCancel(ctx), conn, functions, w.Logger).serve(hello, declare)
+	s.conn = conn
+	err = s.serve(hello, declare)
 	wasStopped := serving.Err() != nil
 	_ = cmd.Wait() // Its error would be that of the context.
 	if status := cmd.ProcessState; !status.Success() && !(wasStopped && !status.Exited()) {
 		err = errors.Join(fmt.Errorf("stint: the worker has ended with %v, and says why on stderr", status), err)
 	}
-	stop(nil)
+	if stop(nil); context.Cause(serving) == errNoURL {
+		err = errNoURL
+	}
 	return errors.Join(<-declared, err)
 }
 
-// keepSchedules declares the schedules whenever it gets the worker's name. It repeats that until it
-// succeeds, and returns an error only for schedules that are wrong.
-func (w *Worker) keepSchedules(ctx context.Context, declare <-chan string) error {
-	var file bytes.Buffer
-	for _, t := range w.Schedules {
-		line := object{"id": strings.ReplaceAll(fmt.Sprint(t.options["function"]), "/", ".")}
-		maps.Copy(line, t.options)
-		for _, name := range []string{"unique", "unique_for", "on_duplicate"} { // A schedule exists once by its id.
-			delete(line, name)
-		}
-		line["args"], line["vars"], line["context"] = t.body.Args, t.body.Vars, t.body.Context // Null is absent.
-		if err := json.NewEncoder(&file).Encode(line); err != nil {
-			return errorf("INVALID", "the schedule %s: %v", line["id"], err)
+var errNoURL = errorf("INVALID", "this program has a Redis of its own for NewClient, but the worker would serve "+
+	"the embedded one: set Worker.URL or STINT_URL")
+
+// missesOwnRedis says whether the worker serves the embedded Redis, while NewClient has got another one.
+func (w *Worker) missesOwnRedis() bool {
+	if cmp.Or(w.flag("--url"), w.flag("--config"), w.URL, os.Getenv("STINT_URL")) != "" {
+		return false
+	}
+	embedded, _ := findURL(context.Background(), "", w.Program)
+	return embedded == "" || embedded != context.Cause(ownRedis).Error()
+}
+
+// flag returns the last value that Flags has for a name.
+func (w *Worker) flag(name string) (value string) {
+	for i, flag := range w.Flags {
+		if text, ok := strings.CutPrefix(flag, name+"="); ok {
+			value = text
+		} else if flag == name && i+1 < len(w.Flags) {
+			value = w.Flags[i+1]
 		}
 	}
-	var name string
-	var again <-chan time.Time
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case name = <-declare:
-		case <-again:
-		}
-		if again = nil; w.Owner == "" {
-			continue
-		}
-		cmd := w.command(ctx, "schedules", "sync", "-", "--owner", w.Owner, "--keep-newer", "--allow-empty")
-		for i, flag := range w.Flags { // These two hold for both commands.
-			if name, _, hasValue := strings.Cut(flag, "="); name == "--namespace" || name == "--release" {
-				cmd.Args = append(cmd.Args, flag)
-				if !hasValue && i+1 < len(w.Flags) {
-					cmd.Args = append(cmd.Args, w.Flags[i+1])
-				}
-			}
-		}
-		url, err := findURL(ctx, w.URL, w.Program)
-		var said []byte
-		if err == nil {
-			cmd.Env = append(cmd.Env, "STINT_URL="+url, "STINT_WORKER="+name, "STINT_CHILD_FD=-1")
-			cmd.Stdin = bytes.NewReader(file.Bytes())
-			said, err = cmd.CombinedOutput()
-		}
-		if cmd.ProcessState.ExitCode() == 2 {
-			return errorf("INVALID", "Worker.Schedules: %s", bytes.TrimSpace(said))
-		} else if err != nil && ctx.Err() == nil {
-			w.Logger.Error("stint: the schedules are declared later", "error", err, "text", string(said))
-			again = time.After(10 * time.Second)
-		}
+	return value
+}
+
+// open returns the client for children, which lasts as long as ctx.
+func (w *Worker) open(ctx context.Context) (*Client, error) {
+	if w.Client != nil {
+		return w.Client, nil
 	}
+	url, err := findURL(ctx, cmp.Or(w.flag("--url"), w.URL), w.Program)
+	if err != nil {
+		return nil, err
+	}
+	c, err := Open(url)
+	if err == nil {
+		c.namespace, c.Middleware = cmp.Or(w.flag("--namespace"), c.namespace), w.Middleware
+		context.AfterFunc(ctx, func() { c.Close() })
+	}
+	return c, err
 }

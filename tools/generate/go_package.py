@@ -11,7 +11,8 @@ LIMITS = ('ARGS_BYTES_MAX', 'ASKED_RETRIES_MAX', 'CHUNK_BYTES_MAX',
           'CHUNK_TASKS_MAX', 'CONTEXT_BYTES_MAX', 'LARGE_BYTES_MAX',
           'LARGE_FRAME_BYTES_MAX',
           'JSON_DEPTH_MAX', 'KEYRING_MAX', 'RESULT_BYTES_MAX', 'SEAL_BYTES_MAX',
-          'SEAL_PLAIN_BYTES', 'SIGNAL_BYTES_MAX', 'VALUE_BYTES_MAX')
+          'SEAL_PLAIN_BYTES', 'SIGNAL_BYTES_MAX', 'TAGS_MAX',
+          'VALUE_BYTES_MAX')
 NAMES = {'id': 'ID', 'group_name': 'Group', 'result_ttl': 'ResultTTL',
          'failed_ttl': 'FailedTTL'}
 # For each kind that is no string: the parameter, and the value that it gives.
@@ -61,5 +62,5 @@ def write(source: Source) -> str:
         '// The options that a worker declares for a function.\n'
         f'var declaredOptions = []string{{{declared}}}\n',
         *(function(o) for o in every
-          if o.name not in ('function', 'args', 'vars', 'caller', 'detached')),
+          if o.name not in ('function', 'args', 'vars', 'caller')),
         *(variable(a) for a in actions.load(source) if not a.operand)])

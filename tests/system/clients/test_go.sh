@@ -26,12 +26,17 @@ env -C "$root/client/go" go mod download || {
     echo "skipped: the modules of Go could not be downloaded"
     exit 77
 }
-equal "gofmt" "" "$(gofmt -l "$root/client/go" "$root/bench/peers")"
-in_package "go vet" go vet .
-in_package "staticcheck" staticcheck .
+equal "gofmt" "" "$(gofmt -l "$root/client/go" "$root/bench/peers" "$here/clients")"
+in_package "go vet" go vet ./...
+in_package "staticcheck" staticcheck ./...
 in_package "its tests are built" go test -c -o "$tmp/go.test"
 
+in_package "stinttest" go test -count=1 -vet=off ./stinttest
+in_package "stintotel" go test -C stintotel -count=1 .
+
 bash "$here/upgrade/golden_go.sh" || fail "the golden workflows"
+bash "$here/clients/languages/run.sh" || fail "the three languages"
+GO_CLIENT=$tmp/go.test LANES=2 ONLY=${ONLY-"work='return'"} bash "$here/combinations/test_combinations.sh" || fail "the combinations"
 exits "the library is loaded" 0 "$STINT" stats
 in_package "its tests pass" "$tmp/go.test" -test.timeout 5m
 # shellcheck disable=SC2119 # It needs no options.
@@ -58,7 +63,7 @@ awk '/^```go/ { on = 1; next } /^```/ { exit } on' "$doc" >main.go
 exits "a new module" 0 go mod init app
 exits "names the git URL" 0 go mod edit -replace stint.invalid/stint=git.invalid/stint.git/client/go@main
 cp "$root/client/go/go.sum" .
-exits "and installs the package" 0 env GOPRIVATE=git.invalid,stint.invalid go mod tidy
+exits "and installs the package" 0 env GOPRIVATE=git.invalid/stint.git go mod tidy
 doc_run
 doc_stop
 

@@ -22,6 +22,9 @@ def possible(case: Case, s: Setting) -> Setting:
     # guides/redis-cli.md: a script cannot decrypt.
     if s.interface == "redis" and s.link == "encrypted":
         s = s._replace(link="plain")
+    # guides/clients.md: a worker finds the first match, which may be too late.
+    if s.interface == "go" and {"cronline", "stop_time"} <= options.keys():
+        s = s._replace(interface="python")
     # guides/outgrowing.md: an own id must lie in the part of its unique key.
     if "id" in options and UNIQUENESS & options.keys():
         s = s._replace(parts=1)
@@ -53,7 +56,7 @@ def unequal_fields(case: Case, s: Setting) -> set[str]:
         fields |= ON_FUNCTION & {*s.on_function}
     # http.md, guides/redis-cli.md: a repeated call accepts its own task.
     if "id" in case.options and (
-        s.interface in ("redis", "http") or s.link == "lossy"
+        s.interface in ("redis", "http", "go") or s.link == "lossy"
     ):
         fields.add("is the same")
     # guides/workflows.md: `stint task-status` also shows the steps.
@@ -63,6 +66,6 @@ def unequal_fields(case: Case, s: Setting) -> set[str]:
     if s.interface == "workflow":
         fields.add("caller")
     # This one is a fault: stint_show lacks the limits of the function.
-    if s.interface == "redis" and "limits" in s.on_function:
+    if s.interface in ("redis", "go") and "limits" in s.on_function:
         fields |= {"limits", "costs"}
     return fields

@@ -159,6 +159,15 @@ class CommandLine:
         self.run(verb.replace("_", "-"), f"{group}/{id}", *map(str, more))
 
 
+class Go(Program):
+    """Its program is the test binary of client/go."""
+
+    def __init__(self, env: Env) -> None:
+        super().__init__(env, os.environ["GO_CLIENT"], "combinations")
+        if "STINT_KEY_FILE" in env:  # Go shows an encrypted task as locked.
+            self.status = ALL["python"](env).status
+
+
 class Http:
     def __init__(self, env: Env) -> None:
         broker = start(
@@ -308,3 +317,5 @@ ALL: dict[str, Callable[[Env], Any]] = {
     "http": Http,
     "redis": Redis,
 }
+if "GO_CLIENT" in os.environ:  # Only clients/test_go.sh has the compiler.
+    ALL = {"python": ALL["python"], "go": Go}
