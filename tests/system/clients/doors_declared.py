@@ -23,8 +23,9 @@ SOURCE = Source(ROOT)
 CALLS = calls.load(SOURCE)
 FILTERS = {*SOURCE.toml("calls")["filters"]}
 # These commands run a program, or work on the files of their host.
-NO_CALLS = {"bench", "broker", "check", "completion", "embedded", "healthy",
-            "init", "key", "library", "outbox", "spool", "top", "worker"}
+NO_CALLS = {"archive", "bench", "broker", "check", "completion", "embedded",
+            "healthy", "init", "key", "library", "outbox", "spool", "top",
+            "worker"}
 COMMON = {"color", "help", "json", "namespace", "url"}
 
 
