@@ -82,10 +82,25 @@ local function default_key(q, i, form)
     end
 end
 
+-- In a cluster, a call that learns a fact under another key cannot read the home.
+local function is_away(q)
+    return q.base ~= q.home.base and not request.reaches(q.home.base)
+end
+
+-- Returns what features/fleet/functions.lua needs to read the options of a function. They become a
+-- fact, so that a call that is away places each task as the call at home did.
+local function reader_of(q, fn)
+    local name = format('options %s', fn)
+    if q.facts[name] == nil and not is_away(q) then
+        local reader = {base = q.home.base}
+        q.facts[name] = functions.has_options(reader, fn) and reader.functions[fn] or ''
+    end
+    return {functions = {[fn] = q.facts[name] or ''}}
+end
+
 -- Returns the limits that a task without own limits inherits, or nil.
 local function inherited_limits(q, form)
-    q.reader = q.reader or {base = q.home.base}
-    return (functions.follow(q.reader, records.of_rules(joined(form.rules, functions.FOLLOWS, ' ')),
+    return (functions.follow(reader_of(q, form.task['function']), records.of_rules(joined(form.rules, functions.FOLLOWS, ' ')),
                              form.task['function']))
 end
 
@@ -116,7 +131,7 @@ local function identify(q, i, form)
     q.is_made[i] = not task.id
     -- Each run of a workflow has to get the same id for a child, whichever part it calls first.
     local stays = task.caller and not key
-        and not (q.home.parts > 1 and functions.makes_unique(q.reader or {base = q.home.base}, rules, task['function']))
+        and not (q.home.parts > 1 and functions.makes_unique(reader_of(q, task['function']), rules, task['function']))
     return task.id or slot and partition.with_slot(made, slot) or stays and made
         or place.fit_id(q.home, made, key), rules
 end
@@ -243,7 +258,8 @@ local function pick_tasks(q)
         local key = id and place.key_of(home, form.task.group_name or home.group, id)
         if key and key ~= home.base then
             pick.elsewhere = pick.elsewhere or key
-        elseif id and form.task.caller and q.is_made[i] and redis.call('HEXISTS', key .. keys.TASK, id) == 1 then
+        elseif id and form.task.caller and q.is_made[i] and not is_away(q)
+            and redis.call('HEXISTS', key .. keys.TASK, id) == 1 then
             pick.ids[i], pick.last = id, i -- An earlier run has queued this child, perhaps with other arguments.
         elseif not id or not take(q, i, form, id, rules, pick) then
             q.next = not pick[1] and not pick.elsewhere and q.next or nil
@@ -284,7 +300,7 @@ local function queue_picked(q, pick)
     if q.registers then
         ties.register(q, q.home.group)
     end
-    if q.next or q.base ~= q.home.base and not request.reaches(q.home.base) then
+    if q.next or is_away(q) then
         q.next = q.next or q.home.base
         return false
     end
