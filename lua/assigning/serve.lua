@@ -180,6 +180,12 @@ local function look_at_limit(a, name, room)
     local w, waiting = a.w, lines.turns_at(a.w, name)
     local line, rank = lines.next_at(w, name)
     local word, n, head = look(a, line, name, rank, room)
+    if word == 'stays' then
+        line, rank = lines.waking_behind(w, name, line)
+        if line then
+            word, n, head = look(a, line, name, rank, room)
+        end
+    end
     local stride = n > 0 and n * STRIDE / lines.weight_of(w, line) / rounds.count(waiting) or 0
     if word == 'gone' then
         rounds.set(waiting, line.name, false)

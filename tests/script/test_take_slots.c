@@ -70,6 +70,24 @@ TEST(test_a_rate_keeps_the_cost_free_and_books_it_when_the_step_begins)
     GETS("b");
 }
 
+TEST(test_a_workflow_that_wakes_passes_a_line_that_waits_for_the_rate)
+{
+    ASK("set_limit", "llm", "running", "2", "rate", "3", "per", "60000");
+    flow_start("limit=llm");
+    STEP_OK("sleep_step", "nap", "+500", "");
+    PAUSES();
+    rules_queue("b", "limit=llm");
+    GETS("b");
+    rules_queue("c", "limit=llm");
+    GETS("c");
+    rules_queue("d", "limit=llm");
+    GETS("");
+    rules_now += 500;
+    GETS("");
+    rules_report("b", "COMPLETED");
+    GETS("a");
+}
+
 TEST(test_a_prefetched_workflow_gets_the_promise_at_its_start)
 {
     begin_refused("");

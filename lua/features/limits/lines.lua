@@ -241,7 +241,8 @@ function lines.wait_at(w, head, name, reason, now)
     end
     obstacles.contest(w, name)
     local is_full = reason == 'running' and not limit.rate
-    if not is_full and (limit.running == 1 or rounds.first(waiting) == line.name) then
+    if not is_full and (limit.running == 1 or line.is_waking and limit.rate
+                        or rounds.first(waiting) == line.name) then
         lines.open(w, name, now) -- Its turn finds out whether and when it has room.
     else
         lines.stand_aside(w, line, name)
@@ -275,6 +276,20 @@ function lines.next_at(w, name)
         end
     end
     return first and limits.parse_line(first), rank
+end
+
+local function is_waking(name)
+    return sub(name, -2) == '!!'
+end
+
+-- Returns a line that may pass the line `first`, which the limit stops, and its score there, or nil.
+-- No rate holds a workflow that wakes, so it must not wait behind a line that the rate holds.
+function lines.waking_behind(w, name, first)
+    local limit = limits.of(w, name)
+    if limit.rate and limit.running ~= 1 and not first.is_waking then
+        local found, rank = rounds.find(lines.turns_at(w, name), is_waking)
+        return found and limits.parse_line(found), rank
+    end
 end
 
 -- Lets the turn of a line follow what its run has really cost at the limit.

@@ -105,6 +105,22 @@ function rounds.score_of(round, member)
     return score
 end
 
+-- Returns the first member that `fits` accepts and its score, or nil. It looks only at the first
+-- PAGE_MAX members, and at those that the call has moved.
+function rounds.find(round, fits)
+    local stored = round.is_whole and {} or redis.call('ZRANGE', round.key, '0', num(PAGE_MAX - 1))
+    local found, least
+    for _, members in ipairs({round.order, stored}) do
+        for _, member in ipairs(members) do
+            local score = fits(member) and rounds.score_of(round, member)
+            if score and score < (least or math.huge) then
+                found, least = member, score
+            end
+        end
+    end
+    return found, least
+end
+
 function rounds.count(round)
     if round.is_whole then
         return #round.order
