@@ -8,6 +8,7 @@
  *   flow_waits.c     when a workflow goes on, if one or several steps wait
  *   flow_children.c  the tasks that workflows call: who is stopped, who is kept
  *   flow_undo.c      workflows that end late, and undo their work
+ *   flow_limits.c    the limits of steps: who has slots, and who waits for them
  *   act_flow.c       clients send named signals, and requeue from a step */
 #ifndef STINT_TESTS_SIM_FLOW_H
 #define STINT_TESTS_SIM_FLOW_H
@@ -21,6 +22,7 @@
 #define FLOW_SPARE_MAX    24 /* children of a seed */
 #define FLOW_SIGNALS_MAX  3  /* that a task gets */
 #define FLOW_NAME_CAP     12
+#define FLOW_RULES_CAP    120
 #define FLOW_SIGNAL       "go" /* the name for which workflows wait */
 #define FLOW_OWED         "#owed"
 #define FLOW_UNDO         "#undo"
@@ -64,6 +66,31 @@ struct flow_waits {
     int is_woken;        /* it has been due since the pause */
     int must_replay;     /* the run has failed in a step that has ended */
     int64_t retry_at_ms; /* when the first retry of a step is due; 0: none */
+    int refused; /* line + 1 of the first step that its limits have refused */
+};
+
+/* The limits of a step. */
+struct flow_wish {
+    unsigned names; /* a bit for each of sim_limit_names; 0: it has none */
+    int64_t cost;   /* at the limit "fast" */
+};
+
+/* A step has asked for its slots. */
+struct flow_ask {
+    struct flow_wish wish;
+    unsigned call; /* the number of that call */
+    int is_granted, was_promised;
+};
+
+/* What the steps of a workflow have of limits. */
+struct flow_slots {
+    unsigned at_work[FLOW_STEPS_MAX]; /* the limits of each line that is */
+    struct flow_wish promise;         /* of the run that follows a wait */
+    struct flow_wish wanted;          /* by the step that was refused */
+    struct flow_ask ask;              /* the last one */
+    unsigned own;                     /* the limits of the workflow itself */
+    int waits;                        /* for `wanted` */
+    unsigned wait_ended;              /* the number of the call that ended it */
 };
 
 /* What Redis must have of a workflow's steps. */
@@ -151,7 +178,7 @@ void flow_waits_note_retry(struct sim_task *t, const struct flow_step *step,
 /* child: NULL if the worker has named it in a wrong part. */
 void flow_waits_join(struct sim_task *t, struct sim_task *child);
 /* Returns when a workflow whose pause was accepted is due. */
-int64_t flow_waits_paused(const struct sim *s, struct sim_task *t);
+int64_t flow_waits_paused(struct sim *s, struct sim_task *t);
 /* The workflow has got a start_time in the future. */
 void flow_waits_put_off(struct sim_task *t);
 /* Follows a named signal. Returns 1 if it wakes the workflow. */
@@ -201,6 +228,22 @@ void flow_undo_stored(struct sim *s, struct sim_task *t, const char *name);
  * all tasks judge that move. flow_undo_changed takes this back. */
 void flow_undo_disguise(struct sim_task *t, const char *text);
 void flow_undo_changed(struct sim *s, struct sim_task *t);
+
+/* flow_limits.c */
+struct flow_wish flow_wish_draw(struct sim *s, uint64_t *dice);
+/* Writes the rules for take_slots. The wish must name a limit. */
+void flow_wish_write(const struct flow_wish *wish, char rules[FLOW_RULES_CAP]);
+int64_t flow_wish_cost(const struct flow_wish *wish, int limit);
+/* Does the step have its slots? */
+int flow_limits_are_taken(const struct sim_task *t, const char *step);
+/* Returns how many slots of the limit the steps have beside their workflow's. */
+int flow_limits_count(const struct sim_task *t, int limit);
+/* Does the workflow stand in the line of a step's limits? */
+int flow_limits_are_awaited(const struct sim_task *t);
+/* Follows a call, before the records are read. */
+void flow_limits_call(struct sim *s, const struct sim_call_view *c);
+/* Follows a new record, before the other checks see it. */
+void flow_limits_changed(struct sim *s, struct sim_task *t);
 
 /* act_flow.c */
 void act_signal_named(struct sim_client *c);

@@ -33,6 +33,7 @@ struct line {
     int has_delay;   /* of its own, although the retries are the task's */
     int has_undo;
     int branch;
+    struct flow_wish wish; /* of a step, and of an undo */
 };
 
 /* The function of a workflow. */
@@ -61,7 +62,8 @@ struct flow {
     int64_t n_asks;
     int is_undoing;
     int has_left;    /* a step did not begin, because the worker shuts down */
-    int is_retrying; /* a step waits for its retry */
+    int is_retrying; /* a step waits for its retry, or for its limits */
+    int is_refused;  /* the limits of the last step had no room */
     int has_failed;  /* such a step has failed in this run */
     int seen;        /* index + 1 of the last failure that it has seen */
     const struct branch *branch; /* whose turn it is; NULL: there is only one */
@@ -82,7 +84,7 @@ int flow_is_drawn(const struct sim *s, const struct sim_task *t)
     return dice_chance(&dice, t->flow.caller != NULL ? 300 : 800);
 }
 
-static struct source source_draw(const struct sim *s, const struct sim_task *t)
+static struct source source_draw(struct sim *s, const struct sim_task *t)
 {
     static const enum line_kind kinds[] = {LINE_STEP,   LINE_STEP, LINE_SLEEP,
                                            LINE_SIGNAL, LINE_CALL, LINE_CALL};
@@ -124,6 +126,8 @@ static struct source source_draw(const struct sim *s, const struct sim_task *t)
     for (struct line *l = fn.lines; l < fn.lines + FLOW_STEPS_MAX; l++)
         l->has_undo = dice_chance(&dice, 700) && flow_has_undos(s, t) &&
                       (l->kind == LINE_STEP || l->kind == LINE_CALL);
+    for (struct line *l = fn.lines; l < fn.lines + FLOW_STEPS_MAX; l++)
+        l->wish = flow_wish_draw(s, &dice);
     return fn;
 }
 
@@ -260,6 +264,41 @@ static void step_begin(struct flow *f, const struct line *l, const char *own,
         held_on_step(f->r->run, &ask, &f->r->life->worker);
 }
 
+/* Returns 1 if the step may begin. */
+static int slots_take(struct flow *f, const struct line *l)
+{
+    char rules[FLOW_RULES_CAP];
+    struct step_ask ask = {.op = STEP_OP_TAKE, .children = rules};
+    if (l->wish.names == 0)
+        return 1;
+    snprintf(ask.name, sizeof(ask.name), "%s", l->name);
+    flow_wish_write(&l->wish, rules);
+    const char *verdict = text_of(answer_get(f, &ask), "verdict");
+    f->is_refused = strcmp(verdict, "WAITING") == 0;
+    if (strcmp(verdict, "OK") != 0)
+        return 0;
+    if (is_current(f) && !flow_limits_are_taken(f->r->task, l->name))
+        sim_fail(f->s, "step %s of %s begins without its slots", l->name,
+                 f->r->task->id);
+    return 1;
+}
+
+/* Now and then, the step holds a limit, or leaves its slots to the end of the run. */
+static void slots_give(struct flow *f, const struct line *l)
+{
+    char rules[FLOW_RULES_CAP] = "";
+    struct step_ask ask = {.op = STEP_OP_GIVE, .children = rules};
+    if (l->wish.names == 0 || dice_chance(&f->c->dice, 100))
+        return;
+    snprintf(ask.name, sizeof(ask.name), "%s", l->name);
+    if (!f->s->ends_quietly && dice_chance(&f->c->dice, 50))
+        snprintf(rules, sizeof(rules), "hold=%s:%" PRId64,
+                 sim_limit_names[__builtin_ctz(l->wish.names)], l->ms + 1);
+    ask.n = f->n_asks++;
+    if (worker_hears(f))
+        held_on_step(f->r->run, &ask, &f->r->life->worker);
+}
+
 /* The run times out or crashes in its step. */
 static void run_break(struct flow *f, enum run_outcome outcome)
 {
@@ -285,7 +324,7 @@ static json_t *step_do(struct flow *f, const struct line *l)
     char detail[32] = "1";
     int is_late = dice_chance(dice, 100);
     f->has_left = is_alive(f) && f->r->run->must_leave;
-    if (f->has_left)
+    if (f->has_left || !slots_take(f, l))
         return NULL;
     if (l->own_retries >= 0)
         snprintf(detail, sizeof(detail), "1 retry=%d,%" PRId64 ",1,",
@@ -306,6 +345,7 @@ static json_t *step_do(struct flow *f, const struct line *l)
                       dice_chance(dice, 200) ? "1 never" : detail, value, NULL);
     if (is_late) /* It may have ended within the grace period. */
         run_break(f, RUN_TIMEOUT);
+    slots_give(f, l);
     return is_alive(f) ? step : NULL;
 }
 
@@ -485,7 +525,7 @@ static enum next line_do(struct flow *f, const struct line *l)
     json_t *step = json_object_get(f->steps, l->name);
     int is_delayed = has_status(step, "RETRYING") &&
                      json_integer_value(json_object_get(step, "until")) != 0;
-    f->has_left = 0;
+    f->has_left = f->is_refused = 0;
     if (!has_ended(step) && (defaults_draw(f) < 0 || undo_store(f, l) < 0))
         return NEXT_RETRY;
     if (is_delayed)
@@ -496,7 +536,10 @@ static enum next line_do(struct flow *f, const struct line *l)
                                       : wait_do(f, l);
     if (step == NULL && f->has_left)
         return NEXT_LEAVE;
-    if (has_status(step, "RETRYING") && (l->own_retries >= 0 || l->has_delay)) {
+    if (f->is_refused) {
+        f->is_retrying = 1;
+    } else if (has_status(step, "RETRYING") &&
+               (l->own_retries >= 0 || l->has_delay)) {
         f->is_retrying = 1;
         f->has_failed |= !is_delayed;
     } else if (step == NULL || has_status(step, "RETRYING")) {
@@ -585,7 +628,7 @@ static const char *owed_before(const struct flow *f, json_int_t *index)
 
 static enum next undos_do(struct flow *f)
 {
-    struct source fn = {.n = 0};
+    struct source fn = {.n = 0}, done = source_draw(f->s, f->r->task);
     json_int_t index = INT32_MAX;
     const char *owed;
     if (step_send(f, STEP_OP_PART, "run" FLOW_UNDO, "", 0, NULL) == NULL ||
@@ -595,6 +638,7 @@ static enum next undos_do(struct flow *f)
         struct line *l = &fn.lines[fn.n++];
         *l = (struct line){.kind = LINE_STEP, .ms = 100, .own_retries = 2};
         snprintf(l->name, sizeof(l->name), "%c" FLOW_UNDO, *owed);
+        l->wish = done.lines[*owed - 'a'].wish;
     }
     return branches_do(f, &fn);
 }

@@ -29,6 +29,9 @@ int flow_is_ending(const struct task_state *st)
 int flow_has_undos(const struct sim *s, const struct sim_task *t)
 {
     const struct sim_kind *k = s->kinds[t - s->tasks];
+    /* Each worker draws anew whether a function collects, and a call cannot undo. */
+    if (s->has_step_limits && s->features & FEATURE_COLLECT)
+        return 0;
     /* The model of schedules and of replaced tasks does not know undos. */
     return (t - s->tasks + s->seed) % 3 != 0 && t->repeats == 1 &&
            t->cronline == NULL && !sim_declares(s) && !t->options.broadcast &&

@@ -7,6 +7,7 @@
  * - A child's end may move it to the front of its queue.
  * - Nothing wakes it before a new start_time.
  * - The retry of a step is one more wait, also if the run is reported as failed.
+ * - While a step waits for its limits, each other wait still ends on time.
  * - Only a pause waits for children. Any other retry or a lost run does not. */
 #include <string.h>
 #include <sys/param.h>
@@ -120,7 +121,9 @@ static int64_t pause_due(const struct sim *s, struct sim_task *t)
     w->has_paused = 1;
     if (w->retry_at_ms != 0 && (w->due_ms == 0 || w->retry_at_ms < w->due_ms))
         w->due_ms = w->retry_at_ms;
-    w->has_branches |= w->retry_at_ms != 0;
+    if (w->refused && w->due_ms == 0)
+        w->due_ms = now_ms + NO_DEADLINE_MS;
+    w->has_branches |= w->retry_at_ms != 0 || w->refused;
     if (step != NULL && is_kind(step, "signal")) {
         w->is_wakable = step->status == FLOW_OPEN && t->steps.named.n == 0;
         if (!w->is_wakable)
@@ -145,10 +148,32 @@ static int64_t pause_due(const struct sim *s, struct sim_task *t)
     return is_endless ? now_ms + NO_DEADLINE_MS : w->due_ms;
 }
 
-int64_t flow_waits_paused(const struct sim *s, struct sim_task *t)
+/* Returns the place of a workflow in the line of its step's limits. Its other waits
+ * end at due_ms. */
+static int64_t line_due(struct sim *s, const struct sim_task *t, int64_t due_ms)
+{
+    const struct flow_waits *w = &t->steps.journal.waits;
+    int64_t now_ms = sim_redis_ms(s);
+    int64_t until_ms = sim_limits_value(t->text, " wanttill=");
+    if (*t->rec.status != 'Q' || t->rec.is_ending)
+        return due_ms;
+    if (!flow_limits_are_awaited(t) && w->n_joined == 0 && t->moved_ms == 0 &&
+        !t->was_stopping && t->redo_ms == 0)
+        sim_fail(s, "%s does not wait for its step's limits: %s", t->id,
+                 t->text);
+    if (flow_limits_are_awaited(t) && due_ms < now_ms + NO_DEADLINE_MS / 2 &&
+        (until_ms == 0 || until_ms > due_ms))
+        sim_fail(s, "the limits of a step hold up another branch of %s: %s",
+                 t->id, t->text);
+    return MIN(sim_limits_value(t->text, " wantsince="), now_ms);
+}
+
+int64_t flow_waits_paused(struct sim *s, struct sim_task *t)
 {
     const struct flow_waits *w = &t->steps.journal.waits;
     int64_t due_ms = pause_due(s, t);
+    if (w->refused && due_ms > sim_redis_ms(s))
+        due_ms = line_due(s, t, due_ms);
     if (t->moved_ms == 0 || t->begin_ms <= sim_redis_ms(s))
         return due_ms;
     if (w->is_wakable || (w->n_joined > 0 && t->rec.next_ms == t->moved_ms))
@@ -219,7 +244,8 @@ void flow_waits_changed(struct sim *s, const struct sim_call_view *c,
         t->steps.journal.waits = (struct flow_waits){0};
     wait_move(c, t, sim_redis_ms(s));
     if (t->before.awaits == AWAITS_SIGNAL && t->rec.awaits == AWAITS_TIME &&
-        t->rec.next_ms > sim_redis_ms(s) && !t->steps.journal.waits.is_put_off)
+        (t->rec.next_ms > sim_redis_ms(s) || flow_limits_are_awaited(t)) &&
+        !t->steps.journal.waits.is_put_off)
         sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
 }
 
@@ -236,8 +262,8 @@ void flow_waits_look(struct sim *s, struct sim_task *t)
                  w->has_paused ? "sleep or wait" : "next run", t->text);
     if (!w->has_paused || w->n_joined == 0 || w->is_woken || s->back_at_ms != 0)
         return;
-    w->is_woken =
-        !t->rec.joins && (w->due_ms == 0 || t->rec.next_ms <= sim_redis_ms(s));
+    w->is_woken = !t->rec.joins && !flow_limits_are_awaited(t) &&
+                  (w->due_ms == 0 || t->rec.next_ms <= sim_redis_ms(s));
     if (w->is_woken && w->due_ms == 0 && !w->is_misplaced &&
         !are_enough(w, w->ended))
         sim_fail(s, "%s goes on, but its children have not ended: %s", t->id,

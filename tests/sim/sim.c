@@ -3,7 +3,7 @@
  *           [--features LIST] [--twice] [--trace] [--fsck-every N] [--redis]
  *           [--large] [--shrink] [--probes PERMILLE] [--strict]
  *           [--find LIST] [--workflows] [--deployments] [--busy] [--idle]
- *           [--functions]
+ *           [--functions] [--step-limits]
  * Runs seeds until one fails or all are done. */
 #define _GNU_SOURCE /* sched_setaffinity */
 #include <getopt.h>
@@ -37,7 +37,7 @@ struct sim_options {
     const char *find_list;
     int is_twice, is_traced, fsck_every, is_real, is_large, is_to_shrink;
     int probes, probe_fails, has_flows, has_deployments, is_busy, is_idle;
-    int has_functions;
+    int has_functions, has_step_limits;
 };
 
 struct sim_totals {
@@ -84,8 +84,11 @@ static int sim_draw_features(struct sim *s)
     for (int i = 0; i < SIM_FEATURES_N; i++)
         s->dice[i] = s->seed * 0x2545f4914f6cdd1du + (uint64_t)i * 977;
     if (dice_chance(&dice, 100))
-        return 0;
-    return dice_chance(&dice, 100) ? FEATURES_ALL : features;
+        features = 0;
+    else if (dice_chance(&dice, 100))
+        features = FEATURES_ALL;
+    return s->has_step_limits ? (features | FEATURE_LIMITS) & ~FEATURE_PARTS
+                              : features;
 }
 
 /* Clocks change here and there, half a minute after these. */
@@ -174,6 +177,7 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->shrinks = s->is_quiet && !o->is_real && !o->is_busy;
     s->is_large = o->is_large;
     s->has_flows = o->has_flows;
+    s->has_step_limits = o->has_step_limits;
     s->has_deployments = o->has_deployments;
     s->has_functions = o->has_functions;
     s->probes = server->m != NULL && !o->is_busy ? o->probes : 0;
@@ -257,7 +261,7 @@ static int options_usage(void)
             "[--strict]\n"
             "                 [--find LIST] [--workflows] [--deployments] "
             "[--busy] [--idle]\n"
-            "                 [--functions]\n");
+            "                 [--functions] [--step-limits]\n");
     options_show("faults (also: none, all; without the option by the seed):",
                  fault_words, SIM_FAULTS_N);
     options_show("features (the same; all leaves out parts, with which tasks "
@@ -283,6 +287,7 @@ static int options_read(struct sim_options *o, int argc, char **argv)
         {"redis", no_argument, NULL, 'r'},
         {"large", no_argument, NULL, 'l'},
         {"workflows", no_argument, NULL, 'w'},
+        {"step-limits", no_argument, NULL, 'L'},
         {"deployments", no_argument, NULL, 'd'},
         {"functions", no_argument, NULL, 'U'},
         {"busy", no_argument, NULL, 'y'},
@@ -323,6 +328,8 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->is_large = 1;
         else if (c == 'w')
             o->has_flows = 1;
+        else if (c == 'L')
+            o->has_flows = o->has_step_limits = 1;
         else if (c == 'd')
             o->has_deployments = 1;
         else if (c == 'U')
@@ -420,7 +427,9 @@ static void sim_try(void *arg, int faults, int features)
 /* What the seed draws where nothing was asked for. */
 static void sim_shrink_options(struct sim_options *o)
 {
-    struct sim s = {.seed = o->from, .random = sim_first_random(o->from)};
+    struct sim s = {.seed = o->from,
+                    .random = sim_first_random(o->from),
+                    .has_step_limits = o->has_step_limits};
     int faults = sim_draw_faults(&s), features = sim_draw_features(&s);
     o->faults = o->faults >= 0 ? o->faults : faults;
     o->features = o->features >= 0 ? o->features : features;

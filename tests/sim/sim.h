@@ -322,6 +322,7 @@ struct sim_task {
 
     struct sim_steps steps;
     struct flow_task flow;
+    struct flow_slots slots;
     struct sim_place place;
 
     /* Whom it depends on; bit i of the sets is parents[i]. */
@@ -411,11 +412,13 @@ struct sim_breaker {
 
 /* What one limit of a group has come to. */
 struct sim_limit {
-    char set[96];       /* what held at the last look */
-    int n_slots;        /* tasks that had a slot then */
-    int n_running;      /* those of them that ran */
-    int64_t promised;   /* the costs of the others */
-    int64_t held_ms;    /* when its hold ends, by Redis's clock */
+    char set[96];     /* what held at the last look */
+    int n_slots;      /* tasks and steps that had a slot then */
+    int n_running;    /* those of them that ran */
+    int64_t promised; /* the costs of the others */
+    int n_steps;      /* of n_running */
+    int n_doubled;   /* promises that may take a slot beside their workflow's */
+    int64_t held_ms; /* when its hold ends, by Redis's clock */
     int64_t settled_ms; /* since when it is set so (mono) */
     struct {
         int64_t at_ms, cost;
@@ -494,6 +497,7 @@ struct sim {
     const char *find_list;     /* asked for, NULL: none */
     int is_large;              /* many tasks, workers and heartbeats */
     int has_flows;             /* most tasks are workflows */
+    int has_step_limits;       /* their steps have limits */
     int has_functions;         /* a function has options */
     int has_deployments;       /* workers declare schedules */
     struct busy *busy;         /* owned; NULL without --busy */
@@ -894,7 +898,7 @@ int sim_steps_is_named(const struct sim_call_view *c);
 /* Returns the number in a JSON object with one member, which may be encrypted. */
 int64_t sim_steps_value(const char *json);
 /* A report is accepted. Returns when a task that is CONTINUED is due. */
-int64_t sim_steps_continued(const struct sim *s, struct sim_task *t);
+int64_t sim_steps_continued(struct sim *s, struct sim_task *t);
 /* Its next run gets no state. */
 void sim_steps_restart(struct sim_task *t);
 /* A schedule drops its unread signals. */
@@ -944,6 +948,8 @@ int sim_progress_is_tidy(struct sim *s);
 extern const char *const sim_limit_names[SIM_LIMITS];
 /* A bit for each that the task names; 0: it does not live in this group. */
 unsigned sim_limits_named(const struct sim_task *t, int group);
+/* The same, with the limits that are promised to a step of its run. */
+unsigned sim_limits_claimed(const struct sim_task *t, int group);
 /* The number behind a name such as "rate="; 0: there is none. */
 int64_t sim_limits_value(const char *text, const char *name);
 /* Do limits change all the time in this course, under many tasks? */

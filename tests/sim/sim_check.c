@@ -189,6 +189,7 @@ static void check_before(struct sim *s, const struct sim_call_view *c)
     sim_words_change(s, c);
     sim_steps_call(s, c);
     flow_journal_call(s, c);
+    flow_limits_call(s, c);
     sim_seal_call(s, c);
     sim_group_call(s, c);
     if (strcmp(c->verb, "heartbeat") == 0 && reply_n(c->reply) > 0)

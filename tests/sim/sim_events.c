@@ -219,7 +219,9 @@ static void fail_say(const struct sim *s)
             ", features %s\n  again: tests/sim/run --seed %" PRIu64
             "%s%s%s%s%s%s%s --probes %d --faults %s --features %s --trace\n  ",
             list + 1, s->seed, s->is_large ? " --large" : "",
-            s->has_flows ? " --workflows" : "",
+            s->has_step_limits ? " --step-limits"
+            : s->has_flows     ? " --workflows"
+                               : "",
             s->has_deployments ? " --deployments" : "",
             s->has_functions ? " --functions" : "",
             s->probe_fails ? " --strict" : "",

@@ -123,7 +123,7 @@ static void judge_series(const struct sim *s, const struct sim_task *t,
         v->status = last;
 }
 
-static struct verdict judge(const struct sim *s, struct sim_task *t,
+static struct verdict judge(struct sim *s, struct sim_task *t,
                             const struct task_state *before, const char *status,
                             int is_stopping)
 {
@@ -183,10 +183,11 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         return (struct verdict){"QUEUED", sim_redis_ms(s), sim_redis_ms(s)};
     t->n_failed++;
     if (flow->retry_at_ms != 0) {
-        int64_t due_ms = flow->at != 0 && !t->is_outdated
+        int64_t due_ms = (flow->at != 0 || flow->refused) && !t->is_outdated
                              ? flow_waits_paused(s, t)
                              : flow->retry_at_ms;
-        due_ms = due_ms > sim_redis_ms(s) ? due_ms : sim_redis_ms(s);
+        if (due_ms < sim_redis_ms(s) && !flow->refused)
+            due_ms = sim_redis_ms(s);
         return (struct verdict){"QUEUED", due_ms, due_ms};
     }
     int is_whole = o->broadcast && t->n_ran > 0; /* its parts were retried */

@@ -2,7 +2,7 @@
 /* Limits by key: whatever else happens, there are never more tasks with a slot than
  * the limit says, and all that run have one; nor do starts cost more than its rate.
  * Nothing starts during a hold. No task starves: others pass it a few times only.
- * sim_model.c checks the order, and
+ * Steps with limits count like tasks. sim_model.c checks the order, and
  * that no task waits without a reason. */
 #include <inttypes.h>
 #include <limits.h>
@@ -66,7 +66,8 @@ int64_t sim_limits_value(const char *text, const char *name)
 
 int sim_limits_is_gate(const struct sim_task *t)
 {
-    return strstr(t->text, " limits=") != NULL &&
+    return (strstr(t->text, " limits=") != NULL ||
+            t->slots.wait_ended == t->changed) &&
            strcmp(t->before.status, "QUEUED") == 0 &&
            strcmp(t->rec.status, "QUEUED") == 0;
 }
@@ -183,13 +184,35 @@ static void limit_started(struct sim *s, struct sim_limit *l, const char *name,
                  name, before + cost, l->set);
 }
 
+/* Counts what the steps of the task have of the limit. Returns 1 if one of them has
+ * begun in this call. */
+static int steps_look(struct sim *s, const struct sim_task *t, int limit)
+{
+    struct sim_limit *l = &s->limits[t->group][limit];
+    const struct flow_ask *ask = &t->slots.ask;
+    l->n_steps += flow_limits_count(t, limit);
+    if (t->slots.promise.names >> limit & 1) {
+        l->n_doubled += t->slots.own >> limit & 1;
+        l->promised += MAX(flow_wish_cost(&t->slots.promise, limit), 1);
+    }
+    if (ask->call != s->n_calls || !ask->is_granted ||
+        !(ask->wish.names >> limit & 1))
+        return 0;
+    if (l->held_ms > sim_redis_ms(s))
+        sim_fail(s, "a step of %s has begun during the hold of %s", t->id,
+                 sim_limit_names[limit]);
+    limit_started(s, l, sim_limit_names[limit],
+                  flow_wish_cost(&ask->wish, limit));
+    return 1;
+}
+
 static void limit_look(struct sim *s, const struct sim_call_view *c, int limit)
 {
     struct sim_limit *l = &s->limits[c->group][limit];
     const char *name = sim_limit_names[limit];
     char set[96];
     int n = 0, n_running = 0, n_started = 0;
-    l->promised = 0;
+    l->promised = l->n_steps = l->n_doubled = 0;
     l->held_ms = hold_read(s, c->key, name);
     limit_read(s, c->key, name, set);
     if (strcmp(set, l->set) != 0) {
@@ -199,8 +222,14 @@ static void limit_look(struct sim *s, const struct sim_call_view *c, int limit)
     }
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
-        if (!(sim_limits_named(t, c->group) >> limit & 1))
+        if (!t->exists || t->group != c->group)
             continue;
+        int has_begun = steps_look(s, t, limit);
+        if (!(sim_limits_named(t, c->group) >> limit & 1)) {
+            n += t->slots.promise.names >> limit & 1;
+            n_started += has_begun;
+            continue;
+        }
         int has_slot = strstr(t->text, " slot=") != NULL;
         int is_running = strcmp(t->rec.status, "RUNNING") == 0;
         if (sim_is_held(&t->rec) && !has_slot)
@@ -213,9 +242,11 @@ static void limit_look(struct sim *s, const struct sim_call_view *c, int limit)
             strcmp(t->before.status, "RUNNING") == 0)
             continue;
         n_started++;
-        if (!t->before.is_waking)
+        if (!t->before.is_waking && t->slots.wait_ended != s->n_calls)
             limit_started(s, l, name, sim_limits_cost(t, limit));
     }
+    n += l->n_steps;
+    n_running += l->n_steps;
     int64_t running = sim_limits_value(set, "running=");
     if (running > 0 && s->back_at_ms == 0 &&
         ((n > running && n > l->n_slots) ||
@@ -240,18 +271,24 @@ unsigned sim_limits_named(const struct sim_task *t, int group)
     return line;
 }
 
+unsigned sim_limits_claimed(const struct sim_task *t, int group)
+{
+    return sim_limits_named(t, group) |
+           (t->exists && t->group == group ? t->slots.promise.names : 0);
+}
+
 /* Its line: a bit for each limit, and above them the field "keeps" of its record.
  * 0: it is not in this group. */
 static unsigned line_of(const struct sim_task *t, int group)
 {
-    unsigned line = sim_limits_named(t, group);
+    unsigned line = sim_limits_claimed(t, group);
     return line != 0 ? line | (unsigned)t->rec.keeps << SIM_LIMITS : 0;
 }
 
 /* The busy fleets check the turns of tasks that were left to other workers. */
 static int is_in_line(const struct sim *s, const struct sim_task *t)
 {
-    return strstr(t->text, " slot=") == NULL &&
+    return strstr(t->text, " slot=") == NULL && !sim_is_held(&t->rec) &&
            strstr(t->text, " for=") == NULL && !t->rec.disabled &&
            !t->rec.parked && t->rec.waits == 0 &&
            t->rec.next_ms <= sim_redis_ms(s);
@@ -293,10 +330,13 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         if (line == 0)
             continue;
         int64_t slot_ms = sim_limits_value(t->text, " slot=");
+        if (slot_ms == 0 && t->slots.promise.names != 0)
+            slot_ms = t->rec.start_ms;
         int priority = 2 * t->rec.priority + t->rec.immediate;
         int is_parked = t->changed == s->n_calls && t->rec.parked;
         if (t->slot_ms == 0 && (slot_ms != 0 || is_parked)) {
-            unsigned by = sim_limits_named(t, c->group) | t->kept << SIM_LIMITS;
+            unsigned by = sim_limits_claimed(t, c->group) | t->kept
+                                                                << SIM_LIMITS;
             passed |= UINT64_C(1) << by;
             if (slot_ms != 0 && !t->before.is_waking) /* That takes no rate. */
                 started[by] = MIN(started[by], priority);

@@ -4,7 +4,9 @@
  * call, the scripts must agree with it in both directions:
  * - A task that got its slots was allowed to.
  * - If no worker is asked to come, each due task has a reason to wait, and reasons
- *   form no circle. */
+ *   form no circle.
+ * - A step that is refused has a reason, and one that begins passes no task where
+ *   order counts. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,34 +50,47 @@ static int has_slots(const struct sim_place *p)
 
 static int count_slots(const struct model *m, int limit)
 {
-    int n = 0;
+    int n = m->limits[limit].n_steps;
     for (int i = 0; i < m->n; i++)
         n += has_slots(&m->tasks[i]->place) &&
              has(m->tasks[i]->place.names, limit);
     return n;
 }
 
-/* Returns 1 if the limit has room for the task, and for n_others tasks beside it. */
-static int has_room(const struct model *m, const struct sim_task *t, int limit,
-                    int n_others)
+static int has_free_slot(const struct model *m, int limit, int n_others)
+{
+    const struct sim_limit *l = &m->limits[limit];
+    int64_t running = m->rules[limit].running;
+    return running == 0 ||
+           count_slots(m, limit) + l->n_doubled + n_others < running;
+}
+
+static int rate_allows(const struct model *m, int limit, int64_t cost,
+                       int n_others)
 {
     const struct rule *r = &m->rules[limit];
     const struct sim_limit *l = &m->limits[limit];
-    if (l->held_ms > m->now_ms ||
-        (r->running && count_slots(m, limit) + n_others >= r->running))
-        return 0;
-    if (r->rate == 0 ||
-        t->rec.keeps == 2) /* No rate holds a workflow that wakes. */
+    if (r->rate == 0)
         return 1;
     /* In these cases the model does not know which starts count. */
     if (m->s->faults & FAULT_CLOCK || m->s->back_at_ms != 0 ||
         sim_limits_have_debt(m->s, l) ||
         m->s->now_ms - l->settled_ms < r->per_ms)
         return 0;
-    return sim_limits_spent(m->s, l) + l->promised +
-               MIN(sim_limits_cost(t, limit), r->rate) +
+    return sim_limits_spent(m->s, l) + l->promised + MIN(cost, r->rate) +
                n_others * SIM_COST_MAX <=
            r->rate;
+}
+
+/* Returns 1 if the limit has room for the task, and for n_others tasks beside it.
+ * No rate holds a workflow that wakes. */
+static int has_room(const struct model *m, const struct sim_task *t, int limit,
+                    int n_others)
+{
+    return m->limits[limit].held_ms <= m->now_ms &&
+           has_free_slot(m, limit, n_others) &&
+           (t->rec.keeps == 2 ||
+            rate_allows(m, limit, sim_limits_cost(t, limit), n_others));
 }
 
 /* Must a come before b, where order counts? Those that keep their place come first,
@@ -166,7 +181,8 @@ static int may_wait_for(const struct model *m, const struct sim_task *t,
         return 0;
     for (int k = 0; k < SIM_LIMITS; k++)
         if (has(p->names & o->names, k) &&
-            ((m->rules[k].rate && !has_room(m, other, k, 0)) ||
+            ((m->rules[k].rate && !has_room(m, other, k, 0) &&
+              (t->rec.keeps != 2 || m->rules[k].running == 1)) ||
              (m->rules[k].running != 1 &&
               (__builtin_popcount(o->names) > 1 || o->pool[0] != '\0') &&
               !has_room(m, t, k, 1))))
@@ -193,9 +209,54 @@ static void check_waiting(const struct model *m, int is_at_rest)
         struct sim_task *t = m->tasks[i];
         int is_free = is_waiting(&t->place) && !has_reason[i];
         t->place.may_start = is_free || has_slots(&t->place);
+        int64_t until_ms = sim_limits_value(t->text, " wanttill=");
+        if (is_at_rest && t->slots.waits && t->place.stage == STAGE_WAITING &&
+            until_ms != 0 && until_ms <= m->now_ms)
+            sim_fail(m->s, "model: another branch of %s is due: %s", t->id,
+                     t->text);
         if (is_free && is_at_rest)
             sim_fail(m->s, "model: %s waits for no reason: %s", t->id, t->text);
     }
+}
+
+/* ---- Steps ---------------------------------------------------------------- */
+
+/* Returns a task that waits for the limit and was due before that time, or NULL. */
+static const struct sim_task *find_waiting(const struct model *m, int limit,
+                                           int64_t before_ms)
+{
+    for (int i = 0; i < m->n; i++) {
+        const struct sim_place *p = &m->tasks[i]->place;
+        if (is_waiting(p) && has(p->names, limit) &&
+            (p->keeps || p->due_ms < before_ms))
+            return m->tasks[i];
+    }
+    return NULL;
+}
+
+/* Judges the answer that a step of the task has got in this call. */
+static void check_asked(const struct model *m, const struct sim_task *t)
+{
+    const struct flow_ask *ask = &t->slots.ask;
+    int has_reason = 0;
+    for (int k = 0; k < SIM_LIMITS; k++) {
+        if (!has(ask->wish.names, k))
+            continue;
+        int needs_slot = !has(t->slots.own, k);
+        const struct sim_task *earlier = find_waiting(m, k, m->now_ms);
+        if (ask->is_granted && !ask->was_promised && needs_slot &&
+            m->rules[k].running == 1 && earlier != NULL)
+            sim_fail(m->s, "model: a step of %s has passed %s: %s", t->id,
+                     earlier->id, earlier->text);
+        has_reason |=
+            m->limits[k].held_ms > m->now_ms ||
+            (needs_slot && !has_free_slot(m, k, -ask->was_promised)) ||
+            !rate_allows(m, k, flow_wish_cost(&ask->wish, k), 0) ||
+            (!ask->was_promised && find_waiting(m, k, INT64_MAX));
+    }
+    if (!ask->is_granted && !has_reason)
+        sim_fail(m->s, "model: a step of %s is refused for no reason: %s",
+                 t->id, t->text);
 }
 
 /* ---- From the records to the model ---------------------------------------- */
@@ -233,7 +294,11 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
      * had the only slot, or was ahead in the order. */
     int is_back = (was.stage == STAGE_READY || was.stage == STAGE_PARKED) &&
                   p->stage == STAGE_WAITING && !share_strict_limit(m, p, p);
-    p->is_known = (was.stage != STAGE_AWAY || is_made) && !is_back;
+    /* A workflow that no longer waits for a step's limits moves to its own line. */
+    int has_moved =
+        t->slots.wait_ended == s->n_calls && !t->slots.promise.names;
+    p->is_known =
+        (was.stage != STAGE_AWAY || is_made) && !is_back && !has_moved;
     int has_passed =
         has_slots(p) && is_changed && (is_made || !has_slots(&was));
     int has_run = !is_made && was.stage == STAGE_RUNNING && is_changed;
@@ -244,8 +309,8 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
         p->pool[0] = '\0';
     if (!has_passed)
         p->keeps = strstr(t->text, " keeps=") != NULL;
-    else if (is_made)
-        p->keeps = 0;
+    else if (is_made || has_moved)
+        p->keeps = has_moved;
     if (is_made && p->stage != STAGE_AWAY)
         p->arrival = ++s->n_arrivals;
     else if (is_changed && !(has_passed && was.stage == STAGE_WAITING &&
@@ -253,6 +318,7 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
         p->arrival = 0;
     /* A workflow gives up its place while it waits for children. */
     int has_failed = has_run && is_retry(t) && !t->rec.is_ending &&
+                     !t->slots.waits && t->slots.own != 0 &&
                      strstr(t->text, " listens=") == NULL &&
                      t->rec.times_failed > t->before.times_failed &&
                      t->rec.next_ms >= t->begin_ms && t->moved_ms == 0;
@@ -296,7 +362,7 @@ static void model_open(struct model *m, struct sim *s, int group)
                           sim_limits_value(m->limits[k].set, "rate="),
                           sim_limits_value(m->limits[k].set, "per=")};
     for (int i = 0; i < s->n_tasks; i++)
-        if (sim_limits_named(&s->tasks[i], group) != 0)
+        if (sim_limits_claimed(&s->tasks[i], group) != 0)
             m->tasks[m->n++] = &s->tasks[i];
 }
 
@@ -307,16 +373,19 @@ void sim_model_look(struct sim *s, const struct sim_call_view *c)
     model_open(&m, s, c->group);
     for (int i = 0; i < s->n_tasks; i++)
         if (s->tasks[i].group == c->group &&
-            sim_limits_named(&s->tasks[i], c->group) == 0)
+            sim_limits_claimed(&s->tasks[i], c->group) == 0)
             s->tasks[i].place = (struct sim_place){0};
     for (int i = 0; i < m.n; i++) {
         struct sim_task *t = m.tasks[i];
-        has_passed[i] = follow(&m, t, sim_limits_named(t, c->group));
+        has_passed[i] = follow(&m, t, sim_limits_claimed(t, c->group));
         n_waiting += t->place.stage == STAGE_WAITING;
     }
     number_arrivals(&m, c);
     for (int i = 0; i < m.n; i++)
         if (has_passed[i])
             check_passed(&m, m.tasks[i]);
+    for (int i = 0; i < s->n_tasks; i++)
+        if (s->tasks[i].slots.ask.call == s->n_calls)
+            check_asked(&m, &s->tasks[i]);
     check_waiting(&m, n_waiting > 0 && is_at_rest(&m, c->key));
 }

@@ -243,8 +243,9 @@ static void check_taken(struct sim *s, const struct sim_call_view *c,
         sim_fail(s, "%s was taken %" PRId64 " ms before it is due", t->id,
                  due_ms - now_ms);
     int64_t since_ms = s->resumed_ms[t->group];
-    if (strstr(t->text, " limits=") != NULL) /* sim_model.c checks its wait. */
-        since_ms = now_ms;
+    if (strstr(t->text, " limits=") != NULL ||
+        t->slots.wait_ended == s->n_calls)
+        since_ms = now_ms; /* sim_model.c checks its wait. */
     since_ms = t->changed_ms > since_ms ? t->changed_ms : since_ms;
     check_late(s, t, since_ms > due_ms ? since_ms : due_ms);
     if (sim_is_too_late(t, now_ms))
@@ -598,6 +599,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     int stays = is_late_parent(c, t, text) || is_late_end(t, text) ||
                 flow_child_is_moved(s, c, t);
     memcpy(t->text, text, len + 1);
+    flow_limits_changed(s, t);
     if (!stays && !is_family(c, t) && !is_cast(t) && !fails_with_parent(c, t))
         check_move(s, c, t);
     check_early(s, c, t);

@@ -54,7 +54,7 @@ static int is_due(const struct sim *s, const struct sim_removal *r,
                          (is_action(r, "delete") && may_stay(t))))
         return 0;
     if (is_action(r, "delete"))
-        return !sim_is_held(&t->rec) &&
+        return !sim_is_held(&t->rec) && t->rec.undos == 0 &&
                (is_live || r->o->filter->status == NULL);
     /* A task that was requeued may fail with its parent in the same call. */
     if (is_action(r, "requeue"))

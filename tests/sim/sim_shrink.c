@@ -32,7 +32,7 @@ _Noreturn void sim_shrink_begin(const struct sim *s)
         argv[n++] = s->find_list;
     }
     if (s->has_flows)
-        argv[n++] = "--workflows";
+        argv[n++] = s->has_step_limits ? "--step-limits" : "--workflows";
     if (s->has_deployments)
         argv[n++] = "--deployments";
     if (s->has_functions)

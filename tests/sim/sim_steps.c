@@ -142,7 +142,7 @@ void sim_steps_call(struct sim *s, const struct sim_call_view *c)
         sim_fail(s, "%s of %s is not answered %s", c->verb, c->argv[0], word);
 }
 
-int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
+int64_t sim_steps_continued(struct sim *s, struct sim_task *t)
 {
     const struct run_again *again = &t->reported->again;
     if (again->starts_over && t->redo_ms == 0)
