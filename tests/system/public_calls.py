@@ -302,30 +302,51 @@ class Add(unittest.TestCase):
 
     def test_each_public_function_has_a_description(self):
         library = redis.command("FUNCTION", "LIST", "LIBRARYNAME", "stint")[0]
-        described = {f[1]: f[3] for f in library[library.index("functions") + 1] if f[3]}
-        self.assertEqual(set(described), {
-            "stint_" + path.stem for path in ROOT.glob("lua/verbs/public/*.lua")})
+        described = {
+            f[1]: f[3] for f in library[library.index("functions") + 1] if f[3]
+        }
+        self.assertEqual(
+            set(described),
+            {
+                "stint_" + path.stem
+                for path in ROOT.glob("lua/verbs/public/*.lua")
+            },
+        )
         for text in described.values():
             self.assertRegex(text, r"^[A-Z][^.]+\. Arguments: \S")
 
     def test_workers(self):
         def page(key, *cursor):
-            return json.loads(redis.command("FCALL_RO", "stint_workers", "1", key, *cursor))
-        ours, = page("{stint:main}")["workers"]
-        theirs, = map(json.loads, stint("workers", "--json").splitlines())
+            return json.loads(
+                redis.command("FCALL_RO", "stint_workers", "1", key, *cursor)
+            )
+
+        (ours,) = page("{stint:main}")["workers"]
+        (theirs,) = map(json.loads, stint("workers", "--json").splitlines())
         for name in "name", "status", "groups", "concurrency", "troubles":
             self.assertEqual(ours[name], theirs[name])
         self.assertEqual(page("{stint:mai}"), {"workers": [], "cursor": None})
         for i in range(60):
-            redis.command("ZADD", "{many}:leases", str(10**12 + i // 2), f"w{i}")
-            redis.command("HSET", "{many}:workers", f"w{i}", '{"status":"ACTIVE","running":2}')
+            redis.command(
+                "ZADD", "{many}:leases", str(10**12 + i // 2), f"w{i}"
+            )
+            redis.command(
+                "HSET",
+                "{many}:workers",
+                f"w{i}",
+                '{"status":"ACTIVE","running":2}',
+            )
         seen, cursor = [], []
         while cursor != [None]:
             answer = page("{many}", *cursor)
             seen, cursor = seen + answer["workers"], [answer["cursor"]]
         redis.command("DEL", "{many}:leases", "{many}:workers")
-        self.assertCountEqual([w["name"] for w in seen], [f"w{i}" for i in range(60)])
-        self.assertEqual({(w["status"], w["running"]) for w in seen}, {("DEAD", 0)})
+        self.assertCountEqual(
+            [w["name"] for w in seen], [f"w{i}" for i in range(60)]
+        )
+        self.assertEqual(
+            {(w["status"], w["running"]) for w in seen}, {("DEAD", 0)}
+        )
         self.assertRegex(refusal(page, "{stint}", "x"), "^INVALID cursor")
         self.assertRegex(refusal(page, "stint"), "^INVALID")
 
@@ -334,9 +355,24 @@ class Add(unittest.TestCase):
         text = fcall("find", "short", '{"short":true}')
         self.assertEqual(len(text.splitlines()), 3)
         whole = show("a", "short")
-        self.assertEqual(json.loads(text)["tasks"], [{name: whole[name] for name in (
-            "queued_time", "id", "task_name", "status", "reason")}])
-        self.assertRegex(refusal(fcall, "find", "short", '{"short":1}'), "^INVALID short")
+        self.assertEqual(
+            json.loads(text)["tasks"],
+            [
+                {
+                    name: whole[name]
+                    for name in (
+                        "queued_time",
+                        "id",
+                        "task_name",
+                        "status",
+                        "reason",
+                    )
+                }
+            ],
+        )
+        self.assertRegex(
+            refusal(fcall, "find", "short", '{"short":1}'), "^INVALID short"
+        )
 
     def test_evalsha(self):
         scripts = pathlib.Path(os.environ["STINT"]).parent / "lua"
