@@ -32,9 +32,8 @@ const char cmd_archive_usage[] =
     "of\n"
     "                    STINT_KEY_FILE.\n"
     "  --no-values       Write no arguments, results, output or errors.\n"
-    "  --hide NAME       Hide fields of this name, as the broker does. You "
-    "may\n"
-    "                    give it several times.\n"
+    "  --hide NAME       Hide fields of this name, as the broker does.\n"
+    "                    Repeat the option, or use commas, to give several.\n"
     "\n"
     "Without --decrypt or --no-values, an encrypted task is an error.\n";
 
@@ -329,13 +328,13 @@ static int archiver_run(struct archiver *a, const struct common *common)
 int cmd_archive_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
-    struct words hidden = {0};
+    struct words given = {0}, hidden = {0};
     int once = 0, decrypt = 0, no_values = 0;
     const struct option_row rows[] = {
         {"once", OPTION_FLAG, &once},
         {"decrypt", OPTION_FLAG, &decrypt},
         {"no-values", OPTION_FLAG, &no_values},
-        {"hide", OPTION_WORDS, &hidden},
+        {"hide", OPTION_WORDS, &given},
     };
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
@@ -344,6 +343,7 @@ int cmd_archive_run(const struct command *c, int argc, char **argv)
     if (status < 0 && decrypt && no_values)
         status = usage_fail(c, "give only one of --decrypt and --no-values");
     if (status < 0) {
+        words_split(&given, &hidden);
         struct archiver a = {
             .once = once,
             .decrypt = decrypt,
@@ -351,7 +351,8 @@ int cmd_archive_run(const struct command *c, int argc, char **argv)
             .line = {.hide = {hidden.at, hidden.n}, .no_values = no_values}};
         status = archiver_run(&a, &common);
     }
-    words_free(&hidden);
+    words_free_copies(&hidden);
+    words_free(&given);
     words_free(&common.words);
     return status;
 }

@@ -57,7 +57,7 @@ fsck_clean
 
 : >a/.unfinished-0
 test_redis CONFIG SET maxmemory 1 >/dev/null
-exits "it works in a full Redis" 0 "${once[@]}" a --hide password --hide pin --json
+exits "it works in a full Redis" 0 "${once[@]}" a --hide token,password --hide pin --json
 test_redis CONFIG SET maxmemory 0 >/dev/null
 contains "and counts" '{"tasks":2,' "$out"
 equal "the lines" "['bad', 'plain'] {'password': '(hidden)'} {'pin': '(hidden)', 'n': 1} said hello FAILED 2 True None []" \
