@@ -9,6 +9,7 @@ local writer = require 'base.writer'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local hooks = require 'features.hooks'
+local archive = require 'features.retention.archive'
 local needs = require 'features.retention.needs'
 local workflows = require 'features.workflows.workflows'
 local candidates = require 'finding.candidates'
@@ -99,6 +100,14 @@ function choosing.add(c, id, r, role, index)
     end
 end
 
+-- Returns a true value if a deletion has to leave the task for an archiver.
+local function awaits_archiver(c, id, r)
+    if c.name == 'delete' and c.f.names_status and records.ENDED[r.status] then
+        c.archive = c.archive or hooks.writer(c.base, 'change_tasks')
+        return archive.needs(c.archive, id)
+    end
+end
+
 -- Takes a row that fits the filter.
 local function choose(c, row)
     local r = row.record and records.decode(row.record) or records.fresh(row.score, row.task)
@@ -106,6 +115,8 @@ local function choose(c, row)
         return
     elseif is_skipped(c, row.id, r) then
         applying.count(c, 'skipped')
+    elseif not is_linked(r) and awaits_archiver(c, row.id, r) then
+        applying.count(c, 'needed')
     elseif AT_ONCE[c.name] and c.action.states[r.status] and not is_linked(r)
         and not (c.by_kind and needs.must_stay(c.base, row.id, r, c.now))
         or c.f.dry_run and c.name == 'requeue' and not (r.caller or c.f.dependents) then

@@ -225,7 +225,8 @@ static void sum_print(const struct common *common, const struct matching *m,
         printf("%" PRIu64 " %s still needed by %s\n", sum->needed,
                sum->needed == 1 ? "is" : "are",
                m->filter.kind == NULL
-                   ? "a dependent task, a workflow, a batch or a waiting client"
+                   ? "a dependent task, a workflow, a batch, a waiting client "
+                     "or the archive"
                    : "other tasks, or had a start time or parents. To end them "
                      "all the same, use stint stop-task --matching");
     if (sum->kept_failures)

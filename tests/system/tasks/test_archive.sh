@@ -33,6 +33,14 @@ S group main --archive on
 S queue-task echo --id plain --args '["hello"]' --vars '{"password": "swordfish"}' --result-ttl 1 --wait
 exits "a task fails twice" 1 "$STINT" queue-task false --id bad --retry-failed 1 --retry-delay 0 --wait
 contains "the group shows what waits" '"unarchived":2' "$("$STINT" group main --json)"
+S queue-task echo --id stopped --start-time +1h
+S stop-task stopped
+exits "a dry run of a purge" 0 "$STINT" group main --purge --status STOPPED --dry-run
+contains "would leave what waits" $'0 tasks would be deleted\n1 is still needed' "$out"
+exits "a purge" 0 "$STINT" group main --purge --status STOPPED --yes
+contains "leaves it" $'0 tasks deleted\n1 is still needed' "$out"
+contains "and says why" "or the archive" "$out"
+S delete-task stopped
 
 touch broken
 exits "a disk that cannot sync" 1 env STINT_EIO="$tmp/broken" ASAN_OPTIONS=verify_asan_link_order=0 \
