@@ -126,14 +126,24 @@ def every_setting(case: Case, interfaces: list[str]) -> list[Setting]:
 def some_settings(every: list[Setting], dice: random.Random) -> list[Setting]:
     """Returns each interface with each place, and each way in which a task can
     reach Redis through some interface. An inherited option also meets each
-    interface with a client that waits."""
+    interface with a client that waits. The packages name that client in the
+    call that queues the task, which with one part takes a shortcut. So they
+    always meet it there, with an idle and with a full worker."""
     dice.shuffle(every)
     ways = {s[1:]: s for s in every}
     doors = {
         (s.interface, s.on_function, s.on_function and s.waits): s
         for s in every
     }
-    return [*ways.values(), *doors.values()]
+    shortcuts = [
+        s
+        for s in every
+        if s.interface in ("python", "node")
+        and s.on_function
+        and s.waits
+        and s.parts == 1
+    ]
+    return [*ways.values(), *doors.values(), *shortcuts]
 
 
 def trials(
