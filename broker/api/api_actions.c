@@ -242,7 +242,7 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     step_init(&st);
     if ((has_ids &&
          !object_allows(c, call_body(c),
-                        "action ids priority reset dependents now")) ||
+                        "action ids priority reset dependents now key")) ||
         !member_flag(c, call_body(c), "now", &now) ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||
         !action_read(c, &st) || !priority_read(c, &st) ||

@@ -93,6 +93,19 @@ static void members_look(json_t *errors, const json_t *o, const char *names,
         name_look(errors, name, in_body(names), in_query(query));
 }
 
+/* Checks the `key` of an action or a signal, and turns an integer into a string. */
+static bool key_check(struct http_call *c)
+{
+    const json_t *given = json_object_get(call_body(c), "key");
+    const char *key;
+    if (json_is_integer(given))
+        json_put(
+            call_body(c), "key",
+            json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(given)));
+    return member_text(c, call_body(c), "key", &key) &&
+           (!key || *key || input_refuse(c, "key", "must not be empty"));
+}
+
 bool request_allows(struct http_call *c, const char *query, const char *body)
 {
     json_t *errors = json_new_object();
@@ -101,7 +114,7 @@ bool request_allows(struct http_call *c, const char *query, const char *body)
         name_look(errors, name, in_query(query), in_body(body));
     if (body)
         members_look(errors, call_body(c), body, query);
-    return errors_answer(c, errors);
+    return errors_answer(c, errors) && (!body || key_check(c));
 }
 
 bool object_allows(struct http_call *c, const json_t *o, const char *names)

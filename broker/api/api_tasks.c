@@ -305,11 +305,6 @@ int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
 {
     const char *key, *name, *id = call_segment(c, "id");
     char awaited[STINT_STEP_NAME_LEN + 1];
-    const json_t *given = json_object_get(call_body(c), "key");
-    if (json_is_integer(given))
-        json_put(
-            call_body(c), "key",
-            json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(given)));
     if (!member_text(c, call_body(c), "name", &name) ||
         !member_text(c, call_body(c), "key", &key))
         return 0;

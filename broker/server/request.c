@@ -13,6 +13,7 @@
 #include "admit.h"
 #include "api/api.h"
 #include "audit.h"
+#include "change/change_named.h"
 #include "cors.h"
 #include "handle.h"
 #include "http/answer.h"
@@ -30,7 +31,10 @@ static int request_work(stint *s, void *arg, struct stint_err *err)
 {
     struct http_call *c = arg;
     c->redis = s;
+    stint_private_action_key(
+        s, json_string_value(json_object_get(c->body, "key")));
     int rc = audit_wants(c) ? audit_run(s, c, err) : c->route->run(s, c, err);
+    stint_private_action_key(s, NULL);
     c->redis = NULL;
     return rc;
 }

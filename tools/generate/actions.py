@@ -98,5 +98,12 @@ def load(source: Source) -> list[Action]:
     return source.rows('actions', Action)
 
 
+def paths_with_key(source: Source) -> list[str]:
+    """Returns the paths at which a POST does an action, and takes a `key`."""
+    return [one.path for one in load(source) if one.method == 'POST'] + [
+        '/api/v1/tasks/actions', '/api/v1/tasks/requeue',
+        '/api/v1/batches/{batch}/requeue']
+
+
 def plain(source: Source) -> list[Action]:
     return [action for action in load(source) if action.is_plain]

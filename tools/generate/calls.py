@@ -63,17 +63,22 @@ def load(source: Source) -> list[Call]:
         'command': action.command + ' {id}',
         'route': f'{action.method} {action.path.removeprefix("/api/v1")}'}
         for action in actions.plain(source)}}
+    with_key = ['POST ' + path.removeprefix('/api/v1')
+                for path in actions.paths_with_key(source)]
     calls = []
     for name, table in {**tables, **schema['operators']}.items():
         kinds = {**schema['arguments'], **table.get('kinds', {})}
         named = [one for word in table.get('named', []) for one in
                  (schema['filters'] if word == 'FILTER' else [word])]
+        more = dict(table.get('more', {}))
+        if table.get('route') in with_key:
+            more['http'] = [*more.get('http', []), 'key']
         try:
             if not set(kinds.values()) <= set(schema['kinds']):
                 raise TypeError('an argument has an unknown kind')
             calls.append(Call(name, **{
                 'packages': ['python', 'node'] if name in tables else [],
-                **table, 'kinds': kinds, 'named': named}))
+                **table, 'kinds': kinds, 'named': named, 'more': more}))
         except TypeError as error:
             raise SchemaError(f'schema/calls.toml: [{name}]: {error}') from None
     return calls

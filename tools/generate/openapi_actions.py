@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Puts the actions into the OpenAPI document."""
+import copy
 from typing import Any
 
 import actions
@@ -14,6 +15,8 @@ PARAMETERS = [
      'description': 'of the task; without it, it is looked up in every group'}]
 EMPTY_BODY = {'content': {'application/json': {
     'schema': {'type': 'object', 'additionalProperties': False}}}}
+KEY = {'type': ['string', 'integer'],
+       'description': 'random; a request that repeats it does not act twice'}
 RESPONSES = {
     '200': {'description': 'done', 'content': {'application/json': {
         'schema': {'$ref': '#/components/schemas/Changed'}}}},
@@ -46,6 +49,11 @@ def update(source: Source, document: dict[str, Any], mark: str) -> None:
     for (path, method), action in wanted.items():
         methods = paths.setdefault(path, {})
         methods[method] = operation(action, methods.get(method, {}), mark)
+    for path in actions.paths_with_key(source):
+        post = paths[path]['post']
+        post['requestBody'] = body = copy.deepcopy(post['requestBody'])
+        schema = body['content']['application/json']['schema']
+        schema.setdefault('properties', {})['key'] = {mark: SCHEMA, **KEY}
     body = paths['/api/v1/tasks/actions']['post']['requestBody']
     body['content']['application/json']['schema']['properties']['action'] = {
         mark: SCHEMA, 'enum': [action.name for action in rows]}

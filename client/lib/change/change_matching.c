@@ -134,11 +134,12 @@ static int act_open(stint *s, struct acting *a, const struct group_list *groups,
     const char *action = o->action != NULL ? o->action : "";
     int frees =
         o->dry_run || (strcmp(action, "requeue") && strcmp(action, "resume"));
-    char priority[16];
+    char priority[16], mark[CHANGE_MARK_CAP];
     snprintf(priority, sizeof(priority), "%d", o->priority);
     const char *const words[][2] = {
         {"action", action},
         {"token", a->token},
+        {"mark", change_mark_of_key(s, action, mark) ? mark : NULL},
         {"ids", flag(a->refs != NULL)},
         {"tell",
          o->on_found ? "found" : flag(o->on_task || o->on_kind || a->on_row)},

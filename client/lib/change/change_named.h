@@ -13,4 +13,9 @@ stint_private_change_tasks(stint *s, const struct stint_act_options *o,
                            stint_changed_fn fn, void *arg,
                            struct stint_err *err);
 
+/* Gives the following actions on `s` a key, until you pass NULL. The handle
+ * borrows `key`. An action that repeats a key does not requeue a task again,
+ * start it again or stop a further run. */
+STINT_API void stint_private_action_key(stint *s, const char *key);
+
 #endif

@@ -9,12 +9,14 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "change_named.h"
 #include "err.h"
 #include "handle/audit.h"
 #include "handle/parts.h"
 #include "look/search_filter.h"
 #include "look/status.h"
 #include "names/task_name.h"
+#include "text/sha1.h"
 #include "time/clock.h"
 
 /* Returns 1 if `text` ends in one of the states. In `states`, each has a blank
@@ -43,6 +45,27 @@ void change_mark(char mark[static CHANGE_MARK_CAP])
     if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random))
         random = (uint64_t)clock_mono_us() * UINT64_C(0x9e3779b97f4a7c15);
     snprintf(mark, CHANGE_MARK_CAP, "%" PRIu64, random & 0xffffffffffff);
+}
+
+void stint_private_action_key(stint *s, const char *key)
+{
+    s->action_key = key;
+}
+
+int change_mark_of_key(const stint *s, const char *action,
+                       char mark[static CHANGE_MARK_CAP])
+{
+    const struct change *change = change_find(action);
+    char hex[41];
+    if (s->action_key == NULL || change == NULL ||
+        !(change->takes_mark || change->id == CHANGE_REQUEUE))
+        return 0;
+    sha1_hex(s->action_key, strlen(s->action_key), hex);
+    hex[12] = '\0'; /* 48 bits, as in a random mark */
+    /* Actions share a field for their marks, so each needs another number. */
+    snprintf(mark, CHANGE_MARK_CAP, "%llu",
+             strtoull(hex, NULL, 16) ^ (unsigned)change->id);
+    return 1;
 }
 
 /* An entry of the audit log has room for so many. */
@@ -109,7 +132,8 @@ static int change_once(struct stint *s, const struct change_order *order,
         args_add_i64(&args, order->priority);
     char mark[CHANGE_MARK_CAP];
     if (order->change->takes_mark) {
-        change_mark(mark);
+        if (!change_mark_of_key(s, order->change->name, mark))
+            change_mark(mark);
         args_add_str(&args, mark);
     }
     struct redisReply *r =

@@ -12,6 +12,12 @@ enum { CHANGE_MARK_CAP = 20 };
 /* Writes a random number that names one change. */
 void change_mark(char mark[static CHANGE_MARK_CAP]);
 
+/* Writes the mark that follows from the handle's action key. Returns 0 if there
+ * is no key, or if the action needs no mark because the task's status already
+ * keeps it from acting twice. */
+int change_mark_of_key(const stint *s, const char *action,
+                       char mark[static CHANGE_MARK_CAP]);
+
 struct change_entry {
     const char *action;
     const char *ref; /* PART/ID of the only task, or NULL */

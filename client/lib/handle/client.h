@@ -56,6 +56,7 @@ struct stint {
                               has timeout_ms */
     int tries;               /* of the last call */
     int is_run;              /* a running task has opened it */
+    const char *action_key;  /* borrowed: see stint_private_action_key */
     struct learnt *learnt;   /* borrowed */
     struct learnt own;       /* what learnt points to, unless it is shared */
     struct spool *spool;     /* borrowed; NULL: none */

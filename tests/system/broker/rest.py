@@ -423,6 +423,49 @@ def changes():
          (a["status"], a["times_run"], a["on_failure"]))
 
 
+def repeated_actions():
+    """A request that repeats its key does not act again, at any broker."""
+    def runs(id):
+        ended(id)
+        return len(c.get(f"{API}/tasks/{id}?runs=1")["runs"])
+
+    queue(function="fail", id="once", batch="once")
+    c.post(f"{API}/batches/once/close")
+    requeue = {"action": "requeue"}
+    for n, (path, body) in enumerate([
+            ("tasks/once/requeue", {}),
+            ("tasks/requeue", {"ids": ["once"]}),
+            ("tasks/actions", {**requeue, "ids": ["once"]}),
+            ("tasks/actions", {**requeue, "filter": {"id": "once"}}),
+            ("batches/once/requeue", {})], 1):
+        same(f"runs before {path}", n, runs("once"))
+        for broker in c, hiding:
+            broker.post(f"{API}/{path}", {**body, "key": n})
+            same(f"runs after {path}", n + 1, runs("once"))
+    for key in "", 1.5, ["k"]:
+        c.refused("POST", f"{API}/tasks/once/requeue", {"key": key}, "key")
+    c.post(f"{API}/tasks/once/requeue")
+    same("runs without a key", 7, runs("once"))
+    c.call("DELETE", f"{API}/batches/once")
+
+    url = f"{API}/tasks/yearly"
+    queue(function="nap", id="yearly", args=["60"], cronline="0 3 29 2 *")
+    for key in "a", "b":
+        c.post(f"{url}/run-now", {"key": key})
+        until("it runs", lambda: c.get(url)["status"] == "RUNNING")
+        c.post(f"{url}/stop-run", {"key": key})
+        until("it waits", lambda: c.get(url)["status"] == "QUEUED")
+        c.post(f"{url}/stop-run", {"key": key})
+    c.post(f"{url}/disable", {"key": "c"})
+    c.post(f"{url}/enable", {"key": "c"})
+    c.post(f"{url}/run-now", {"key": "d"})
+    until("it runs", lambda: c.get(url)["status"] == "RUNNING")
+    c.post(f"{url}/run-now", {"key": "d"})  # Without the key, this gets 409.
+    c.post(f"{url}/stop", {"key": "e"})
+    ended("yearly")
+    c.call("DELETE", url)
+
+
 def copied_and_requeued():
     first = {"function": "nap", "id": "orig", "args": ["no number"],
              "vars": {"a": 1, "b": {"key": "s", "n": 2}}, "timeout": 7,
@@ -1084,8 +1127,8 @@ def main():
     for test in (pages, actions):
         timed(test, good)
     for test in (groups, batches, breaker, limits, events, stream, cron, id_for,
-                 copied_and_requeued, schedules,
-                 service, workers):
+                 copied_and_requeued, repeated_actions,
+                 schedules, service, workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),
           f"in {time.monotonic() - begin:.1f} s")
