@@ -1145,9 +1145,10 @@ export interface LimitValues {
     weight: number | 'none' | null;
 }
 
-/** Declares a limit beside the tasks. What an operator sets afterwards stays, until this
- * declaration changes. The limit belongs to `group`, or else to the first group in which a task needs
- * it. Tasks of other groups wait. With an array, each of these groups gets the whole quota. */
+/** Declares a limit beside the tasks. What an operator sets afterwards stays, until a declaration
+ * comes that Redis has not seen before. The limit belongs to `group`, or else to the first group in
+ * which a task needs it. Tasks of other groups wait. With an array, each of these groups gets the whole
+ * quota. */
 export function limit(
     name: string, settings?: Partial<LimitValues> & {group?: string | readonly string[]}): void;
 

@@ -16,8 +16,8 @@ def limit(name: str, *, running: Setting = None, rate: Setting = None,
           waiting: Setting = None, weight: Setting = None,
           group: str | Sequence[str] | None = None) -> None:
     """Declares a limit beside the tasks, with the settings of
-    Client.set_limit. What an operator sets afterwards stays, until this
-    declaration changes.
+    Client.set_limit. What an operator sets afterwards stays, until a
+    declaration comes that Redis has not seen before.
 
     The limit belongs to `group`, or else to the first group in which a task
     needs it. Tasks of other groups wait. With a list, each of these groups gets
