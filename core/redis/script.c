@@ -411,6 +411,26 @@ static int script_is_refused(const struct redisReply *reply,
     return 1;
 }
 
+/* `stint check` changes nothing, so neither it nor the code that it checks loads
+ * the library. Another build of our version will do. */
+static void script_leave_library(struct script_wait *w,
+                                 const struct redisReply *reply)
+{
+    struct script_wait over = *w;
+    struct stint_err err = {0};
+    free(w);
+    if (reply_is_missing(reply) ||
+        (over.found >= 0 && over.found != SCRIPT_LIBRARY)) {
+        err_set(&err, STINT_STATE,
+                "Redis lacks version %d of Stint's functions, and a check "
+                "changes nothing: run `stint library load` first",
+                SCRIPT_LIBRARY);
+        over.fn(NULL, &err, over.arg);
+    } else { /* The next call reports any other error. */
+        over.fn(reply, NULL, over.arg);
+    }
+}
+
 /* Takes the reply that says which library Redis has. */
 static void script_on_version(const struct redisReply *reply,
                               const struct stint_err *why, void *arg)
@@ -445,8 +465,11 @@ static void script_on_version(const struct redisReply *reply,
         w->found = script_version(reply, &sha1);
     /* The library is missing or older. If Redis has refused for another reason,
      * the load fails with that error. */
+    const char *check = getenv("STINT_CHECK");
     if (c->no_functions)
         script_load_first(c, w);
+    else if (check != NULL && strcmp(check, "1") == 0)
+        script_leave_library(w, reply);
     else
         script_load_library(c, w);
 }

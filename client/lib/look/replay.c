@@ -136,9 +136,10 @@ static json_t *task_read(stint *s, const char *group, const char *part,
     }
     if (len == 0)
         st.next_ms = reply_i64(r, DUE);
-    json_t *o = json_pack("{s:o, s:s, s:[]}", "task",
-                          task_run_json(id, group, payload, payload_len, &st),
-                          "status", st.status, "steps");
+    json_t *o =
+        json_pack("{s:o, s:s, s:[], s:b}", "task",
+                  task_run_json(id, group, payload, payload_len, &st), "status",
+                  st.status, "steps", "has_steps", st.steps > 0);
     if (o == NULL) {
         err_set(err, STINT_PROTOCOL, "task %.128s is damaged: run stint fsck",
                 id);

@@ -9,6 +9,7 @@
  *   task      as in the frame "run" (worker/PROTOCOL.md), without `parents`
  *   status    the task's status
  *   steps     of a QUEUED task, as in the answer to "load"
+ *   has_steps whether it has stored steps, whatever its status is
  *   waits_at  the index of the step at which a workflow waits, if there is one
  *   wanted_by the first step that waits for its limits, as the record has it
  *   owner     the owner of a schedule, if it has one

@@ -93,6 +93,14 @@ for language in python node; do
     contains "it names the step and a task" \
         $'1 would run `mail`, although it stands at `approve`\n    such as main/adds_step' "$out"
     equal "--ignore leaves out a function and a task" "" "$(grep -E '^(removed|other_kind)$' <<<"$out")"
+    child='["python3", "-m", "stint", "check_app"]'
+    [ $language = python ] || child='["node", "check_app.mjs"]'
+    echo "{\"tasks\": {\"adds_step\": {\"child\": $child, \"env\": {\"CODE\": \"new\"}},
+        \"removed\": {\"child\": $child, \"env\": {\"CODE\": \"new\"}},
+        \"renames_step\": {\"exec\": [\"touch\", \"effects\"]},
+        \"*\": {\"child\": $child, \"env\": {\"CODE\": \"old\"}}}}" >worker.json
+    exits "a configuration" 1 "$STINT" check --config worker.json --json
+    equal "each entry is checked with its own child" $'adds_step runs_step:mail\nremoved no_function' "$(findings)"
     exits "without the keys" 1 env -u STINT_KEY_FILE CODE=old "$STINT" check "${code[@]}"
     contains "it says that it cannot read the tasks" "cannot be read" "$out"
     equal "it has written nothing" "$before" "$(changes)"
@@ -115,8 +123,37 @@ for language in python node; do
     wait "$serving"
 done
 
+cat >busy.py <<'END'
+import time, stint
+
+@stint.task
+def busy():
+    run = stint.current_run()
+    run.step("first", int)
+    run.step("long", lambda: (open("began", "w").close(), time.sleep(100)))
+END
+"$STINT" queue-task busy --group busy >/dev/null 2>&1
+"$STINT" worker --python busy --group busy --concurrency 1 --shutdown 0.1 2>>worker.log &
+serving=$!
+pids+=("$serving")
+until_true 60 "a workflow is in its second step" test -e began
+exits "a running workflow is no finding" 0 "$STINT" check --python busy --group busy
+contains "but check does not claim that it goes on" "1 is not checked" "$out"
+kill "$serving"
+wait "$serving"
+exits "nor is one that has stopped between two steps" 0 "$STINT" check --python busy --group busy
+contains "check cannot tell whether its next step is new" "1 is not checked" "$out"
+
 echo 'raise SystemExit("broken")' >broken.py
 exits "code that does not load" 1 "$STINT" check --python broken
 contains "says why" broken "$errout"
 exits "no code" 2 "$STINT" check
+
+redis FUNCTION FLUSH >/dev/null
+exits "without the library" 1 "$STINT" check --python busy
+contains "check names the command that loads it" "stint library load" "$errout"
+STINT_CHECK=1 python3 -c 'import stint; stint.Client(timeout=0.3).task_status("x")' 2>/dev/null
+STINT_CHECK=1 node -e 'new (require("stint").Client)(process.env.STINT_URL, {timeout: 0.3}).taskStatus("x")
+    .finally(() => process.exit())'
+equal "neither check nor a package has loaded it" "" "$(redis FUNCTION LIST)"
 passed

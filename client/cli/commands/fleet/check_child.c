@@ -88,12 +88,9 @@ int check_child_start(struct check_child *c)
     if (frame == NULL)
         message("the code %s before it served its tasks",
                 c->is_late ? "has run out of time" : "has ended");
-    else if (!json_is_object(json_object_get(frame, "check")))
-        message("the code cannot be checked: it needs Stint's package of "
-                "version 0.5 or later");
     else if (c->hello == NULL)
         c->hello = json_incref(frame);
-    bool is_ready = json_is_object(json_object_get(frame, "check"));
+    bool is_ready = frame != NULL;
     json_decref(frame);
     if (!is_ready)
         check_child_stop(c, true);

@@ -242,12 +242,16 @@ void check_replay(struct check_child *c, stint *s, json_t *workflow,
                             ? ""
                             : r.wanted_by;
     if (!failure_note(&r, last, VERDICT_FAILS)) {
-        if (*place == '\0')
+        /* Without a place, a new step may be the next one or an earlier one. */
+        if (*place == '\0' && *r.wanted_by == '\0' &&
+            v->kind != VERDICT_GOES_ON)
+            *v = (struct verdict){.kind = VERDICT_UNCHECKED};
+        else if (*place == '\0')
             *v = (struct verdict){0};
         else if (is(last, "type", "done") ||
                  json_object_get(last, "start_over"))
             *v = (struct verdict){.kind = VERDICT_ENDS};
-        if (v->kind != VERDICT_GOES_ON)
+        if (v->kind > VERDICT_UNCHECKED)
             line_copy(v->stands_at, sizeof(v->stands_at), place);
     }
     json_decref(last);

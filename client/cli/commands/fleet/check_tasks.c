@@ -36,8 +36,9 @@ static bool is_ignored(const struct check *c, const char *function,
 /* Returns the process that has the function, or NULL. */
 static struct check_child *child_of(struct check *c, const char *function)
 {
-    return json_is_true(json_object_get(c->functions, function)) ? &c->child
-                                                                 : NULL;
+    const json_t *index = json_object_get(c->functions, function);
+    return json_is_integer(index) ? &c->children[json_integer_value(index)]
+                                  : NULL;
 }
 
 /* ---- Listing ------------------------------------------------------------- */
@@ -98,9 +99,13 @@ static int group_list(struct listing *l, const char *group, const char *status,
  * it. A run that is under way goes on with the stored declaration. */
 static bool is_replaced(const struct check *c, const json_t *found)
 {
-    return json_array_size(json_object_get(found, "steps")) == 0 &&
-           json_object_get(json_object_get(c->child.hello, "check"),
-                           check_text(found, "owner")) != NULL;
+    if (json_is_true(json_object_get(found, "has_steps")))
+        return false;
+    for (size_t i = 0; i < c->n_children; i++)
+        if (json_object_get(json_object_get(c->children[i].hello, "check"),
+                            check_text(found, "owner")) != NULL)
+            return true;
+    return false;
 }
 
 /* Gives a task the results of those that it depends on. */
@@ -161,6 +166,10 @@ static int task_judge(struct check *c, const char *function, json_t *found,
             check_replay(child, c->s, found, v);
             /* The code behind its last step has run, or has cost a process. */
             *may_replay = v->kind != VERDICT_ENDS && child->pid != 0;
+        } else if (v->kind == VERDICT_GOES_ON &&
+                   json_is_true(json_object_get(found, "has_steps"))) {
+            v->kind =
+                VERDICT_UNCHECKED; /* A worker is running this workflow. */
         }
     }
     return 0;
@@ -178,12 +187,13 @@ static int undos_check(struct check *c, const json_t *found, const char *ref)
         if (suffix == NULL || strcmp(suffix, "#owed") != 0 ||
             is_ignored(c, function, ref))
             continue;
-        if (child_of(c, function) != NULL) {
-            if (check_child_start(&c->child) < 0)
+        struct check_child *child = child_of(c, function);
+        if (child != NULL) {
+            if (check_child_start(child) < 0)
                 return -1;
             if (json_object_get(json_object_get(found, "task"), "encrypted"))
                 json_put(undo, "encrypted", json_true());
-            check_arguments(&c->child, undo, &v);
+            check_arguments(child, undo, &v);
         }
         if (v.kind != VERDICT_GOES_ON)
             check_report_add(c->report, function, ref, 1, &v);
@@ -239,6 +249,11 @@ static int declared_check(struct check *c, json_t *owners)
                 continue;
             if (check_child_start(child) < 0)
                 return EXIT_FAILED;
+            /* Another package than the function's may have declared it. */
+            if (!json_is_array(json_object_get(task, "args")))
+                json_put(task, "args", json_array());
+            if (!json_is_object(json_object_get(task, "vars")))
+                json_put(task, "vars", json_new_object());
             check_arguments(child, task, &v);
             check_report_add(c->report, function, ref, 1, &v);
         }
@@ -287,8 +302,9 @@ int check_tasks(struct check *c, const struct words *groups)
     progress_start(&l.bar, 0);
     int status = rc ? error_print(&err) : listed_check(&l);
     progress_end(&l.bar);
-    if (status == EXIT_DONE)
-        status = declared_check(c, json_object_get(c->child.hello, "check"));
+    for (size_t i = 0; status == EXIT_DONE && i < c->n_children; i++)
+        status =
+            declared_check(c, json_object_get(c->children[i].hello, "check"));
     json_decref(l.refs);
     json_decref(l.counts);
     return status;

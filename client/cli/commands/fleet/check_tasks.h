@@ -7,9 +7,10 @@
 
 struct check {
     stint *s;
-    struct check_child child; /* Its entry is NULL if there is none. */
-    /* The name of each function that the code has, with true if the child has it,
-     * and false if it is a program. */
+    struct check_child *children;
+    size_t n_children;
+    /* The name of each function that the code has, with the index of its child,
+     * or with null if it cannot be checked. */
     json_t *functions;
     struct words ignored; /* names of functions, IDs and GROUP/IDs */
     size_t sample;        /* the most tasks of one function, or 0 for all */

@@ -115,28 +115,75 @@ static void url_pass(const struct common *common)
     json_decref(whole);
 }
 
-/* Starts the process of the entry "*", and learns which functions there are. Other
- * entries may name processes that know nothing of a check, so they count as
- * programs. Returns -1 after a message. */
+static bool is_same(const json_t *a, const json_t *b, const char *key)
+{
+    const json_t *x = json_object_get(a, key), *y = json_object_get(b, key);
+    return x == y || json_equal(x, y);
+}
+
+/* Returns the process of an entry, which similar entries share. Returns NULL after
+ * a message. */
+static struct check_child *child_find(struct check *c, const json_t *entry)
+{
+    for (size_t i = 0; i < c->n_children; i++) {
+        const json_t *other = c->children[i].entry;
+        if (is_same(entry, other, "child") && is_same(entry, other, "cwd") &&
+            is_same(entry, other, "env"))
+            return &c->children[i];
+    }
+    struct check_child *child = &c->children[c->n_children++];
+    *child = (struct check_child){.entry = entry};
+    return check_child_start(child) < 0 ? NULL : child;
+}
+
+/* Notes the functions that a child serves for the entry `key`. */
+static void functions_add(struct check *c, const struct check_child *child,
+                          const json_t *tasks, const char *key)
+{
+    const json_t *names = json_object_get(child->hello, "functions");
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        if (name != NULL &&
+            strcmp(key, json_object_get(tasks, name) != NULL ? name : "*") == 0)
+            json_put(c->functions, name, json_integer(child - c->children));
+    }
+}
+
+/* Starts the children, and learns which functions there are. Returns -1 after a
+ * message. */
 static int functions_find(struct check *c, json_t *tasks)
 {
-    const char *name;
+    const char *key;
     json_t *entry;
-    c->child.entry = json_object_get(tasks, "*");
-    if (c->child.entry != NULL && check_child_start(&c->child) < 0)
-        return -1;
-    json_object_foreach (tasks, name, entry)
-        json_put(c->functions, name, json_false());
-    const json_t *names = json_object_get(c->child.hello, "functions");
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        name = json_string_value(json_array_get(names, i));
-        if (name != NULL &&
-            (json_object_get(tasks, name) == NULL ||
-             json_equal(json_object_get(json_object_get(tasks, name), "child"),
-                        json_object_get(c->child.entry, "child"))))
-            json_put(c->functions, name, json_true());
+    c->children = memory_new(json_object_size(tasks) + 1, sizeof(*c->children));
+    json_object_foreach (tasks, key, entry) {
+        struct check_child *child = NULL;
+        if (json_object_get(entry, "child") != NULL &&
+            (child = child_find(c, entry)) == NULL)
+            return -1;
+        if (child != NULL &&
+            json_is_object(json_object_get(child->hello, "check"))) {
+            functions_add(c, child, tasks, key);
+        } else if (strcmp(key, "*") != 0) {
+            json_put(c->functions, key, json_null());
+        } else {
+            message("the code cannot be checked: it needs Stint's package of "
+                    "version 0.5 or later");
+            return -1;
+        }
     }
     return 0;
+}
+
+/* Ends the children. One that knows nothing of a check gets no further frame. */
+static void children_close(struct check *c)
+{
+    for (size_t i = 0; i < c->n_children; i++) {
+        struct check_child *child = &c->children[i];
+        check_child_stop(child, json_object_get(child->hello, "check") == NULL);
+        json_decref(child->hello);
+    }
+    free(c->children);
 }
 
 /* Adds copies of the names in a JSON list, unless there are groups already. */
@@ -170,15 +217,17 @@ static int check_run(struct check *c, struct common *common,
         words_split(&g->groups, &groups);
         groups_default(&groups, json_object_get(django, "groups"));
         groups_default(&groups, json_object_get(config, "groups"));
-        groups_default(&groups, json_object_get(c->child.hello, "groups"));
+        for (size_t i = 0; i < c->n_children; i++)
+            groups_default(&groups,
+                           json_object_get(c->children[i].hello, "groups"));
         if (groups.n == 0)
             words_add(&groups, text_copy("main", strlen("main")));
         status = check_tasks(c, &groups);
-        check_child_stop(&c->child, false);
-        if (status == EXIT_DONE &&
-            check_report_print(c->report, common->json) > 0)
-            status = EXIT_FAILED;
     }
+    children_close(c);
+    if (c->s != NULL && status == EXIT_DONE &&
+        check_report_print(c->report, common->json) > 0)
+        status = EXIT_FAILED;
     stint_close(c->s);
     words_free_copies(&groups);
     json_decref(django);
@@ -213,7 +262,6 @@ int cmd_check_run(const struct command *c, int argc, char **argv)
         check.functions = json_new_object();
         check.report = json_new_object();
         status = config ? check_run(&check, &common, &g, config) : EXIT_USAGE;
-        json_decref(check.child.hello);
         json_decref(check.functions);
         json_decref(check.report);
         json_decref(config);

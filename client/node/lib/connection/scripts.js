@@ -297,6 +297,8 @@ class Caller {
     // Loads the functions unless the group's node has them, or newer ones.
     // Another build of the same version stays: its workers may need it.
     async #load(group) {
+        if (checkMode.isOn)
+            return;
         try {
             const reply = await this.#fcall('fleet_list', group, ['none']);
             if (Number.parseInt(reply[2], 10) >= SCRIPT_LIBRARY ||

@@ -285,6 +285,8 @@ class Caller:
         build of the same version stays: its workers may need it. Of callers
         that miss the functions together, one loads, and the others fail with
         NOSCRIPT. Each load blocks Redis for a while."""
+        if check_mode.is_on:
+            return
         asked = time.monotonic()
         try:
             name = self._fcall("fleet_list", group, ["none"])[2]
