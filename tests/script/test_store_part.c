@@ -37,6 +37,19 @@ TEST(test_prune_names_a_workflow_whose_undos_it_drops)
     assert_string_equal(strrchr(ASK("prune", "9", "100"), ' '), " a");
 }
 
+TEST(test_a_requeue_from_a_step_owes_the_undos_of_a_completed_workflow)
+{
+    flow_start("");
+    STEP_OK("store_part", "x#owed", "", "{}");
+    DONE("x");
+    DONE("y");
+    ENDS("COMPLETED");
+    FIELD_IS("undos", "");
+    EXPECT("OK", "requeue_task", "a", "=y");
+    EXPECT("STOPPING", "stop_task", "a");
+    FIELD_IS("ending", "STOPPED");
+}
+
 TEST(test_a_part_needs_its_call)
 {
     flow_start("");

@@ -7,8 +7,8 @@
 --   cINDEX  its children, if it is a part that names any
 -- The fields are short and many, because Redis packs a hash whose values have at most 64 bytes.
 -- The fields `last` and `spans` are explained at set_stop() and note_span(), and `reopened` at
--- reopen(). The fields `calls` and `ending` belong to open_calls.lua and undo.lua. The field
--- `limited` says that the first step was stored by release 0.5.0 or later.
+-- reopen(). The field `calls` belongs to open_calls.lua, and `ending` and `undos` to undo.lua. The
+-- field `limited` says that the first step was stored by release 0.5.0 or later.
 --
 -- The record's step_count says how many steps there are. cut() only lowers that count, so that
 -- its work is bounded. The steps beyond the count are *leftovers*. Nobody sees them, and each is
@@ -376,6 +376,7 @@ function journal.cut(w, id, r, step)
     journal.forget_wait(w, id, r)
     callers.cut(w, id, r, index)
     r.step_count, r.journal_bytes = step.index, step.offset
+    r.undos = r.undos or redis.call('HGET', key, 'undos') or nil
     for _, field in ipairs({'failed_step', 'open_failure', 'kept_failure'}) do
         r[field] = tonumber(r[field] or index) < index and r[field] or nil
     end

@@ -6,7 +6,8 @@
 -- function. They do a step NAME#undo for each undo, newest first (worker/PROTOCOL.md).
 --
 -- Fields of a record:
---   undos       how many undos the journal has, until the workflow has completed or undone them
+--   undos       how many undos the journal has, until the workflow has completed or undone them. When
+--               it completes, the journal's field `undos` takes the number
 --   ending      the status with which the workflow will end. It stays if the workflow ends before
 --               it has undone all, so that a requeue goes on. The journal's field `ending` has the
 --               outcome that belongs to it
@@ -199,6 +200,9 @@ end
 -- Called for each workflow that ends.
 function undo.before_end(w, id, r, status)
     if status == 'COMPLETED' then
+        if r.undos and r.step_count then -- A requeue from one of its steps owes them again.
+            put(w, 'HSET', journal.key(w.base, id), 'undos', r.undos)
+        end
         r.undos = nil
         if open_calls.mark(w, id, r, open_calls.STOPPED, function() return true end) then
             callers.stop_all(w, id, r.life)
