@@ -101,6 +101,14 @@ TEST(test_a_prefetched_workflow_gets_the_promise_at_its_start)
     SLOTS("0", "llm");
 }
 
+TEST(test_a_run_whose_start_redis_has_lost_takes_no_slots)
+{
+    ASK("set_limit", "llm", "running", "1");
+    rules_queue("a", "");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
+    ASSERT_NO_WRITE(TAKE("STALE", "s", "limit=llm"));
+}
+
 TEST(test_a_sleep_beside_it_ends_on_time_and_the_step_keeps_its_place)
 {
     begin_refused("");

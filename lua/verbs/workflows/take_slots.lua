@@ -57,7 +57,7 @@ return function(KEYS, ARGV)
             .. 'for one of its limits')
     end
     local r, wish = steps.held_with(base, id, ARGV[4]), {limits = named.line, costs = named.costs}
-    if not r or r.own_limits then
+    if not r or r.status ~= 'RUNNING' then -- Redis may have lost the start of the run.
         return {num(now_us), 'STALE'}
     elseif r.copy_of then
         return redis.error_reply('INVALID a broadcast cannot have steps')
