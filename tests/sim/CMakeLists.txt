@@ -52,8 +52,8 @@ sim_test(workflows_more --workflows --from 11 --seeds 40)
 sim_test(workflows_long --workflows --from 51 --seeds 450)
 
 # Seeds in which the steps of workflows have limits.
-sim_test(step_limits --step-limits --seeds 8)
-sim_test(step_limits_long --step-limits --from 9 --seeds 200)
+sim_test(step_limits --step-limits --seeds 12)
+sim_test(step_limits_long --step-limits --from 13 --seeds 300)
 
 # Seeds in which workers declare schedules, and are deployed and rolled back.
 sim_test(deployments --deployments --features fleet --seeds 40)

@@ -123,10 +123,13 @@ void flow_limits_call(struct sim *s, const struct sim_call_view *c)
         return;
     const struct sim_run *r = sim_run_find(s, c->argv[0], c->argv[1]);
     const char *word = reply_str(c->reply, 1, &len);
-    if ((r->fate != FATE_NONE) != (strcmp(word, "STALE") == 0) ||
+    /* Redis may have forgotten that the run has started. */
+    int is_stale =
+        r->fate != FATE_NONE || (is_take && *r->task->rec.status != 'R');
+    if (is_stale != (strcmp(word, "STALE") == 0) ||
         strcmp(word, "IGNORED") == 0)
         sim_fail(s, "%s of %s is answered %s", c->verb, c->argv[0], word);
-    if (r->fate != FATE_NONE)
+    if (is_stale)
         return;
     if (is_take)
         on_take(s, c, r->task, strcmp(word, "OK") == 0);

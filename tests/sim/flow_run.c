@@ -94,6 +94,8 @@ static struct source source_draw(struct sim *s, const struct sim_task *t)
     for (int i = 0; i < FLOW_STEPS_MAX; i++) {
         struct line *l = &fn.lines[i];
         l->kind = kinds[dice_random(&dice, 6)];
+        if (s->has_step_limits && dice_chance(&dice, 400))
+            l->kind = LINE_STEP;
         l->ms = dice_between(&dice, 0, 3000);
         l->n_children = (int)dice_between(&dice, 1, FLOW_CHILDREN_MAX);
         l->is_caught = dice_chance(&dice, 500);

@@ -119,6 +119,9 @@ void flow_undo_changed(struct sim *s, struct sim_task *t)
     const char *ending = strstr(t->text, " ending=");
     if (ending != NULL && strncmp(t->text, "QUEUED", strlen("QUEUED")) == 0)
         snprintf(t->rec.status, sizeof(t->rec.status), "QUEUED");
+    if (t->is_to_stop && (t->repeats != 1 || t->cronline != NULL) &&
+        strstr(t->text, " ending=STOPPED") != NULL) /* It does not go on. */
+        strcpy(t->flow.ending, "STOPPED");
     if (t->rec.is_ending && !t->before.is_ending)
         t->steps.journal.waits = (struct flow_waits){0};
     if (t->rec.is_ending || t->before.is_ending)

@@ -789,6 +789,8 @@ void sim_index_end(struct sim *s, int group, const char *base);
 void sim_words_check(struct sim *s, const struct sim_call_view *c);
 /* Of calls that change one task, by its id. */
 void sim_words_change(struct sim *s, const struct sim_call_view *c);
+/* A stop has queued a workflow that had failed, so that it runs its undos. */
+void sim_words_undoes(struct sim *s, struct sim_task *t);
 
 /* sim_judge.c: a report that was accepted, against the record after it. A part
  * that has ended has no record: it must not be due again. */

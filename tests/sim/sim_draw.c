@@ -214,7 +214,7 @@ static void draw_features(const struct draw *d, struct sim_task *t,
     }
     dice = draw_dice(d, FEATURE_LIMITS_AT);
     if (dice != NULL && sim_dice(d->s, FEATURE_PARTS_AT) == NULL &&
-        !o->broadcast && dice_chance(dice, 700))
+        !o->broadcast && dice_chance(dice, d->s->has_step_limits ? 350 : 700))
         o->limits = sim_limits_draw(d->s, dice);
     if (o->limits != NULL && sim_limits_are_restless(d->s) &&
         o->retry_failed == 0 && dice_chance(dice, 700)) {
@@ -369,7 +369,8 @@ void sim_draw_plan(struct sim *s)
     int n = s->is_large || is_lone(s) || sim_limits_are_crowded(s) ||
                     sim_limits_are_restless(s)
                 ? (int)sim_between(s, 20, 50)
-                : (int)sim_between(s, 2, 8);
+            : s->has_step_limits ? (int)sim_between(s, 6, 16)
+                                 : (int)sim_between(s, 2, 8);
     while (s->n_tasks < n) {
         int named = s->groups == 2 || (s->groups == 3 && sim_chance(s, 300));
         int size = is_lone(s) ? 1 : (int)sim_between(s, 1, BATCH_MAX);

@@ -595,6 +595,8 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     t->changed = s->n_calls;
     t->starves_ms = 0;
     sim_breaker_record(s, t, text);
+    if (t->ended != NULL && t->flow.caller != NULL && flow_is_ending(&t->rec))
+        sim_words_undoes(s, t); /* Its caller has stopped it. */
     flow_undo_disguise(t, text);
     int stays = is_late_parent(c, t, text) || is_late_end(t, text) ||
                 flow_child_is_moved(s, c, t);

@@ -248,8 +248,7 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
     }
 }
 
-/* A stop queues a workflow that has failed, so that it runs its undos. */
-static void change_undoes(struct sim *s, struct sim_task *t)
+void sim_words_undoes(struct sim *s, struct sim_task *t)
 {
     flow_journal_requeued(t, "0");
     t->ended = NULL;
@@ -282,7 +281,7 @@ void sim_words_change(struct sim *s, const struct sim_call_view *c)
         return;
     if (strcmp(c->verb, "stop_task") == 0) {
         if (t->ended != NULL && t->rec.undos > 0)
-            change_undoes(s, t);
+            sim_words_undoes(s, t);
         t->is_to_stop = 1;
         t->redo_ms = 0;
     } else if (strcmp(c->verb, "set_priority") == 0)
