@@ -114,7 +114,7 @@ int sim_progress_is_tidy(struct sim *s)
         if (is_live(t) && t->rec.is_ending && t->disabled && t->rec.undos > 0)
             return 1; /* Its undos are held, and so is what waits for it. */
         if (is_live(t))
-            snprintf(left, sizeof(left), "%s", t->id);
+            snprintf(left, sizeof(left), "%.79s", t->id);
     }
     if (!*left)
         find_left(s, left);
