@@ -6,6 +6,7 @@ local records = require 'base.records'
 local texts = require 'base.texts'
 local kind = require 'task.kind'
 local large = require 'features.retention.large'
+local costs = require 'features.limits.costs'
 local options = require 'public.options'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -135,6 +136,27 @@ local function add_times(fields, id, r)
     end
 end
 
+-- Adds the limits and costs that the task has from its function to `queued`. Only its record has them.
+local function add_inherited(queued, r)
+    local own = match(queued.limits or '', '^%[(.+)%]$')
+    local all_costs = {match(queued.costs or '', '^{(.+)}$')}
+    local has_cost, is_own, names, i = syntax.members(queued.costs or '{}', {}), {}, {}, 0
+    for json in string.gmatch((string.gsub(own or '', '\\.', {['\\"'] = '\\u0022'})), '"[^"]*"') do
+        is_own[syntax.text_of(json) or ''] = true
+    end
+    for stored in string.gmatch(r.limits, '[^+]+') do
+        local name = texts.limit_shown(stored)
+        i = i + 1
+        names[#names + 1] = not is_own[name] and quote(name) or nil
+        if costs.of(r.costs, i) ~= 1 and not has_cost[name] and not has_cost[match(name, '^[^/]*')] then
+            all_costs[#all_costs + 1] = format('%s:%s', quote(name), num(costs.of(r.costs, i)))
+        end
+    end
+    names[#names + 1] = own
+    queued.limits = format('[%s]', table.concat(names, ','))
+    queued.costs = all_costs[1] and format('{%s}', table.concat(all_costs, ',')) or queued.costs
+end
+
 local function add_unread(fields, r, names)
     local quoted = {}
     for i, name in ipairs(names) do
@@ -201,6 +223,9 @@ local function write(group, id, reply, budget, left_out, unsplit)
         result_bytes = last.large_result and match(last.large_result, '"bytes":(%d+)'),
         error = last.error or 'null', error_class = last.error_class or 'null'}
     add_times(fields, id, r)
+    if r.limits and fn ~= '' then
+        add_inherited(queued, r)
+    end
     for name, field in pairs(options.COUNTS) do
         fields[name] = num(count(r[field]))
     end

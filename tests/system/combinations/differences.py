@@ -65,7 +65,4 @@ def unequal_fields(case: Case, s: Setting) -> set[str]:
     # reference/workflows.md: a child names its workflow.
     if s.interface == "workflow":
         fields.add("caller")
-    # This one is a fault: stint_show lacks the limits of the function.
-    if s.interface in ("redis", "go") and "limits" in s.on_function:
-        fields |= {"limits", "costs"}
     return fields
