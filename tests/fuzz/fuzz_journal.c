@@ -101,7 +101,7 @@ static void reply_look(enum step_op op, char *const *texts, size_t n)
         .type = REDIS_REPLY_ARRAY, .elements = n, .element = at};
     struct cached_journal *j = step_cache_take(&w.steps.cache, "main", "a");
     answer_look(op == STEP_OP_LOAD ? step_page_write(&w, &h, j, "0", &reply)
-                                   : step_answer_write(&w, &h, &reply));
+                                   : step_answer_write(&w, &h, &reply, NULL));
     cached_journal_free(j);
 }
 
