@@ -20,6 +20,7 @@ import (
 const textBytesMax = 32 << 10 // of an error, a traceback or a piece of output
 
 // A Run is one run of a task. worker/PROTOCOL.md explains its fields.
+// Within a step, IsLastAttempt is that of the step, but Attempt is still that of the run.
 type Run struct {
 	ID, Function  string
 	Attempt       int

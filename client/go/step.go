@@ -61,7 +61,12 @@ func stepWork[T any](ctx context.Context, work func(context.Context) (T, error),
 		r.post(begin)
 		r.working.Store(&name)
 		defer r.working.Store(nil)
+		isLast := r.IsLastAttempt
+		if rules.hasOwnRetries && r.session.direct == nil {
+			r.IsLastAttempt = r.isLastTry(name, rules)
+		}
 		result, err := attempt(context.WithValue(ctx, stepKey{}, name), name, work)
+		r.IsLastAttempt = isLast
 		took := strconv.FormatInt(time.Since(r.lastStep).Milliseconds(), 10)
 		if r.ending.Load() != nil {
 			runtime.Goexit()
@@ -76,6 +81,18 @@ func stepWork[T any](ctx context.Context, work func(context.Context) (T, error),
 		}
 		return s
 	}
+}
+
+// retries returns how many retries the task has.
+func (r *Run) retries() int { return *cmp.Or(r.RetryFailed, new(int)) }
+
+// isLastTry says whether a step that counts its own tries has no retry left.
+func (r *Run) isLastTry(name string, rules stepRules) bool {
+	retries, err := strconv.Atoi(rules.retry[0])
+	if err != nil {
+		retries = r.retries()
+	}
+	return retries >= 0 && int64(retries) <= cmp.Or(r.journal[name], &step{}).Attempts
 }
 
 func attempt[T any](ctx context.Context, name string, work func(context.Context) (T, error)) (result json.RawMessage, err error) {

@@ -193,7 +193,7 @@ func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work fun
 		if s = work(r, name); s.Status == "WAITING" {
 			r.pause()
 		}
-		r.IsLastAttempt = r.IsLastAttempt && r.Attempt == 1 // The task has all its retries again.
+		r.IsLastAttempt = r.IsLastAttempt && (r.Attempt == 1 || r.retries() == 0) // The task has all its retries again.
 	}
 	if s.Status == "FAILED" {
 		return value, s, &StepError{name, s.Error, s.Class, s.Timeout}

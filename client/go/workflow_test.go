@@ -155,3 +155,23 @@ func TestOptionsOfAStep(t *testing.T) {
 	is(t, err, ErrTimeout)
 	equal(t, tries.Load(), int32(2))
 }
+
+func TestTheLastAttemptOfAStep(t *testing.T) {
+	f := begin(t)
+	seen := make(chan bool, 10)
+	flow := Define("flow", func(ctx context.Context, _ none) (int, error) {
+		work := func(ctx context.Context) (int, error) {
+			if seen <- RunOf(ctx).IsLastAttempt; len(seen) < 3 {
+				return 0, errors.New("busy")
+			}
+			return 1, nil
+		}
+		must(Step(ctx, "own", work, WithRetryFailed(2), WithRetryDelay(0)))
+		return Step(ctx, "shared", work)
+	}, f.in)
+	f.serve(Worker{}, flow)
+	for retries := range 2 {
+		must(must(flow.Queue(f.ctx, f.c, none{}, WithRetryFailed(retries))).Wait(f.ctx))
+		equal(t, []bool{<-seen, <-seen, <-seen, <-seen}, []bool{false, false, true, retries == 0})
+	}
+}
