@@ -56,10 +56,22 @@ func play(ctx context.Context, d *harness.Run) error {
 
 func (k *fanOut) runDirectly(f any) []ending {
 	k.r.leaveIfAsked(k.name)
-	all := make([]ending, len(k.refs))
+	all, tasks, s := make([]ending, len(k.refs)), make([]Task, len(k.refs)), k.r.session
 	k.places = k.placesOf("")
-	for i := range all {
-		result, err := k.r.session.direct.Child(k.ctx, f, k.task(i))
+	for i := range tasks {
+		tasks[i] = k.task(i)
+	}
+	if len(tasks) > 0 {
+		_, err := (&Client{Middleware: s.middleware}).aroundQueue(k.ctx, tasks, func(_ context.Context, changed []Task) ([]string, error) {
+			copy(tasks, changed)
+			return make([]string, len(tasks)), nil
+		})
+		if err != nil {
+			k.r.exit(failure(err))
+		}
+	}
+	for i, t := range tasks {
+		result, err := s.direct.Child(s.ctx, f, t) // As on a worker, it lacks the values of its workflow's context.
 		if all[i] = (ending{Status: "COMPLETED", Outcome: outcome{Result: result}}); err != nil {
 			all[i] = ending{Status: "FAILED", Outcome: outcome{Error: err.Error(), Class: classOf(err)}}
 		}

@@ -28,11 +28,11 @@ var ErrStartedOver = errors.New("stinttest: the workflow starts over")
 
 // A Run says what a function finds, and records what it and its children do.
 type Run struct {
-	Functions  []stint.Served // take the place of the children and undos with the same names
-	Middleware []stint.Middleware
-	Stored     map[string]any // the results of steps and calls that should not run, by their names
-	Signals    []Signal       // have come already, in this order. A wait without one times out.
-	StopAfter  string         // the step or call after which somebody stops the workflow
+	Functions  []stint.Served     // take the place of the children and undos with the same names
+	Middleware []stint.Middleware // as that of a worker
+	Stored     map[string]any     // the results of steps and calls that should not run, by their names
+	Signals    []Signal           // have come already, in this order. A wait without one times out.
+	StopAfter  string             // the step or call after which somebody stops the workflow
 
 	Steps    []string // the steps and calls that have ended, in order. An undo is NAME#undo.
 	Emitted  []json.RawMessage
@@ -50,7 +50,8 @@ type Signal struct {
 
 // Call runs a function once, and returns its result or its error. Values travel as JSON, as in a worker.
 // Sleeps return at once, nothing is retried, and limits and timeouts do not count. Children run in turn,
-// and undos run when they would in a worker. The run may be nil.
+// to their end in spite of [stint.Until], and undos run when they would in a worker.
+// The run may be nil.
 func Call[A, R any](t testing.TB, run *Run, f *stint.Function[A, R], arg A, options ...stint.Option) (result R, err error) {
 	t.Helper()
 	text, err := cmp.Or(run, &Run{}).perform(t.Context(), f, f.Task(arg, options...), true)

@@ -66,6 +66,30 @@ func TestCall(t *testing.T) {
 	}
 }
 
+func TestMiddlewareAroundChildren(t *testing.T) {
+	type key struct{}
+	child := stint.Define("child", func(ctx context.Context, _ int) (string, error) {
+		return fmt.Sprintf("%s %v", stint.RunOf(ctx).Context["tenant"], ctx.Value(key{})), nil
+	})
+	parent := stint.Define("parent", func(ctx context.Context, tenant string) (string, error) {
+		return stint.Call(context.WithValue(ctx, key{}, tenant), "child", child, 0)
+	})
+	run := Run{Middleware: []stint.Middleware{{
+		Queue: func(ctx context.Context, tasks []stint.Task, next func(context.Context, []stint.Task) ([]string, error)) ([]string, error) {
+			if ctx.Value(key{}) == "" {
+				return nil, errEmpty
+			}
+			tasks[0] = tasks[0].WithDefaults(stint.WithContext(map[string]any{"tenant": ctx.Value(key{})}))
+			return next(ctx, tasks)
+		}}}}
+	if got, err := Call(t, &run, parent, "acme"); got != `"acme" <nil>` {
+		t.Error(got, err)
+	}
+	if got, err := Call(t, &run, parent, ""); fmt.Sprint(err) != "empty" {
+		t.Error(got, err)
+	}
+}
+
 func TestStart(t *testing.T) {
 	t.Setenv("STINT_URL", "unix:///nowhere")
 	client := Start(t, stint.Worker{Functions: []stint.Served{double}})
