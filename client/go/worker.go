@@ -28,12 +28,13 @@ type Worker struct {
 	Groups      []string // Default: the groups of the functions.
 	Concurrency int      // how many tasks run at once. Default: 10.
 
-	// Limits has the settings of limits by their names. What an operator sets afterwards stays,
-	// until the declaration changes.
+	// Limits has the settings of limits by their names. Of what live workers declare, the newest is in
+	// force. What an operator sets stays, until a declaration comes that Redis has not seen before.
 	Limits map[string]Limit
 	// Schedules are all schedules of the application Owner: those that it had besides are removed. Each
 	// has a cronline or a period. Its id is the name of its function, unless it has the option id.
 	// With nil, the worker leaves the schedules alone. An empty list removes them all.
+	// Of the lists that live workers declare, the newest is in force.
 	Schedules []Task
 	Owner     string
 
