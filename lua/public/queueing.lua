@@ -259,7 +259,7 @@ local function pick_tasks(q)
         if key and key ~= home.base then
             pick.elsewhere = pick.elsewhere or key
         elseif id and form.task.caller and q.is_made[i] and not is_away(q)
-            and redis.call('HEXISTS', key .. keys.TASK, id) == 1 then
+            and redis.call('HSTRLEN', key .. keys.TASK, id) > 0 then
             pick.ids[i], pick.last = id, i -- An earlier run has queued this child, perhaps with other arguments.
         elseif not id or not take(q, i, form, id, rules, pick) then
             q.next = not pick[1] and not pick.elsewhere and q.next or nil
