@@ -75,7 +75,7 @@
 #define SIM_COMMANDS_MAX 64
 #define SIM_NOBODY       "nobody" /* how functions begin that no worker knows */
 #define SIM_SECOND       "second" /* task_name of all lives but the first */
-#define SIM_RECORD_MAX   768
+#define SIM_RECORD_MAX   1024
 #define SIM_RING         48 /* events shown when a seed fails */
 #define SIM_LINE_MAX     240
 #define SIM_EPOCH_MS     1700000000000 /* Redis's clock when a seed begins */

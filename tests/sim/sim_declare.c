@@ -178,9 +178,10 @@ static void model_take_back(struct sim *s, struct sim_task *t)
 /* Is the task STOPPED, or will it be when its run has ended? */
 static int is_stopped(const struct sim_task *t)
 {
-    return t->ended != NULL ? *t->ended == 'S'
-                            : t->rec.stopping && t->redo_ms == 0 &&
-                                  strstr(t->text, " skip=") == NULL;
+    if (t->ended != NULL)
+        return *t->ended == 'S';
+    return (t->rec.stopping || strstr(t->text, " ending=STOPPED") != NULL) &&
+           t->redo_ms == 0 && strstr(t->text, " skip=") == NULL;
 }
 
 /* `note` is what Redis says about the declaration. */

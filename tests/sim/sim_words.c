@@ -128,7 +128,7 @@ static void check_held(struct sim *s, const struct sim_call_view *c,
                        const char *word)
 {
     int is_live = is_ticket_of(t, a[1], strcmp(c->verb, "start") == 0) &&
-                  sim_is_held(&t->rec) && !t->pruned;
+                  sim_is_held(&t->rec) && t->exists && !t->pruned;
     if (strcmp(c->verb, "start") == 0 && strcmp(word, "EXPIRED") != 0 &&
         strcmp(t->rec.status, "ASSIGNED") == 0)
         is_live = is_live && s->paused_ms[t->group] == 0 &&
