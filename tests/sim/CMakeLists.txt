@@ -54,6 +54,8 @@ sim_test(workflows_long --workflows --from 51 --seeds 450)
 # Seeds in which the steps of workflows have limits.
 sim_test(step_limits --step-limits --seeds 12)
 sim_test(step_limits_long --step-limits --from 13 --seeds 300)
+# At running=1, a workflow wakes behind a retry that waits for the rate.
+sim_test(step_limits_waking --step-limits --seed 858 --fsck-every 100)
 
 # Seeds in which workers declare schedules, and are deployed and rolled back.
 sim_test(deployments --deployments --features fleet --seeds 40)

@@ -182,7 +182,7 @@ static int may_wait_for(const struct model *m, const struct sim_task *t,
     for (int k = 0; k < SIM_LIMITS; k++)
         if (has(p->names & o->names, k) &&
             ((m->rules[k].rate && !has_room(m, other, k, 0) &&
-              (t->rec.keeps != 2 || m->rules[k].running == 1)) ||
+              t->rec.keeps != 2) ||
              (m->rules[k].running != 1 &&
               (__builtin_popcount(o->names) > 1 || o->pool[0] != '\0') &&
               !has_room(m, t, k, 1))))

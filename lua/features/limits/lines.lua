@@ -285,8 +285,7 @@ end
 -- Returns a line that may pass the line `first`, which the limit stops, and its score there, or nil.
 -- No rate holds a workflow that wakes, so it must not wait behind a line that the rate holds.
 function lines.waking_behind(w, name, first)
-    local limit = limits.of(w, name)
-    if limit.rate and limit.running ~= 1 and not first.is_waking then
+    if limits.of(w, name).rate and not first.is_waking then
         local found, rank = rounds.find(lines.turns_at(w, name), is_waking)
         return found and limits.parse_line(found), rank
     end
