@@ -23,7 +23,8 @@ export class OrdersService {
     async place(item: string): Promise<{id: number; task: string}> {
         const {rows: [{id}]} = await this.database.query<Order>(
             'INSERT INTO orders (item) VALUES ($1) RETURNING id', [item]);
-        const job = await tasksOf(OrdersService).confirm.delay({id, at: new Date()});
+        const tasks = tasksOf<OrdersService, 'confirm'>(OrdersService); // It has a schema.
+        const job = await tasks.confirm.delay({id, at: new Date()});
         return {id, task: job.id};
     }
 
