@@ -8,7 +8,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
 local writer = require 'base.writer'
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
 local limit_homes = require 'features.limits.limit_homes'
@@ -63,19 +63,19 @@ end
 -- Does the work on lines that has become due. It has a writer of its own, so the later phases find
 -- its results in Redis. Sets a.ready if lines may have tasks for the worker.
 function serve.prepare(a)
-    a.fence_value = line_fence.read(a.base) or old_lines.begin(a.w, a.now)
-    if not a.fence_value then
+    a.badge = line_badge.read(a.base) or old_lines.begin(a.w, a.now)
+    if not a.badge then
         a.has_more = true
         return
     end
     local due = lines.due_timers(a.base, a.now)
     if due[1] then
         local w = hooks.writer(a.base, 'assign')
-        w.has_fence = true
+        w.has_badge = true
         check_holders(w, lines.run_timers(w, due, a.now), a.now)
         writer.flush(w, a.now)
     end
-    a.w.has_fence, a.n_looks = true, 0
+    a.w.has_badge, a.n_looks = true, 0
     a.together = math.max(min(floor(a.n_wanted / TOGETHER_PART), TOGETHER_MAX), 1)
     a.ready = a.n_wanted > 0 and lines.ready(a.w, ceil(a.n_wanted / a.together) + 1)
 end
@@ -266,9 +266,9 @@ end
 function serve.half_of_room(a)
     local room = a.n_wanted - a.taken
     if room % 2 == 1 then
-        local had_mark
-        a.fence_value, had_mark = line_fence.flip_mark(a.fence_value, a.worker)
-        room, a.is_fence_changed = room + (had_mark and -1 or 1), true
+        local had_initials
+        a.badge, had_initials = line_badge.flip_initials(a.badge, a.worker)
+        room, a.is_badge_changed = room + (had_initials and -1 or 1), true
     end
     return room / 2
 end
@@ -288,8 +288,8 @@ end
 
 -- Writes what the flush does not.
 function serve.finish(a)
-    if a.is_fence_changed then
-        line_fence.write(a.base, a.fence_value)
+    if a.is_badge_changed then
+        line_badge.write(a.base, a.badge)
     end
 end
 

@@ -7,7 +7,7 @@ local keys = require 'base.keys'
 local markers = require 'base.markers'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.limits.breaker'
@@ -83,7 +83,7 @@ local function wake_for_lines(a, next_due)
     if a.skipped and wake_for_skipped(a) then
         time = tonumber(first_score(a.base .. keys.TIMERS) or nil)
     else
-        time = line_fence.next_work(a.base, a.now)
+        time = line_badge.next_work(a.base, a.now)
     end
     if not time then
         return next_due

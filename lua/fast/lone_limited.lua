@@ -5,7 +5,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local turns = require 'base.turns'
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local parse_rules = require('task.rules').parse
 local simple = require 'task.simple'
 local customers = require 'features.parts.customers'
@@ -59,7 +59,7 @@ end
 -- ready, so the task passes nobody whose turn it is.
 function lone_limited.may_start(w, id, now)
     local head = {line = w.line, id = id, score = now + 0.9999, costs = w.costs or false}
-    return not obstacles.find(w, head, now) and (not w.limits.rates or line_fence.read(w.base))
+    return not obstacles.find(w, head, now) and (not w.limits.rates or line_badge.read(w.base))
 end
 
 -- Gives the slots to a task that may_start() has allowed. `at` is the time as text.
@@ -118,7 +118,7 @@ function lone_limited.enqueue(w, k, id, task, tail, watched, now, at)
         return false
     elseif next_step == 'begin' then
         if n_ready == 0 then
-            line_fence.put_up(w)
+            line_badge.ensure(w)
         end
         redis.call('ZADD', k.LINES, '0', w.line.name)
         rounds.add_at_once(k.READY, n_ready, w.line.name, 0,

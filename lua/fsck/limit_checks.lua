@@ -4,7 +4,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local costs = require 'features.limits.costs'
 local limit_order = require 'features.limits.limit_order'
 local limit_state = require 'features.limits.limit_state'
@@ -78,7 +78,7 @@ function limit_checks.check_task(f, id, r)
         end
     end
     if r.parked and r.slot and not faults.score_in(f, f.base .. keys.TIMERS, '-' .. id)
-        and line_fence.read(f.base) then
+        and line_badge.read(f.base) then
         faults.report(f, id .. ': is parked, and would never give back its slots')
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.TIMERS, num(f.now), '-' .. id)
@@ -98,7 +98,7 @@ local function is_at_rest(f, names)
         end
     end
     return is_readable and not lines.due_timers(f.base, f.now)[1]
-        and (line_fence.read(f.base) or faults.type_of(f, f.base .. keys.LINES) == 'none')
+        and (line_badge.read(f.base) or faults.type_of(f, f.base .. keys.LINES) == 'none')
 end
 
 local function is_planned(f, entry, in_ready)

@@ -14,7 +14,7 @@ local lists = require 'base.lists'
 local markers_of_lists = require('base.markers').of_lists
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local placement = require 'task.placement'
 
 local find, match = string.find, string.match
@@ -119,7 +119,7 @@ end
 -- base/markers.lua). Returns a table from each marker's key to the time when the first
 -- task for that marker is due.
 function priorities.markers(base, now)
-    local due = earlier(line_fence.next_work(base, now), base .. keys.QUEUED)
+    local due = earlier(line_badge.next_work(base, now), base .. keys.QUEUED)
     local levels = priorities.levels_of(base)
     for i = 1, #levels, 2 do
         if not find(levels[i], ':', 1, true) then

@@ -33,7 +33,7 @@ static int stamp_on_step(const struct stint_step *step, void *args)
 }
 
 /* Has the child got the value that its workflow's first step has stored? */
-static int has_stamp(stint *s, int workflow, const char *args)
+static int has_badge(stint *s, int workflow, const char *args)
 {
     char id[16];
     snprintf(id, sizeof(id), "%d", workflow);
@@ -75,7 +75,7 @@ static int64_t check_task(const struct rounds_check *c, struct rounds_judge *j,
              (!is_unique && strtol(t->result + 1, NULL, 10) != n))
         rounds_violation(j, n, "its result is not its arguments");
     else if (is_called && !c->may_lose && !j->tasks[n - 1].has_given_way &&
-             !has_stamp(c->s, n - 1, t->args))
+             !has_badge(c->s, n - 1, t->args))
         rounds_violation(j, n, "its workflow has stored another value");
     int64_t start_ms = t->last_run_time_ms;
     stint_status_free(t);

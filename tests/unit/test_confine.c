@@ -93,7 +93,7 @@ static void run_as(const struct confine *confine, const char *path,
                       .path = path,
                       .cgroup_fd = -1,
                       .confine = confine,
-                      .mark = orphan_mark_of("confine.test") | 7};
+                      .brand = orphan_brand_of("confine.test") | 7};
     const char *step;
     pid_t pid;
 
@@ -445,30 +445,30 @@ TEST(test_signals)
     sigaction(SIGUSR1, &old, NULL);
 }
 
-TEST(test_mark)
+TEST(test_brand)
 {
     char *argv[] = {(char *)"sleep", (char *)"100", NULL};
-    const uint64_t mark = orphan_mark_of("a.b") | 5;
+    const uint64_t brand = orphan_brand_of("a.b") | 5;
     int fd = open("/dev/null", O_RDWR | O_CLOEXEC);
     struct child c = {.argv = argv,
                       .env = environment,
                       .path = "/bin/sleep",
                       .fds = {fd, fd, fd, fd},
                       .cgroup_fd = -1,
-                      .mark = mark};
+                      .brand = brand};
     const char *step;
     pid_t pid = child_start(&c, &step);
 
     assert_true(pid > 0);
-    assert_int_equal(orphan_mark(pid), mark);
+    assert_int_equal(orphan_brand(pid), brand);
     assert_int_equal(getpgid(pid), pid);
-    assert_int_equal(orphan_mark(getpid()) & ~ORPHAN_RUN_MASK, 0);
+    assert_int_equal(orphan_brand(getpid()) & ~ORPHAN_RUN_MASK, 0);
     kill(pid, SIGKILL);
     siginfo_t si;
     waitid(P_PID, (id_t)pid, &si, WEXITED | WNOWAIT);
-    assert_int_equal(orphan_mark(pid), mark); /* a zombie's, too */
+    assert_int_equal(orphan_brand(pid), brand); /* a zombie's, too */
     waitpid(pid, NULL, 0);
-    assert_int_equal(orphan_mark(pid), 0);
+    assert_int_equal(orphan_brand(pid), 0);
     close(fd);
     if (geteuid() == 0) { /* another user's, read by root */
         struct confine other;
@@ -482,14 +482,14 @@ TEST(test_mark)
         c.confine = &other;
         pid = child_start(&c, &step);
         assert_true(pid > 0);
-        assert_int_equal(orphan_mark(pid), mark);
+        assert_int_equal(orphan_brand(pid), brand);
         kill(pid, SIGKILL);
         waitpid(pid, NULL, 0);
         close(fd);
         confine_close(&other);
     }
-    assert_int_equal(orphan_mark(1) & ~ORPHAN_RUN_MASK, 0);
-    assert_int_not_equal(orphan_mark_of("a.b"), orphan_mark_of("a.c"));
+    assert_int_equal(orphan_brand(1) & ~ORPHAN_RUN_MASK, 0);
+    assert_int_not_equal(orphan_brand_of("a.b"), orphan_brand_of("a.c"));
 }
 
 /* Others start and end, take and free memory, while children borrow it. */

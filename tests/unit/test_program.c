@@ -504,7 +504,7 @@ TEST(test_group_is_asked_first)
 }
 
 /* Not in the group, nor the session, without our variables, and its parent is
- * gone: it is the mark that tells. */
+ * gone: it is the brand that tells. */
 TEST(test_daemon)
 {
     struct fixture f;
@@ -829,24 +829,24 @@ TEST(test_guard)
     assert_int_equal(orphans_kill("guard.test", 3), 0);
 }
 
-/* Without the environment the mark is enough. */
-TEST(test_guard_by_mark)
+/* Without the environment the brand is enough. */
+TEST(test_guard_by_brand)
 {
-    const uint64_t mark = orphan_mark_of("guard.mark") | 9;
+    const uint64_t brand = orphan_brand_of("guard.brand") | 9;
     int status;
     pid_t child = fork();
 
     if (child == 0) {
-        orphan_mark_set(mark);
+        orphan_brand_set(brand);
         execle("/bin/sleep", "sleep", "100", (char *)NULL, (char *[]){NULL});
         _exit(1);
     }
     nanosleep(&(struct timespec){0, 100000000}, NULL);
-    for (int i = 0; i < 30000 && orphan_mark(child) != mark; i++)
+    for (int i = 0; i < 30000 && orphan_brand(child) != brand; i++)
         nanosleep(&(struct timespec){0, 1000000}, NULL);
     assert_int_equal(orphans_kill("guard.other", 1), 0);
     assert_int_equal(waitpid(child, &status, WNOHANG), 0);
-    assert_int_equal(orphans_kill("guard.mark", 1), 1);
+    assert_int_equal(orphans_kill("guard.brand", 1), 1);
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }

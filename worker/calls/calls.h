@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The middle layer calls Redis. The function call_VERB calls VERB.lua. If a
  * reply does not come, the outcome is unknown. Reports then return to the
- * outbox, and the group's next heartbeat lists what we hold, so that Redis can
- * take back what an assign has lost. */
+ * list DONE, and the group's next heartbeat lists what we hold, so that Redis
+ * can take back what an assign has lost. */
 #ifndef STINT_WORKER_CALLS_H
 #define STINT_WORKER_CALLS_H
 

@@ -109,8 +109,8 @@ static void record_add(json_t *o, const char *key, int64_t n)
     json_object_set_new(o, key, json_integer(n));
 }
 
-/* Adds the counts since the worker's start. The outbox and the memory are
- * current values. */
+/* Adds the counts since the worker's start. The unsent reports, whose public
+ * name is "outbox", and the memory are current values. */
 static void record_counts(const struct worker *w, json_t *o)
 {
     record_add(o, "reconnects", w->record.reconnects);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The lowest layer keeps the tasks that the worker holds, from the reply of
- * assign until Redis has taken their report. The list DONE is the outbox: it
- * keeps results while Redis is away. */
+ * assign until Redis has taken their report. The list DONE keeps results
+ * while Redis is away. */
 #ifndef STINT_WORKER_HELD_H
 #define STINT_WORKER_HELD_H
 

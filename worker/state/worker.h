@@ -52,7 +52,7 @@ enum held_state {
     /* It waits for the verb start, or for its state or its parents' results. */
     HELD_STARTING,
     HELD_RUNNING, /* An executor has it. */
-    HELD_DONE,    /* It is in the outbox, to be reported or released. */
+    HELD_DONE,    /* It waits to be reported or released. */
     HELD_SENT,    /* Its report or release is under way. */
     HELD_N,
     /* Its run is over, but its function has not returned. It keeps its slot,

@@ -31,7 +31,7 @@ local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local records = require 'base.records'
 local writer = require 'base.writer'
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local limit_order = require 'features.limits.limit_order'
 local limit_state = require 'features.limits.limit_state'
 local limit_work = require 'features.limits.limit_work'
@@ -342,7 +342,7 @@ local function reconsider(w, name, now)
     local head = obstacles.head_of(w, line)
     local is_due = head and head.score < now + 1
     if head then
-        line_fence.put_up(w)
+        line_badge.ensure(w)
     end
     local is_new = head and redis.call('ZADD', key, '0', name) == 1
     local at, rank, is_ready
@@ -430,8 +430,8 @@ function lines.write(w, now)
     if noted.empty_lines then
         redis.call('ZREM', base .. keys.LINES, unpack(noted.empty_lines))
     end
-    if timers[1] then -- assign looks at timers only where the fence stands.
-        line_fence.put_up(w)
+    if timers[1] then -- assign looks at timers only in a group that has the badge.
+        line_badge.ensure(w)
     end
     for i = 1, #timers, 1000 do -- unpack() fails on very long lists
         redis.call('ZADD', base .. keys.TIMERS, 'LT', unpack(timers, i, math.min(i + 999, #timers)))
@@ -454,7 +454,7 @@ local function handle_all(w, entries, budget, now)
             budget = budget - handle(w, entry, now)
         else
             if byte(entry) == LINE then
-                line_fence.put_up(w)
+                line_badge.ensure(w)
                 if redis.call('ZADD', w.base .. keys.LINES, '0', sub(entry, 2)) == 1 then
                     limits.note_if_unset(w, limits.parse_line(sub(entry, 2)), now)
                 end

@@ -12,7 +12,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local turns = require 'base.turns'
 local put = require('base.writer').put
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local placement = require 'task.placement'
 local limit_order = require 'features.limits.limit_order'
 local limit_state = require 'features.limits.limit_state'
@@ -25,15 +25,15 @@ local TASKS_STEP = 40 -- how many tasks and lines a call looks at
 
 local old_lines = {}
 
--- Starts the two walks through all lines, and returns the new value of the fence
--- (task/line_fence.lua). Returns false if the fence needs another call first.
+-- Starts the two walks through all lines, and returns the new value of the badge
+-- (task/line_badge.lua). Returns false if the badge needs another call first.
 function old_lines.begin(w, now)
-    if not line_fence.put_up(w) then
+    if not line_badge.ensure(w) then
         return false
     elseif redis.call('EXISTS', w.base .. keys.LINES) == 1 then
         redis.call('ZADD', w.base .. keys.TIMERS, num(now), '*', num(now), '#')
     end
-    line_fence.write(w.base, 'lines')
+    line_badge.write(w.base, 'lines')
     return 'lines'
 end
 

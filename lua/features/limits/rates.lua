@@ -13,7 +13,7 @@ local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local writer = require 'base.writer'
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local limit_state = require 'features.limits.limit_state'
 
 local ceil, floor, max, min = math.ceil, math.floor, math.max, math.min
@@ -214,7 +214,7 @@ function rates.save(w, now)
             local last = max(rate[1].time, rate[2] and rate[2].time or 0, now)
             redis.call('SET', rate.key, text, 'PX', num(last - now + rate[1].period + KEPT_MS))
             if rate.is_new then
-                line_fence.put_up(w)
+                line_badge.ensure(w)
             end
             if rate.old_key then
                 redis.call('UNLINK', rate.old_key)

@@ -11,7 +11,7 @@ local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local writer = require 'base.writer'
 local put = require('base.writer').put
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local priorities = require 'task.priorities'
 local breaker = require 'features.limits.breaker'
 local hooks = require 'features.hooks'
@@ -129,7 +129,7 @@ function settings.take_settings(base, now, text)
     local has_changed_limits = w.limits and w.limits.touched -- The flush forgets them.
     writer.flush(w, now)
     if has_changed_limits then
-        line_fence.put_up(w)
+        line_badge.ensure(w)
     end
 end
 

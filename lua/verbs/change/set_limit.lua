@@ -26,7 +26,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local customers = require 'features.parts.customers'
 local hooks = require 'features.hooks'
 local limit_copies = require 'features.parts.limit_copies'
@@ -79,7 +79,7 @@ return function(KEYS, ARGV)
         limit_holds.set(w, name, now + values.hold)
     end
     writer.flush(w, now)
-    line_fence.put_up(w)
+    line_badge.ensure(w)
     if is_new or is_copied then
         settings.note_settings(base, now)
     end

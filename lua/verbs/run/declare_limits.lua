@@ -24,7 +24,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local customers = require 'features.parts.customers'
 local editions = require 'features.fleet.editions'
 local hooks = require 'features.hooks'
@@ -156,7 +156,7 @@ return function(KEYS, ARGV)
     end
     writer.flush(w, now)
     if has_changed then
-        line_fence.put_up(w)
+        line_badge.ensure(w)
         settings.note_settings(base, now)
     end
     return {num(now_us)}

@@ -48,7 +48,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local put = require('base.writer').put
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local absences = require 'features.links.absences'
@@ -167,7 +167,7 @@ end
 local function due_tasks(base, now)
     local may_be_due = redis.call('EXISTS', base .. keys.LEVELS, base .. keys.SUSPECTS) > 0
         or tonumber(ranges.first_score(base .. keys.QUEUED) or now + 1) <= now
-        or (line_fence.next_work(base, now) or now + 1) <= now
+        or (line_badge.next_work(base, now) or now + 1) <= now
     local has_unknown = redis.call('ZCOUNT', base .. keys.UNKNOWN, num(now - UNKNOWN_MS), '+inf') > 0
     return (may_be_due and ' due' or '') .. (has_unknown and ' unset' or '')
         .. (redis.call('EXISTS', base .. keys.NEEDED) == 1 and ' home' or '')

@@ -17,7 +17,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local writer = require 'base.writer'
-local line_fence = require 'task.line_fence'
+local line_badge = require 'task.line_badge'
 local hooks = require 'features.hooks'
 local limit_homes = require 'features.limits.limit_homes'
 local limits = require 'features.limits.limits'
@@ -37,7 +37,7 @@ return function(KEYS, ARGV)
     local has_changed = limit_homes.settle(w, name, homes)
     writer.flush(w, now)
     if has_changed then
-        line_fence.put_up(w)
+        line_badge.ensure(w)
         settings.note_settings(base, now)
     end
     local is_away = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name)).away

@@ -45,14 +45,14 @@ struct request {
     int wants_nursery; /* 1: for another nursery; all descriptors are its
                           control socket, and the rest is unset */
     char entry[STINT_NAME_LEN * 2 + 48];
-    uint64_t mark;
+    uint64_t brand;
     const struct confine *confine; /* the nursery has a copy at this address */
 };
 
 /* What the nursery knows. */
 struct nest {
     pid_t worker;
-    uint64_t mark; /* the worker's, so the guard spares it */
+    uint64_t brand; /* the worker's, so the guard spares it */
     char *const *env;
     const struct function *(*find)(const char *name, void *arg);
     void *find_arg;
@@ -102,7 +102,7 @@ static _Noreturn void nest_child(const struct nest *nest, struct request *req,
     int fds[] = {0, got[0], got[1], got[2]};
     char *equals = strchr(req->entry, '=');
     const char *step = NULL;
-    orphan_mark_set(req->mark);
+    orphan_brand_set(req->brand);
     life_tie(nest->worker);
     process_signals_reset(1);
     process_oom_first();
@@ -175,7 +175,7 @@ static _Noreturn void nest_run(struct nest *nest, int fd)
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     int fds[] = {null, null, null, fd};
     int got[N_FDS];
-    orphan_mark_set(nest->mark);
+    orphan_brand_set(nest->brand);
     life_tie(nest->worker);
     prctl(PR_SET_NAME, "stint-nursery");
     process_signals_reset(1);
@@ -317,7 +317,7 @@ int nursery_start(struct nursery *n, const char *worker, char *const *env,
                   const struct function *(*find)(const char *name, void *arg),
                   void *find_arg, struct stint_err *err)
 {
-    struct nest nest = {getpid(), orphan_mark_of(worker), env, find, find_arg,
+    struct nest nest = {getpid(), orphan_brand_of(worker), env, find, find_arg,
                         NULL};
     sigset_t all, old;
     int ends[2];
@@ -345,7 +345,7 @@ pid_t nursery_fork(struct nursery *n, const struct kid *kid, const char *entry,
 {
     static_assert(PIPE_OUT == 0 && PIPE_ERR == 1 && PIPE_RESULT == 2,
                   "these three are sent");
-    struct request req = {.mark = kid->mark, .confine = confine};
+    struct request req = {.brand = kid->brand, .confine = confine};
     pid_t pid = -1;
     snprintf(req.entry, sizeof(req.entry), "%s", entry);
     errno = ECONNRESET;

@@ -47,7 +47,7 @@ static struct offspring programs_signal(struct pool_run *e, int signal_number)
 {
     struct resident *r = &e->place->resident;
     struct offspring found = {.root = r->kid.pid,
-                              .mark = r->kid.mark,
+                              .brand = r->kid.brand,
                               .is_adopted =
                                   children_are_adopted(r->home->children),
                               .run = e->name,

@@ -90,7 +90,7 @@ static pid_t program_start(struct resident *r, const int theirs[N_PIPES],
                       .env = env,
                       .path = path,
                       .cgroup_fd = r->kid.cgroup.procs_fd,
-                      .mark = r->kid.mark,
+                      .brand = r->kid.brand,
                       .confine = confine,
                       .pid_fd = &r->kid.pid_fd};
     pid_t pid = -1;
@@ -158,7 +158,7 @@ static void resident_init(struct resident *r)
              (uintmax_t)++home->n_started);
 }
 
-/* Gives the process a mark and a cgroup. After -1, `fault` says why it
+/* Gives the process a brand and a cgroup. After -1, `fault` says why it
  * cannot. */
 static int resident_prepare(struct resident *r)
 {
@@ -253,7 +253,7 @@ static int is_fork_of(const struct resident *template, pid_t pid)
     return pid > 1 && pid != template->kid.pid &&
            waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
            !children_has_pid(template->home->children, pid) &&
-           (orphan_mark(pid) == template->kid.mark ||
+           (orphan_brand(pid) == template->kid.brand ||
             orphan_has(pid, template->entry));
 }
 
@@ -264,7 +264,7 @@ int resident_adopt(struct resident *r, const struct resident *template,
         return resident_forgo(r, "fork", why);
     r->kid.pid = pid;
     setpgid(pid, pid); /* The fork may not have done this itself yet. */
-    orphan_mark_give(pid, r->kid.mark);
+    orphan_brand_give(pid, r->kid.brand);
     resident_open(r);
     if (r->kid.cgroup.procs_fd >= 0 &&
         dprintf(r->kid.cgroup.procs_fd, "%ld", (long)pid) < 0)

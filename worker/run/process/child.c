@@ -97,7 +97,7 @@ static void child_run(const struct start *s, const char **step)
     *step = "descriptors";
     if (fds_arrange(c) < 0)
         return;
-    orphan_mark_set(c->mark);
+    orphan_brand_set(c->brand);
     if (c->confine && confine_apply(c->confine, step) < 0)
         return;
     prctl(PR_SET_PDEATHSIG, SIGKILL);

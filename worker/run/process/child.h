@@ -17,7 +17,7 @@ struct child {
     const char *path;
     int fds[N_PIPES]; /* the child's ends, close-on-exec */
     int cgroup_fd;    /* cgroup.procs of its cgroup; -1: it stays in ours */
-    uint64_t mark;    /* see orphan.h */
+    uint64_t brand;   /* see orphan.h */
     const struct confine *confine; /* NULL: nothing */
     int *pid_fd;                   /* gets its pidfd, or -1; NULL: not wanted */
 };
@@ -26,7 +26,7 @@ struct child {
  * a script without "#!" is an error. Free the path. NULL with errno. */
 char *child_path_find(const char *name, const char *dirs);
 
-/* Starts the child in a process group of its own, marked (orphan.h) and
+/* Starts the child in a process group of its own, branded (orphan.h) and
  * confined, with reset signals and only 0 to 3 open. Returns the pid once the
  * program runs. -1 with errno: *step is what failed ("cwd /x"), NULL: execve.
  * It dies with the thread that calls this. */

@@ -39,8 +39,8 @@ struct children {
     int n_running;
     int n_blind;          /* of these, how many have no pidfd */
     struct kid *settling; /* ended; what they left is being killed */
-    uint64_t mark;        /* the worker's */
-    uint64_t n_marks;
+    uint64_t brand;       /* the worker's */
+    uint64_t n_brands;
     int list_fd; /* lists the main thread's children; -1: no such file */
     int adopts;  /* we are a subreaper */
     struct event_base *base;
@@ -66,18 +66,18 @@ static struct kid *kid_by_pid(const struct children *c, pid_t pid)
     return k;
 }
 
-static int mark_is_running(const struct children *c, uint64_t mark)
+static int brand_is_running(const struct children *c, uint64_t brand)
 {
     for (int i = 0; i < BUCKETS; i++)
         for (const struct kid *k = c->by_pid[i]; k; k = k->next)
-            if (k->mark == mark)
+            if (k->brand == brand)
                 return 1;
     return 0;
 }
 
-static int mark_is_ours(const struct children *c, uint64_t mark)
+static int brand_is_ours(const struct children *c, uint64_t brand)
 {
-    return (mark & ~ORPHAN_RUN_MASK) == c->mark;
+    return (brand & ~ORPHAN_RUN_MASK) == c->brand;
 }
 
 static void kid_remove(struct children *c, struct kid *kid)
@@ -126,19 +126,19 @@ static int is_zombie(pid_t pid)
     return readlink(path, target, sizeof(target)) < 0 && errno == ENOENT;
 }
 
-/* Returns 1 for the mark of another worker's process, or of one that belongs to
+/* Returns 1 for the brand of another worker's process, or of one that belongs to
  * the worker itself (guard, nursery). */
-static int mark_is_spared(const struct children *c, uint64_t mark)
+static int brand_is_spared(const struct children *c, uint64_t brand)
 {
-    return mark == c->mark || (mark != 0 && !mark_is_ours(c, mark));
+    return brand == c->brand || (brand != 0 && !brand_is_ours(c, brand));
 }
 
 /* Reaps a process that we adopted, and returns 1 if it had ended. One without a
- * mark in our process group probably belongs to the program around us. */
-static int stranger_reap(const struct children *c, pid_t pid, uint64_t mark)
+ * brand in our process group probably belongs to the program around us. */
+static int stranger_reap(const struct children *c, pid_t pid, uint64_t brand)
 {
-    return !mark_is_spared(c, mark) &&
-           (mark != 0 || getpgid(pid) != getpgrp()) &&
+    return !brand_is_spared(c, brand) &&
+           (brand != 0 || getpgid(pid) != getpgrp()) &&
            waitpid(pid, NULL, WNOHANG) == pid;
 }
 
@@ -146,15 +146,16 @@ static int stranger_reap(const struct children *c, pid_t pid, uint64_t mark)
  * ended. If it has ended itself, reaps it. */
 static void stranger_kill(struct children *c, pid_t pid)
 {
-    uint64_t mark = orphan_mark(pid);
-    int ours = mark_is_ours(c, mark);
+    uint64_t brand = orphan_brand(pid);
+    int ours = brand_is_ours(c, brand);
     struct kid *k;
 
-    if (mark_is_spared(c, mark) || stranger_reap(c, pid, mark))
+    if (brand_is_spared(c, brand) || stranger_reap(c, pid, brand))
         return;
-    if (mark == (c->mark | ORPHAN_KEPT) || (ours && mark_is_running(c, mark)))
+    if (brand == (c->brand | ORPHAN_KEPT) ||
+        (ours && brand_is_running(c, brand)))
         return;
-    for (k = c->settling; k && !(ours && k->mark == mark); k = k->next)
+    for (k = c->settling; k && !(ours && k->brand == brand); k = k->next)
         continue;
     if (!ours)
         k = kid_by_entry(c, pid);
@@ -295,7 +296,7 @@ static int zombies_reap(const struct children *c)
             si.si_pid == 0)
             return 1;
         if (kid_by_pid(c, si.si_pid) ||
-            !stranger_reap(c, si.si_pid, orphan_mark(si.si_pid)))
+            !stranger_reap(c, si.si_pid, orphan_brand(si.si_pid)))
             break;
     }
     return 0;
@@ -327,7 +328,7 @@ static void kid_exit(struct children *c, struct kid *kid)
 {
     kid_remove(c, kid);
     if (kid->keeps && reap_look(kid->pid, kid->pid_fd) == 0)
-        orphans_keep(kid->mark);
+        orphans_keep(kid->brand);
     else
         kill(-kid->pid, SIGKILL);
     if (kid->has_cgroup) {
@@ -417,7 +418,7 @@ int children_prepare(struct children *c, struct kid *kid,
 {
     char base[CGROUP_PATH_MAX];
 
-    kid->mark = c->mark | (c->n_marks++ % (ORPHAN_KEPT - 1) + 1);
+    kid->brand = c->brand | (c->n_brands++ % (ORPHAN_KEPT - 1) + 1);
     kid->pid = 0;
     kid->children = c;
     kid->pid_fd = kid->cgroup.procs_fd = -1;
@@ -473,7 +474,7 @@ struct children *children_new(struct event_base *base, const char *worker,
     snprintf(path, sizeof(path), "/proc/self/task/%ld/children",
              (long)getpid());
     c->list_fd = open(path, O_RDONLY | O_CLOEXEC);
-    c->mark = orphan_mark_of(worker);
+    c->brand = orphan_brand_of(worker);
     c->base = base;
     c->look = evtimer_new(base, on_look, c);
     c->later = evtimer_new(base, on_later, c);

@@ -34,7 +34,7 @@ struct children;
  * first. */
 struct kid {
     pid_t pid;         /* 0: it was never started */
-    uint64_t mark;     /* its own and its descendants' */
+    uint64_t brand;    /* its own and its descendants' */
     const char *entry; /* "NAME=value" in their environment only; the
                              owner's */
     int pid_fd;        /* may be set before children_add; open until on_exit
@@ -72,7 +72,7 @@ void children_reap(struct children *c, int is_busy);
 /* There must be no child left. NULL: does nothing. */
 void children_free(struct children *c);
 
-/* Call it before the child starts: gives it a mark and, if the limits say so, a
+/* Call it before the child starts: gives it a brand and, if the limits say so, a
  * cgroup, which it enters by kid->cgroup.procs_fd. SYSTEM, INVALID: there is no
  * cgroup. */
 int children_prepare(struct children *c, struct kid *kid,

@@ -38,16 +38,16 @@ static int is_killable(const char *name)
     return stat(path, &st) == 0 && st.st_uid == geteuid();
 }
 
-static int is_orphan(pid_t pid, const char *entry, uint64_t mark)
+static int is_orphan(pid_t pid, const char *entry, uint64_t brand)
 {
-    uint64_t own = orphan_mark(pid);
+    uint64_t own = orphan_brand(pid);
 
-    if (own == mark || own == (mark | ORPHAN_KEPT))
+    if (own == brand || own == (brand | ORPHAN_KEPT))
         return 0; /* a guard or nursery, or it may stay */
-    return (own & ~ORPHAN_RUN_MASK) == mark || orphan_has(pid, entry);
+    return (own & ~ORPHAN_RUN_MASK) == brand || orphan_has(pid, entry);
 }
 
-static int orphans_pass(const char *entry, uint64_t mark)
+static int orphans_pass(const char *entry, uint64_t brand)
 {
     DIR *dir = opendir("/proc");
     struct dirent *d;
@@ -60,7 +60,7 @@ static int orphans_pass(const char *entry, uint64_t mark)
         pid_t pid = (pid_t)strtol(d->d_name, &end, 10);
 
         if (*end != '\0' || pid <= 1 || pid == getpid() || pid == getppid() ||
-            !is_killable(d->d_name) || !is_orphan(pid, entry, mark))
+            !is_killable(d->d_name) || !is_orphan(pid, entry, brand))
             continue;
         n += kill(pid, SIGKILL) == 0;
     }
@@ -71,13 +71,13 @@ static int orphans_pass(const char *entry, uint64_t mark)
 int orphans_kill(const char *worker, int passes)
 {
     const struct timespec pause = {0, PASS_PAUSE_NS};
-    const uint64_t mark = orphan_mark_of(worker);
+    const uint64_t brand = orphan_brand_of(worker);
     char entry[STINT_NAME_LEN * 2 + 32];
     int n, all = 0;
 
     n = snprintf(entry, sizeof(entry), "STINT_WORKER=%s", worker);
     check(n > 0 && (size_t)n < sizeof(entry));
-    while (passes-- > 0 && (n = orphans_pass(entry, mark)) > 0) {
+    while (passes-- > 0 && (n = orphans_pass(entry, brand)) > 0) {
         all += n;
         nanosleep(&pause, NULL);
     }
@@ -134,7 +134,7 @@ static _Noreturn void guard_run(const char *worker, int stays, int fd)
     const pid_t parent = getppid();
 
     prctl(PR_SET_NAME, "stint-guard");
-    orphan_mark_set(orphan_mark_of(worker));
+    orphan_brand_set(orphan_brand_of(worker));
     if (!stays)
         group_leave();
     if (fd > 0)

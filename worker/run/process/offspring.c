@@ -84,7 +84,7 @@ static int is_ending(pid_t pid)
 }
 
 static void children_visit(const struct search *s, pid_t pid, enum owner owner,
-                           int depth, uint64_t mark);
+                           int depth, uint64_t brand);
 
 /* Its children come first: after its end they have another parent. */
 static void process_visit(const struct search *s, pid_t pid, enum owner owner,
@@ -112,9 +112,9 @@ static void process_visit(const struct search *s, pid_t pid, enum owner owner,
 
 /* ---- Many ---------------------------------------------------------------- */
 
-/* Each thread lists its own. With a mark, only those that have it count. */
+/* Each thread lists its own. With a brand, only those that have it count. */
 static void children_visit(const struct search *s, pid_t pid, enum owner owner,
-                           int depth, uint64_t mark)
+                           int depth, uint64_t brand)
 {
     char path[300], *word = NULL;
     size_t cap = 0;
@@ -130,7 +130,7 @@ static void children_visit(const struct search *s, pid_t pid, enum owner owner,
         while (getdelim(&word, &cap, ' ', list) > 0) {
             pid_t child = (pid_t)strtol(word, NULL, 10);
             if (child > 1 && child != s->o->root &&
-                (mark == 0 || orphan_mark(child) == mark))
+                (brand == 0 || orphan_brand(child) == brand))
                 process_visit(s, child, owner, depth);
         }
         fclose(list);
@@ -148,9 +148,9 @@ static void all_visit(const struct search *s)
         pid_t pid = (pid_t)strtol(d->d_name, NULL, 10);
         if (pid <= 1 || pid == s->o->root)
             continue;
-        if (s->o->mark != 0 && orphan_mark(pid) == s->o->mark)
+        if (s->o->brand != 0 && orphan_brand(pid) == s->o->brand)
             process_visit(s, pid, OWNER_UNKNOWN, DEPTH_MAX);
-        if (s->o->mark != 0 || began_read(pid) < s->began)
+        if (s->o->brand != 0 || began_read(pid) < s->began)
             continue;
         enum owner owner = owner_read(pid, s->o->run);
         if (owner == OWNER_RUN)
@@ -171,14 +171,14 @@ void offspring_signal(struct offspring *o, int signal_number)
     const struct search s = {o, signal_number,
                              began_ms * sysconf(_SC_CLK_TCK) / 1000};
     o->n_own = o->n_unclear = o->n_ending = 0;
-    if (o->root == 0 || (o->mark != 0 && !o->is_adopted) ||
+    if (o->root == 0 || (o->brand != 0 && !o->is_adopted) ||
         access("/proc/thread-self/children", R_OK) < 0) {
         all_visit(&s);
         return;
     }
-    if (o->mark != 0) /* the worker has adopted these */
-        children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->mark);
+    if (o->brand != 0) /* the worker has adopted these */
+        children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->brand);
     children_visit(&s, o->root, OWNER_UNKNOWN, 0, 0);
-    if (o->mark != 0 && o->n_own == 0) /* it may have adopted more meanwhile */
-        children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->mark);
+    if (o->brand != 0 && o->n_own == 0) /* it may have adopted more meanwhile */
+        children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->brand);
 }

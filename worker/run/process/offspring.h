@@ -12,7 +12,7 @@
 
 struct offspring {
     pid_t root;      /* the process of the run; 0: look at all processes */
-    uint64_t mark;   /* orphans with it descend from root, too; 0: none do */
+    uint64_t brand;  /* orphans with it descend from root, too; 0: none do */
     int is_adopted;  /* such orphans become children of the worker */
     const char *run; /* its name in frames */
     int64_t age_ms;  /* of the run */

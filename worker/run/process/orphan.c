@@ -50,7 +50,7 @@ int orphan_has(pid_t pid, const char *entry)
 }
 
 /* 40 bits of FNV-1a: never 0, and never "unlimited". */
-uint64_t orphan_mark_of(const char *worker)
+uint64_t orphan_brand_of(const char *worker)
 {
     uint64_t hash = UINT64_C(14695981039346656037);
 
@@ -60,45 +60,45 @@ uint64_t orphan_mark_of(const char *worker)
     return (hash ? hash : 1) << ORPHAN_RUN_BITS;
 }
 
-void orphan_mark_set(uint64_t mark)
+void orphan_brand_set(uint64_t brand)
 {
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_LOCKS, &limit) < 0)
         return;
-    limit.rlim_cur = (rlim_t)mark;
+    limit.rlim_cur = (rlim_t)brand;
     (void)setrlimit(RLIMIT_LOCKS, &limit); /* the environment has a sign, too */
 }
 
-void orphan_mark_give(pid_t pid, uint64_t mark)
+void orphan_brand_give(pid_t pid, uint64_t brand)
 {
     struct rlimit limit;
 
     if (prlimit(pid, RLIMIT_LOCKS, NULL, &limit) < 0)
         return;
-    limit.rlim_cur = (rlim_t)mark;
+    limit.rlim_cur = (rlim_t)brand;
     (void)prlimit(pid, RLIMIT_LOCKS, &limit, NULL);
 }
 
 /* Reads it from /proc: slower, but allowed for all processes. */
-static uint64_t mark_read(pid_t pid)
+static uint64_t brand_read(pid_t pid)
 {
     return proc_file_number(pid, "limits", "Max file locks", 10);
 }
 
 /* For other users' processes prlimit needs CAP_SYS_RESOURCE, which root in a
  * container may lack. */
-uint64_t orphan_mark(pid_t pid)
+uint64_t orphan_brand(pid_t pid)
 {
     struct rlimit limit;
 
     if (prlimit(pid, RLIMIT_LOCKS, NULL, &limit) < 0)
-        return errno == EPERM ? mark_read(pid) : 0;
+        return errno == EPERM ? brand_read(pid) : 0;
     return limit.rlim_cur == RLIM_INFINITY ? 0 : limit.rlim_cur;
 }
 
 /* Looks at all processes once. Returns how many it has spared. */
-static int keep_pass(uint64_t mark)
+static int keep_pass(uint64_t brand)
 {
     DIR *dir = opendir("/proc");
     struct dirent *d;
@@ -109,9 +109,9 @@ static int keep_pass(uint64_t mark)
         pid_t pid = (pid_t)strtol(d->d_name, NULL, 10);
 
         if (pid <= 0 || prlimit(pid, RLIMIT_LOCKS, NULL, &limit) < 0 ||
-            limit.rlim_cur != (rlim_t)mark)
+            limit.rlim_cur != (rlim_t)brand)
             continue;
-        limit.rlim_cur = (rlim_t)(mark | ORPHAN_KEPT);
+        limit.rlim_cur = (rlim_t)(brand | ORPHAN_KEPT);
         n += prlimit(pid, RLIMIT_LOCKS, &limit, NULL) == 0;
     }
     if (dir)
@@ -120,8 +120,8 @@ static int keep_pass(uint64_t mark)
 }
 
 /* A pass may miss a process that starts meanwhile; the next pass finds it. */
-void orphans_keep(uint64_t mark)
+void orphans_keep(uint64_t brand)
 {
-    for (int i = 0; i < KEEP_PASSES && keep_pass(mark) > 0; i++)
+    for (int i = 0; i < KEEP_PASSES && keep_pass(brand) > 0; i++)
         continue;
 }

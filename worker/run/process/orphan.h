@@ -3,15 +3,15 @@
  * which its descendants inherit:
  *
  * - STINT_WORKER and STINT_RUN_ID in its environment. `env -i` removes them.
- * - A mark: a number in its soft RLIMIT_LOCKS. Linux ignores that limit since
+ * - A brand: a number in its soft RLIMIT_LOCKS. Linux ignores that limit since
  *   2.4.25, but keeps it through fork, exec and setsid. A process loses it only
  *   on purpose.
  *
- * The upper bits of a mark are the worker's, the lower ones the run's. Two
+ * The upper bits of a brand are the worker's, the lower ones the run's. Two
  * values of the lower bits mean "never kill": 0 for the guard and the nursery,
  * ORPHAN_KEPT for what a run may leave in the background.
  *
- * Only processes that a worker started have a mark. So a process with a mark
+ * Only processes that a worker started have a brand. So a process with a brand
  * may be killed wherever it moved to, and children of a program around the
  * worker are safe. */
 #ifndef STINT_WORKER_ORPHAN_H
@@ -28,19 +28,19 @@
  * processes that we may not read. */
 int orphan_has(pid_t pid, const char *entry);
 
-/* The worker's mark, with 0 as the run's part. It depends on the name only, and
+/* The worker's brand, with 0 as the run's part. It depends on the name only, and
  * is never 0. */
-uint64_t orphan_mark_of(const char *worker);
-/* Marks the calling process. Async-signal-safe. If the hard limit is lower,
+uint64_t orphan_brand_of(const char *worker);
+/* Brands the calling process. Async-signal-safe. If the hard limit is lower,
  * only the environment is left as a sign. */
-void orphan_mark_set(uint64_t mark);
+void orphan_brand_set(uint64_t brand);
 /* The same for another process. For one of another user this needs
- * CAP_SYS_RESOURCE; without, the process keeps its mark. */
-void orphan_mark_give(pid_t pid, uint64_t mark);
-/* The mark of a process or zombie; 0: none, or unknown. */
-uint64_t orphan_mark(pid_t pid);
-/* Spares all processes with that mark, and those that they will start. For
+ * CAP_SYS_RESOURCE; without, the process keeps its brand. */
+void orphan_brand_give(pid_t pid, uint64_t brand);
+/* The brand of a process or zombie; 0: none, or unknown. */
+uint64_t orphan_brand(pid_t pid);
+/* Spares all processes with that brand, and those that they will start. For
  * other users' processes this needs CAP_SYS_RESOURCE. */
-void orphans_keep(uint64_t mark);
+void orphans_keep(uint64_t brand);
 
 #endif

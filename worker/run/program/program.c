@@ -495,7 +495,7 @@ static int slot_run(struct slot *s)
         snprintf(s->error, sizeof(s->error), "%s", err.text);
     else
         rc = child_fill(s, &argv, &env, &path);
-    c.mark = s->kid.mark;
+    c.brand = s->kid.brand;
     c.cgroup_fd = s->kid.cgroup.procs_fd;
     c.argv = argv;
     c.env = env;

@@ -1,9 +1,8 @@
--- The *fence* is the string :gates, which says whether the lines of a group have today's form. In data
+-- The *badge* is the string :gates, which says whether the lines of a group have today's form. In data
 -- up to 0.3, that key is a sorted set. The scripts of 0.4.0 read the string in the same way.
 --
--- Its value is UNCONVERTED until
--- features/limits/old_lines.lua has begun its walks. After that, assigning/serve.lua keeps in it a
--- *mark* for each worker whose next odd start goes to the queues.
+-- Its value is UNCONVERTED until features/limits/old_lines.lua has begun its walks. After that,
+-- assigning/serve.lua keeps in it the *initials* of each worker whose next odd start goes to the queues.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -13,25 +12,25 @@ local UNCONVERTED = 'unconverted'
 local GATES_STEP = 100 -- how many entries of the sorted set a call takes over
 local PERIOD_MAX = 31 * DAY -- of a rate
 
-local line_fence = {}
+local line_badge = {}
 
--- Returns the value of the fence, or nil if the group's lines have yet to be converted.
-function line_fence.read(base)
+-- Returns the value of the badge, or nil if the group's lines have yet to be converted.
+function line_badge.read(base)
     local key = base .. keys.GATES
     local value = redis.call('TYPE', key).ok == 'string' and redis.call('GET', key)
     return value ~= UNCONVERTED and value or nil
 end
 
-function line_fence.write(base, value)
+function line_badge.write(base, value)
     redis.call('SET', base .. keys.GATES, value)
 end
 
--- Returns the value with the worker's mark added or removed, and whether it had the mark. There are
--- only 256 marks, so workers may share one.
-function line_fence.flip_mark(value, worker)
-    local mark = string.format(' %.2s', redis.sha1hex(worker))
-    local without, n = string.gsub(value, mark, '')
-    return n > 0 and without or string.format('%s%s', value, mark), n > 0
+-- Returns the value with the worker's initials added or removed, and whether it had them. They are
+-- two hexadecimal digits, so workers may share them.
+function line_badge.flip_initials(value, worker)
+    local initials = string.format(' %.2s', redis.sha1hex(worker))
+    local without, n = string.gsub(value, initials, '')
+    return n > 0 and without or string.format('%s%s', value, initials), n > 0
 end
 
 -- Takes over some entries of the sorted set :gates. The walks of features/limits/old_lines.lua
@@ -51,28 +50,28 @@ local function take_over(base)
     return #found < 2 * GATES_STEP
 end
 
--- Puts up the fence, or takes a step towards that. Returns true if it stands. Call this before you
+-- Writes the badge, or takes a step towards that. Returns true if it is there. Call this before you
 -- add a line to :lines.
-function line_fence.put_up(w)
-    local kind = w.has_fence and 'string' or redis.call('TYPE', w.base .. keys.GATES).ok
+function line_badge.ensure(w)
+    local kind = w.has_badge and 'string' or redis.call('TYPE', w.base .. keys.GATES).ok
     if kind == 'zset' and (w.has_taken_over or not take_over(w.base)) then
         w.has_taken_over = true
         return false
     elseif kind ~= 'string' then
-        line_fence.write(w.base, redis.call('EXISTS', w.base .. keys.LINES) == 0 and 'lines'
+        line_badge.write(w.base, redis.call('EXISTS', w.base .. keys.LINES) == 0 and 'lines'
                          or UNCONVERTED)
     end
-    w.has_fence = true
+    w.has_badge = true
     return true
 end
 
 -- Returns when assign next has work on the lines of limits, or nil.
-function line_fence.next_work(base, now)
+function line_badge.next_work(base, now)
     if redis.call('EXISTS', base .. keys.READY) == 1
-        or redis.call('EXISTS', base .. keys.LINES) == 1 and not line_fence.read(base) then
+        or redis.call('EXISTS', base .. keys.LINES) == 1 and not line_badge.read(base) then
         return now
     end
     return tonumber(first_score(base .. keys.TIMERS) or nil)
 end
 
-return line_fence
+return line_badge
