@@ -41,10 +41,13 @@ static void unique(void)
     queue();
 }
 
-static void bulk(void)
+/* `vary` changes the options for each task, and may be NULL. */
+static void bulk_varied(void (*vary)(size_t i))
 {
     static stint_task *tasks[MOST_TASKS];
     for (size_t i = 0; i < count; i++) {
+        if (vary)
+            vary(i);
         tasks[i] = stint_task_new(&options, &errors, &err);
         check(!tasks[i]);
     }
@@ -54,6 +57,36 @@ static void bulk(void)
         snprintf(queued[i], sizeof queued[i], "%s", stint_task_id(tasks[i]));
         stint_task_free(tasks[i]);
     }
+}
+
+static void own_id(size_t i)
+{
+    static char id[32];
+    static size_t n;
+    snprintf(id, sizeof id, "order-%zu", n += i + 1);
+    options.id = id;
+}
+
+static void own_key(size_t i)
+{
+    static char limits[64];
+    snprintf(limits, sizeof limits, "[\"tokens/customer-%zu\"]", i);
+    options.limits = limits;
+}
+
+static void bulk(void)
+{
+    bulk_varied(NULL);
+}
+
+static void with_ids(void)
+{
+    bulk_varied(own_id);
+}
+
+static void with_keys(void)
+{
+    bulk_varied(own_key);
 }
 
 static void costs(void)
@@ -173,7 +206,7 @@ static const struct {
     {"costs", costs},       {"status", status},  {"result", status},
     {"wait", wait_for_all}, {"follow", follow},  {"signal", send_signal},
     {"search", search},     {"act", act},        {"why", why},
-    {"remote", remote},     {"results", results}};
+    {"remote", remote},     {"results", results}, {"ids", with_ids}, {"keys", with_keys}};
 #define N_CALLS (sizeof calls / sizeof *calls)
 
 /* Returns 0 at the end of the input. */

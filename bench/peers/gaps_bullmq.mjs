@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // BullMQ in bench/gaps. With the argument "work", it is the worker.
+import { hash } from 'node:crypto';
 import { createRequire } from 'node:module';
 
-import { drive, one } from './gaps_driver.mjs';
+import { drive, newId, one } from './gaps_driver.mjs';
 
 const { Queue, QueueEvents, Worker } = createRequire(import.meta.url)('bullmq');
 const connection = { path: process.env.STINT_URL.slice('unix://'.length), maxRetriesPerRequest: null };
@@ -17,11 +18,15 @@ if (process.argv[2]) {
 } else {
   const queues = {}, events = new QueueEvents('work', { connection, autorun: false });
   const of = (group) => queues[group] ??= new Queue(group, { connection });
+  const bulk = async (r, options) => (await of(r.group).addBulk(Array.from({ length: r.count }, () => (
+    { name: r.name, data: [r.arg], opts: options?.() })))).map((job) => job.id);
   let isListening = false;
   await drive({
     queue: async (r) => [(await of(r.group).add(r.name, [r.arg])).id],
-    bulk: async (r) => (await of(r.group).addBulk(Array.from({ length: r.count }, () => (
-      { name: r.name, data: [r.arg] })))).map((job) => job.id),
+    unique: async (r) => [(await of(r.group).add(r.name, [r.arg], {
+      deduplication: { id: hash('sha1', JSON.stringify(r.arg)) } })).id],
+    bulk,
+    ids: (r) => bulk(r, () => ({ jobId: newId() })),
     status: (r) => one(of(r.group).getJob(r.ids[0])),
     result: (r) => one(of(r.group).getJob(r.ids[0])),
     results: async (r) => (await Promise.all(r.ids.map((id) => of(r.group).getJob(id)))).length,

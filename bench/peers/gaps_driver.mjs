@@ -20,5 +20,8 @@ export async function drive(calls, functions) {
   }
 }
 
+let nIds = 0;
+export const newId = () => `order-${nIds++}`;
+
 /** @param {Promise<unknown>} call */
 export const one = (call) => call.then(() => 1);

@@ -2,9 +2,10 @@
 """The loop of the drivers in Python. gaps_table.py has the protocol."""
 from __future__ import annotations
 
+import itertools
 import json
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -21,8 +22,17 @@ class Request:
         return {"function": self.function, "group_name": self.group,
                 "args": [self.arg], **more}
 
+    def with_ids(self) -> Iterator[dict[str, Any]]:
+        return (self.task(id=f"order-{next(NUMBERS)}")
+                for _ in range(self.count))
+
+    def with_keys(self) -> Iterator[dict[str, Any]]:
+        return (self.task(limits=[f"tokens/customer-{i}"])
+                for i in range(self.count))
+
 
 Calls = dict[str, Callable[[Request], Any]]
+NUMBERS = itertools.count()
 COSTS = {"limits": ["tokens"], "costs": {"tokens": 5}}
 
 

@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module';
 
 import { defaultClient, outbox, remote, task } from '../../client/node/index.js';
-import { drive, one } from './gaps_driver.mjs';
+import { drive, newId, one } from './gaps_driver.mjs';
 
 const work = { group: 'work' };
 const service = remote('echo', work);
@@ -38,13 +38,15 @@ async function insert({ count, arg }) {
 
 if (!process.env.STINT_WORKER) {
   const c = defaultClient(), idle = task('idle', () => {});
-  const bulk = (r, more) => c.queueTasks(Array.from({ length: r.count }, () => (
-    { function: r.name, group: r.group, args: [r.arg], ...more })));
+  const bulk = (r, more) => c.queueTasks(Array.from({ length: r.count }, (_, i) => (
+    { function: r.name, group: r.group, args: [r.arg], ...more?.(i) })));
   await drive({
     queue: async ({ group, arg }) => [(await idle.options({ group }).delay(arg)).id],
     unique: async ({ group, arg }) => [(await idle.options({ group, unique: true }).delay(arg)).id],
     bulk,
-    costs: (r) => bulk(r, { limits: ['tokens'], costs: { tokens: 5 } }),
+    ids: (r) => bulk(r, () => ({ id: newId() })),
+    keys: (r) => bulk(r, (i) => ({ limits: [`tokens/customer-${i}`] })),
+    costs: (r) => bulk(r, () => ({ limits: ['tokens'], costs: { tokens: 5 } })),
     status: ({ ids, group }) => one(c.taskStatus(ids[0], { group })),
     result: ({ ids }) => one(echo.job(ids[0]).result()),
     results: async ({ ids, group }) => (await c.results(ids, { group })).length,

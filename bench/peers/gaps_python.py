@@ -69,6 +69,8 @@ def main() -> None:
         "unique": lambda r: [
             idle.options(group=r.group, unique=True).delay(r.arg).id],
         "bulk": lambda r: c.queue_tasks(r.task() for _ in range(r.count)),
+        "ids": lambda r: c.queue_tasks(r.with_ids()),
+        "keys": lambda r: c.queue_tasks(r.with_keys()),
         "costs": lambda r: c.queue_tasks(
             r.task(**COSTS) for _ in range(r.count)),
         "status": lambda r: one(c.task_status(r.ids[0], group=r.group)),

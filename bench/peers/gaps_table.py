@@ -64,6 +64,8 @@ FEATURES = {
     "queue": Feature("queue a task", "queue", VALUE),
     "unique": Feature("queue a duplicate of a unique task", "unique", VALUE),
     "bulk": Feature("queue many tasks", "bulk", MANY),
+    "ids": Feature("queue many tasks with their own ids", "ids", MANY),
+    "keys": Feature("queue many tasks, each of another customer", "keys", MANY),
     "status": Feature("read a status", "status", VALUE, "echo", "once"),
     "result": Feature("read a result", "result", VALUE, "echo", "once"),
     "results": Feature("read many results", "results", MANY, "echo", "once"),

@@ -10,7 +10,7 @@ import os
 import resource
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 import redis
@@ -20,6 +20,10 @@ from gaps_driver import COSTS, Calls, Request, drive
 
 def lines(r: Request, **more: object) -> str:
     return (json.dumps(r.task(**more)) + "\n") * r.count
+
+
+def lines_of(tasks: Iterable[object]) -> str:
+    return "".join(json.dumps(task) + "\n" for task in tasks)
 
 
 def command_line() -> Calls:
@@ -45,6 +49,8 @@ def command_line() -> Calls:
         "queue": queue,
         "unique": lambda r: queue(r, "--unique"),
         "bulk": lambda r: run(*file, text=lines(r)),
+        "ids": lambda r: run(*file, text=lines_of(r.with_ids())),
+        "keys": lambda r: run(*file, text=lines_of(r.with_keys())),
         "costs": lambda r: run(*file, text=lines(r, **COSTS)),
         "status": lambda r: len(of_task(r, "task-status", "--json")),
         "wait": lambda r: len(r.ids) * len([run(
@@ -79,8 +85,8 @@ def over_http() -> Calls:
     def queue(r: Request, **more: object) -> list[str]:
         return [json.loads(send("/tasks", json.dumps(r.task(**more))))["id"]]
 
-    def bulk(r: Request, **more: object) -> list[str]:
-        text = send("/tasks/bulk", lines(r, **more), "x-ndjson")
+    def bulk(tasks: str) -> list[str]:
+        text = send("/tasks/bulk", tasks, "x-ndjson")
         return [json.loads(line)["id"] for line in text.splitlines()]
 
     def search(r: Request) -> int:
@@ -105,8 +111,10 @@ def over_http() -> Calls:
     return {
         "queue": queue,
         "unique": lambda r: queue(r, unique=True),
-        "bulk": bulk,
-        "costs": lambda r: bulk(r, **COSTS),
+        "bulk": lambda r: bulk(lines(r)),
+        "ids": lambda r: bulk(lines_of(r.with_ids())),
+        "keys": lambda r: bulk(lines_of(r.with_keys())),
+        "costs": lambda r: bulk(lines(r, **COSTS)),
         "status": lambda r: len([of_task(r, "")]),
         "result": lambda r: len([of_task(r, "/wait")]),
         "follow": lambda r: of_task(r, "/follow").count(b'"value"'),
@@ -131,12 +139,14 @@ def in_redis() -> Calls:
             request["cursor"] = page["cursor"]
             yield page
 
-    def bulk(r: Request, **more: object) -> list[str]:
-        task = (json.dumps({"function": r.function, **more}), "",
-                json.dumps({"args": [r.arg]}), "")
-        most, ids = min(250, 1 + 400_000 // len(task[2])), []
-        while n := min(r.count - len(ids), most):
-            answer = json.loads(call(r, "queue", "{}", *task * n))
+    def bulk(r: Request, tasks: Iterable[dict[str, Any]]) -> list[str]:
+        texts = [json.dumps({k: v for k, v in task.items() if k != "args"})
+                 for task in tasks]
+        body = json.dumps({"args": [r.arg]})
+        most, ids = min(250, 1 + 400_000 // len(body)), []
+        while some := texts[len(ids):len(ids) + most]:
+            answer = json.loads(call(r, "queue", "{}", *(
+                word for text in some for word in (text, "", body, ""))))
             ids += filter(None, answer["ids"])
         return ids
 
@@ -151,8 +161,10 @@ def in_redis() -> Calls:
         "queue": lambda r: [call(
             r, "add", json.dumps({"function": r.function}),
             json.dumps({"args": [r.arg]})).decode()],
-        "bulk": bulk,
-        "costs": lambda r: bulk(r, **COSTS),
+        "bulk": lambda r: bulk(r, [r.task()] * r.count),
+        "ids": lambda r: bulk(r, r.with_ids()),
+        "keys": lambda r: bulk(r, r.with_keys()),
+        "costs": lambda r: bulk(r, [r.task(**COSTS)] * r.count),
         "status": lambda r: len([call(r, "show", r.ids[0])]),
         "result": lambda r: len([call(r, "result", r.ids[0])]),
         "follow": follow,

@@ -73,6 +73,7 @@ func work() error {
 func drive(c *stint.Client) {
 	var (
 		count  int
+		nIDs   int
 		arg    any
 		ids    []string
 		filter stint.Filter
@@ -85,10 +86,21 @@ func drive(c *stint.Client) {
 		}
 		return must(c.QueueAll(ctx, tasks))
 	}
+	varied := func(option func(int) stint.Option) any {
+		tasks := make([]stint.Task, count)
+		for i := range tasks {
+			tasks[i] = f.Task(arg, option(i))
+		}
+		return must(c.QueueAll(ctx, tasks))
+	}
+	ownID := func(int) stint.Option { nIDs++; return stint.WithID(fmt.Sprint("order-", nIDs)) }
+	ownKey := func(i int) stint.Option { return stint.WithLimits(fmt.Sprint("tokens/customer-", i)) }
 	calls := map[string]func() any{
 		"queue":   func() any { return []string{must(f.Queue(ctx, c, arg)).ID} },
 		"unique":  func() any { return []string{must(f.Queue(ctx, c, arg, stint.WithUnique(true))).ID} },
 		"bulk":    func() any { return bulk() },
+		"ids":     func() any { return varied(ownID) },
+		"keys":    func() any { return varied(ownKey) },
 		"costs":   func() any { return bulk(stint.WithLimits("tokens"), stint.WithCosts(map[string]int{"tokens": 5})) },
 		"status":  func() any { return one(f.Job(c, ids[0]).Status(ctx)) },
 		"result":  func() any { return one(f.Job(c, ids[0]).Wait(ctx)) },
