@@ -206,7 +206,7 @@ func (c *Client) send(ctx context.Context, left []*entry, areIndependent bool) e
 	l.Lock()
 	key, home := l.key, ""
 	l.Unlock()
-	request := queueRequest{FromRun: RunOf(ctx) != nil}
+	request, most := queueRequest{FromRun: RunOf(ctx) != nil}, chunkTasksMax
 	for len(left) > 0 {
 		if request.Cursor == "" {
 			home = key
@@ -214,7 +214,7 @@ func (c *Client) send(ctx context.Context, left []*entry, areIndependent bool) e
 		_, isRegistered := c.registered.Load(home)
 		request.Register = !isRegistered
 		var a queueAnswer
-		words, n := queueWords(request, left)
+		words, n := queueWords(request, left[:min(most, len(left))])
 		err := c.call(ctx, "queue", key, &a, words...)
 		switch {
 		case err != nil:
@@ -231,6 +231,9 @@ func (c *Client) send(ctx context.Context, left []*entry, areIndependent bool) e
 		case len(a.IDs) > 0:
 			for i, id := range a.IDs {
 				left[i].id, left[i].isDuplicate = id, slices.Contains(a.Duplicates, i)
+			}
+			if a.Key == key { // Redis has taken all that it had time for, and will take about as many again.
+				most = min(len(a.IDs)*5/4+16, chunkTasksMax)
 			}
 			if request.Settings = nil; !isRegistered {
 				c.registered.Store(home, true)
@@ -258,7 +261,7 @@ func queueWords(request queueRequest, entries []*entry) ([]any, int) {
 	text, _ := json.Marshal(request)
 	words, size := []any{text}, 0
 	for i, e := range entries {
-		if size += len(e.options) + len(e.body); i == chunkTasksMax || i > 0 && size > chunkBytesMax {
+		if size += len(e.options) + len(e.body); i > 0 && size > chunkBytesMax {
 			break
 		}
 		words = append(words, e.options, e.made, e.body, e.digest)

@@ -5,7 +5,6 @@
 -- under its key, the *home*, and leaves the others to the next call. If it refuses one, it queues none.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local memo = require 'base.memo'
 local payloads = require 'base.payloads'
 local records = require 'base.records'
 local batches = require 'features.links.batches'
@@ -15,11 +14,11 @@ local partition = require 'features.parts.partition'
 local canonical = require 'public.canonical'
 local durability = require 'public.durability'
 local encode = require 'public.encode'
+local forms = require 'public.forms'
 local options = require 'public.options'
 local place = require 'public.place'
 local request = require 'public.request'
 local ties = require 'public.ties'
-local values = require 'public.values'
 local queue_task = require 'verbs.run.queue_task'
 
 local byte, find, format, match, sub = string.byte, string.find, string.format, string.match, string.sub
@@ -27,35 +26,9 @@ local byte, find, format, match, sub = string.byte, string.find, string.format, 
 local OPTIONS, ID, BODY, DIGEST, WORDS = 1, 2, 3, 4, 4 -- the words of a task
 local OPEN, CLOSE = byte('{}', 1, 2)
 -- What a call may take, and what its work takes, in about us.
-local CALL_US, TASK_US, RULES_US, FORM_US, PARENT_US, FAR_US, BYTES_PER_US = 2500, 10, 25, 60, 8, 250, 200
-local ADVICE = 'pass the arguments as a body'
+local CALL_US, TASK_US, RULES_US, FORM_US, VARY_US, PARENT_US, FAR_US, BYTES_PER_US = 2500, 10, 25, 60, 4, 8, 250, 200
 
 local queueing = {}
-
--- Returns the *form* of a JSON object: all that follows from it, whatever the call. A wrong one has only
--- `refusal`. Tasks share a form, so nobody may change it.
-local form_of = memo.of(function(text)
-    local refusal = request.check({text}, 'task', ADVICE)
-    if refusal then
-        return {refusal = refusal.err}
-    end
-    local task, given, faults = values.read(text)
-    if faults[1] then
-        return {refusal = request.invalid(table.concat(faults, '. ')).err}
-    end
-    local form = {task = task, given = given, opening = task['function'] .. ' ',
-                  has_default_key = task.unique == true or not task.unique and (task.unique_for or 0) > 0}
-    if form.has_default_key then
-        task.unique = nil
-    end
-    form.rules, form.arguments, form.members = encode.rules(task), encode.arguments(task), encode.members(task, given)
-    form.limit = match(format(' %s', form.rules), ' limit=(%S+)')
-    form.level, form.replicas = durability.read(task.durability)
-    form.parents = task.depends_on and task.depends_on[1] and task.depends_on
-    form.is_tied = form.parents or task.batch or task.after_batch
-    form.cost = TASK_US + (form.rules == '' and 0 or (task.limits or task.unique) and RULES_US or 5)
-    return form
-end)
 
 local function refuse(q, i, text)
     q.answer = {index = i, refusal = text}
@@ -126,7 +99,8 @@ local function identify(q, i, form)
     end
     made = made == '' and not task.id and place.new_id(q.home, format('%d %s', i, form.arguments)) or made
     -- Limits decide the part before a unique key does. Otherwise each part would send the task to the other.
-    local line = q.home.parts > 1 and (form.limit or (key or task.caller) and inherited_limits(q, form))
+    local line = q.home.parts > 1
+        and (match(format(' %s', form.rules), ' limit=(%S+)') or (key or task.caller) and inherited_limits(q, form))
     local slot = q.slots[i] or line and customers.of(line).slot
     q.is_made[i] = not task.id
     -- Each run of a workflow has to get the same id for a child, whichever part it calls first.
@@ -235,15 +209,22 @@ end
 -- queue_task, and `elsewhere`, the key of the first task that belongs under another one.
 local function pick_tasks(q)
     local pick = {ids = {}, argv = {}, is_earlier = {}, batches = {}, replicas = 0, cost = 0, last = 0}
-    local words, home, text, form = q.words, q.home, nil, nil
+    local words, home, text, form, task_us = q.words, q.home, nil, nil, 0
     for i = 1, #words / WORDS do
         local at = WORDS * (i - 1)
         if words[at + OPTIONS] ~= text then
             text = words[at + OPTIONS]
-            pick.cost = pick.cost + FORM_US + #text / 8
-            form = (i == 1 or pick.cost <= CALL_US) and form_of(text)
+            if form and forms.vary(form, text) then
+                pick.cost = pick.cost + VARY_US
+            else
+                local varies = (words[at + WORDS + OPTIONS] or text) ~= text
+                pick.cost = pick.cost + FORM_US + #text / 8 + (varies and RULES_US or 0)
+                form = (i == 1 or pick.cost <= CALL_US) and (varies and forms.variable or forms.of)(text)
+                task_us = form and form.rules and form.rules ~= ''
+                    and TASK_US + ((form.task.limits or form.task.unique) and RULES_US or 5) or TASK_US
+            end
         end
-        pick.cost = pick.cost + (form and form.cost or 0) + #words[at + BODY] / BYTES_PER_US
+        pick.cost = pick.cost + task_us + #words[at + BODY] / BYTES_PER_US
             + (home.parts > 1 and RULES_US or 0) + (q.inherited[i] and RULES_US or 0)
         if i > 1 and pick.cost > CALL_US then
             break
