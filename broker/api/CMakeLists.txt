@@ -21,6 +21,7 @@ target_sources(stinthttp PRIVATE
   api_limits.c
   api_list.c
   api_queue.c
+  api_results.c
   api_schedules.c
   api_service.c
   api_steps.c

@@ -11,6 +11,7 @@ enum {
     API_LIMIT = 100,      /* rows of a page, by default */
     API_LIMIT_MAX = 1000, /* rows of a page, at most */
     API_WAIT_MAX = 60,    /* seconds of a long poll */
+    API_IDS_MAX = 10000,  /* ids in one request */
     API_SCHEDULES_MAX = 10000,
     API_TIMES_MAX = 1000,   /* times of a cronline */
     API_GRAPH_MAX = 2000,   /* tasks of a graph */
@@ -48,6 +49,12 @@ bool member_number(struct http_call *c, const json_t *o, const char *name,
                    int64_t least, int64_t most, int64_t otherwise, int64_t *n);
 bool member_flag(struct http_call *c, const json_t *o, const char *name,
                  int *on);
+/* Reads the member ids. The caller frees *ids, which is NULL without memory,
+ * and whose strings are borrowed. */
+bool member_ids(struct http_call *c, const json_t *o, const char ***ids,
+                size_t *n);
+/* Reads how long a request may wait. `given` may be NULL. */
+bool input_timeout(struct http_call *c, const json_t *given, double *seconds);
 /* Checks a time that a person may have typed, see stint_time_check. */
 bool input_time(struct http_call *c, const char *name, const char *text,
                 bool has_zone);
@@ -100,6 +107,8 @@ API_HANDLER(group_functions);
 API_HANDLER(group_failed);
 /* api_list.c */
 API_HANDLER(list);
+/* api_results.c */
+API_HANDLER(results);
 /* api_troubles.c */
 API_HANDLER(troubles);
 /* api_backlog.c */

@@ -15,7 +15,6 @@
 #include "task/settings_json.h"
 
 enum {
-    IDS_MAX = 10000,  /* ids in one request */
     STEP_TASKS = 200, /* how many a step changes */
     STEP_LOOK = 2000, /* how many such a step looks at */
     DRY_LOOK = 10000  /* how many a dry run's step looks at */
@@ -129,25 +128,6 @@ static void named_hear(const struct stint_requeued *t, void *arg)
     task_hear(t->group_name, t->id, t->why, &n->step);
 }
 
-/* Checks the ids, and turns integers into their texts. */
-static bool ids_check(struct http_call *c, json_t *ids)
-{
-    size_t n = json_array_size(ids);
-    bool valid = n > 0 && n <= IDS_MAX;
-    for (size_t i = 0; valid && i < n; i++) {
-        const json_t *id = json_array_get(ids, i);
-        if (json_is_integer(id))
-            json_array_set_new(
-                ids, i,
-                json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(id)));
-        id = json_array_get(ids, i);
-        valid = json_is_string(id) &&
-                strlen(json_string_value(id)) == json_string_length(id);
-    }
-    return valid ||
-           input_refuse(c, "ids", "must be 1 to %d of ID or GROUP/ID", IDS_MAX);
-}
-
 static int changed_hear(const char *id, int is_stopping,
                         const struct stint_err *why, void *arg)
 {
@@ -166,18 +146,15 @@ static int changed_hear(const char *id, int is_stopping,
 static int named_run(stint *s, struct http_call *c,
                      const struct stint_act_options *o, struct stint_err *err)
 {
-    json_t *given = json_object_get(call_body(c), "ids");
     struct named named = {.sum = STINT_ACTED_INIT};
-    if (!ids_check(c, given))
+    const char **ids;
+    size_t n;
+    if (!member_ids(c, call_body(c), &ids, &n))
         return 0;
-    size_t n = json_array_size(given);
-    const char **ids = calloc(n, sizeof *ids);
     if (!ids) {
         err->code = STINT_NOMEM;
         return -1;
     }
-    for (size_t i = 0; i < n; i++)
-        ids[i] = json_string_value(json_array_get(given, i));
     unsigned flags = (o->reset ? STINT_REQUEUE_RESET : 0u) |
                      (o->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
     int rc = strcmp(o->action, "requeue")

@@ -222,3 +222,35 @@ bool member_flag(struct http_call *c, const json_t *o, const char *name,
         return true;
     return input_refuse(c, name, "must be true or false");
 }
+
+bool member_ids(struct http_call *c, const json_t *o, const char ***ids,
+                size_t *n)
+{
+    json_t *given = json_object_get(o, "ids");
+    *n = json_array_size(given);
+    bool valid = *n > 0 && *n <= API_IDS_MAX;
+    for (size_t i = 0; valid && i < *n; i++) {
+        const json_t *id = json_array_get(given, i);
+        if (json_is_integer(id))
+            json_array_set_new(
+                given, i,
+                json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(id)));
+        id = json_array_get(given, i);
+        valid = json_is_string(id) &&
+                strlen(json_string_value(id)) == json_string_length(id);
+    }
+    *ids = valid ? calloc(*n, sizeof **ids) : NULL;
+    for (size_t i = 0; *ids && i < *n; i++)
+        (*ids)[i] = json_string_value(json_array_get(given, i));
+    return valid || input_refuse(c, "ids", "must be 1 to %d of ID or GROUP/ID",
+                                 API_IDS_MAX);
+}
+
+bool input_timeout(struct http_call *c, const json_t *given, double *seconds)
+{
+    *seconds = !given || json_is_null(given) ? 30
+               : json_is_number(given)       ? json_number_value(given)
+                                             : -1;
+    return (*seconds >= 0 && *seconds <= API_WAIT_MAX) ||
+           input_refuse(c, "timeout", "must be 0 to %d seconds", API_WAIT_MAX);
+}

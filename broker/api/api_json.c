@@ -22,6 +22,11 @@ json_t *api_status(const struct stint_status *t, unsigned flags)
     return task_json(t, &how);
 }
 
+json_t *api_result(const struct stint_status *t)
+{
+    return result_json(t, &(struct task_json){.depth_max = DEPTH_MAX});
+}
+
 json_t *api_step(const struct stint_step *step)
 {
     return step_json(step, &(struct task_json){.depth_max = DEPTH_MAX});

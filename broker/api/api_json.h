@@ -13,6 +13,8 @@ enum { API_IN_LIST = 1 << 16 };
 json_t *api_status(const struct stint_status *t, unsigned flags);
 /* The same for a step of a workflow. */
 json_t *api_step(const struct stint_step *step);
+/* Returns an entry of a list of results. */
+json_t *api_result(const struct stint_status *t);
 /* Adds a warning to the answer if a time among the members of `given` is a
  * number that is hardly meant as seconds since the epoch. */
 void api_time_warning_put(json_t *answer, const json_t *given);

@@ -38,13 +38,11 @@ int api_task(stint *s, struct http_call *c, struct stint_err *err)
 static bool timeout_read(struct http_call *c, double *seconds)
 {
     const char *text = call_query(c, "timeout");
-    if (!text)
-        return true;
-    json_t *v = json_loads(text, JSON_DECODE_ANY, NULL);
-    *seconds = json_is_number(v) ? json_number_value(v) : -1;
+    json_t *v = text ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
+    bool valid = input_timeout(c, !text || json_is_number(v) ? v : json_false(),
+                               seconds);
     json_decref(v);
-    return (*seconds >= 0 && *seconds <= API_WAIT_MAX) ||
-           input_refuse(c, "timeout", "must be 0 to %d seconds", API_WAIT_MAX);
+    return valid;
 }
 
 /* Returns 200 and the task, whether it has ended or the time is over; "status"
@@ -52,7 +50,7 @@ static bool timeout_read(struct http_call *c, double *seconds)
  * rest is as before. */
 int api_task_wait(stint *s, struct http_call *c, struct stint_err *err)
 {
-    double timeout_s = 30;
+    double timeout_s;
     int output, runs;
     if (!timeout_read(c, &timeout_s) || !query_flag(c, "output", &output) ||
         !query_flag(c, "runs", &runs))

@@ -216,6 +216,9 @@ static void answer_hide(const struct walk *w, json_t *o)
     bool is_task = json_object_get(o, "args") && json_object_get(o, "status");
     if (is_task)
         task_hide(w, o);
+    /* A list of results does not say which tasks are Celery's. */
+    json_array_foreach (json_object_get(o, "results"), i, v)
+        celery_result_hide(h, v);
     /* The text of an event in a timeline is an error. */
     if (*text_of(o, "verb") && *text_of(o, "text") && hide_names(h, "error"))
         member_hide(o, "text");

@@ -69,6 +69,8 @@ static const struct route routes[] = {
     {"POST", "/api/v1/tasks/bulk", ROLE_QUEUE, ROUTE_LINES, api_queue_lines},
     {"POST", "/api/v1/tasks/actions", ROLE_ADMIN, ROUTE_BODY, api_actions},
     {"POST", "/api/v1/tasks/requeue", ROLE_ADMIN, ROUTE_BODY, api_requeue},
+    {"POST", "/api/v1/tasks/results", ROLE_READ, ROUTE_BODY | ROUTE_LONG,
+     api_results},
     {"GET", "/api/v1/tasks/{id}", ROLE_READ, 0, api_task},
     {"PUT", "/api/v1/tasks/{id}", ROLE_ADMIN, ROUTE_BODY, api_declare},
     {"PATCH", "/api/v1/tasks/{id}", ROLE_ADMIN, ROUTE_BODY, api_edit},

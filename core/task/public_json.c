@@ -28,6 +28,20 @@ static void size_put(json_t *o, int64_t result_bytes)
         json_put(o, "result_bytes", json_of_number(result_bytes));
 }
 
+json_t *result_json(const struct stint_status *t, const struct task_json *how)
+{
+    json_t *o = json_new_object();
+    json_put(o, "id", json_of_text(t->id));
+    json_put(o, "status", json_of_text(t->status));
+    if (t->locked)
+        json_put(o, "locked", json_of_text(t->locked));
+    else if (t->result_bytes == 0)
+        value_put(how, o, "result", t->result);
+    size_put(o, t->result_bytes);
+    json_put(o, "error", json_of_text(t->error));
+    return o;
+}
+
 /* ---- A signal ------------------------------------------------------------ */
 
 const char *signal_word(int what)

@@ -24,6 +24,9 @@ struct task_json {
     int depth_max; /* Values with more levels are not shown. */
 };
 json_t *task_json(const struct stint_status *t, const struct task_json *how);
+/* Returns how a task has ended. It has no member `result` if that is large or
+ * locked, so that nobody takes it for null. */
+json_t *result_json(const struct stint_status *t, const struct task_json *how);
 json_t *step_json(const struct stint_step *t, const struct task_json *how);
 
 /* Returns a sentence for each wrong field. Of several for one field, it takes

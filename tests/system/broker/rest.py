@@ -373,6 +373,33 @@ def errors_and_results():
         same("in a list", "(hidden)", t["vars"]["password"])
 
 
+def many_results():
+    def got(*ids, wanted=200, **more):
+        a = c.post(f"{API}/tasks/results", {"ids": ids, **more}, wanted)
+        return [(t["id"], t["status"]) for t in a.json.get("results", [])]
+
+    queue(function="echo", id="404404", args=["x"], group_name="side")
+    queue(function="fail", id="r-failed")
+    queue(function="echo", id="r-later", start_time="+1h")
+    until("it waits for the ends",
+          lambda: len(got("r-failed", 404404, "side/404404")) == 3)
+    done, failed = ("404404", "COMPLETED"), ("r-failed", "FAILED")
+    same("in order", [failed, done, failed],
+         got("r-failed", 404404, "r-failed"))
+    same("up to a missing task", [done], got(404404, "no-such", "r-failed"))
+    same("and to an open one", [done],
+         got(404404, "r-later", "r-failed", timeout=0))
+    same("which may be the first", [], got("r-later", 404404, timeout=0.01))
+    got("no-such", 404404, wanted=404)
+    got(404404, group_name="main", wanted=404)
+    c.call("DELETE", f"{API}/tasks/r-later", None, 200)
+    c.call("DELETE", f"{API}/tasks/r-failed", None, 200)
+    for name, bad in (("ids", []), ("ids", "a"), ("ids", ["a"] * 10001),
+                      ("timeout", 61), ("timeout", "1")):
+        c.refused("POST", f"{API}/tasks/results", {"ids": ["a"], name: bad},
+                  name)
+
+
 def changes():
     queue(function="nap", id="c", args=["60"], start_time="+1h")
     a = c.post(f"{API}/tasks/c/disable")
@@ -1127,7 +1154,7 @@ def main():
     for test in (pages, actions):
         timed(test, good)
     for test in (groups, batches, breaker, limits, events, stream, cron, id_for,
-                 copied_and_requeued, repeated_actions,
+                 copied_and_requeued, repeated_actions, many_results,
                  schedules, service, workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),

@@ -90,6 +90,11 @@ contains "an argument is hidden by its parameter's name" '"args":["ann","(hidden
 contains "values with other names show" '"result":{"user":"ann","session":{"password":"(hidden)"}}' \
     "$(get "$reader" '/api/v1/tasks/named?output=1')"
 
+results=$(curl -s -H "Authorization: Bearer $reader" -H 'Content-Type: application/json' \
+    "$url/api/v1/tasks/results" -d '{"ids":["named","failed"]}')
+contains "a reader gets a list of results, with the same marks" \
+    '{"password":"(hidden)"}},"error":null},{"id":"failed","status":"FAILED","result":null,"error":"(hidden)"}' "$results"
+
 # As if a function of Python had had this name before.
 test_redis HSET '{stint:main}:parameters' shell user,password >/dev/null
 echo '{"tasks": {"shell": {"exec": ["true"]}}}' >program.json

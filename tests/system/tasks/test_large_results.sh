@@ -35,6 +35,12 @@ equal "HTTP sends it" "$wanted" "$({ curl -sf "$url/api/v1/tasks/big/result"; ec
 equal "and a small one" "[1,2,3]" "$(curl -sf "$url/api/v1/tasks/small/result")"
 code() { curl -s -o /dev/null -w '%{http_code}' "$url/api/v1/tasks/$1/result"; }
 equal "a task without one" "409 404" "$(code broken) $(code none)"
+results() { curl -s -H 'Content-Type: application/json' "$url/api/v1/tasks/results" -d "{\"ids\":[$1]}"; }
+equal "a list of results has only its size" \
+    '{"results":[{"id":"big","status":"COMPLETED","result_bytes":2688896,"error":null}]}' "$(results '"big"')"
+"$STINT" group main --parts 4 >/dev/null 2>&1
+for i in $(seq 20); do echo "{\"function\":\"numbers\",\"id\":$i,\"args\":[45000]}"; done | "$STINT" queue-task --file - >/dev/null
+equal "and ends at 4 MiB, in the order of the ids" "$(seq 16)" "$(results "$(seq -s, 20)" | grep -o '"id":"[0-9]*' | tr -dc '0-9\n')"
 open=$url
 for name in result password; do
     broker "$name" --hide "$name"
