@@ -8,11 +8,11 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 type object = map[string]any
@@ -83,35 +83,96 @@ func portable(text []byte, value any) ([]byte, error) {
 // digest returns the default unique key of a task (docs/keys.md). Redis cannot
 // compute it, because it neither reads nor decrypts a body.
 func digest(function string, body []byte) string {
-	parts := object{"args": []any{}, "vars": object{}}
-	d := json.NewDecoder(bytes.NewReader(body))
-	d.UseNumber()
-	_ = d.Decode(&parts) // marshal has written it
-	sum := sha1.Sum([]byte(canonical([]any{function, parts["args"], parts["vars"]})))
+	parts := map[string][]byte{"args": []byte("[]"), "vars": []byte("{}")}
+	text, members, _ := appendMembers(make([]byte, 0, len(body)+1), nil, body)
+	for _, m := range members {
+		parts[string(m.name)] = text[m.value:m.end]
+	}
+	sum := sha1.Sum(slices.Concat([]byte(`["`+escapes.Replace(function)+`",`), parts["args"], []byte(","), parts["vars"], []byte("]")))
 	return hex.EncodeToString(sum[:])
 }
 
-func canonical(value any) string {
-	var items []string
-	switch v := value.(type) {
-	case []any:
-		for _, item := range v {
-			items = append(items, canonical(item))
+// A member of an object has its name, and its positions in the canonical text.
+type member struct {
+	name              []byte
+	begin, value, end int
+}
+
+// appendCanonical appends the canonical form of the value with which valid JSON begins. It returns what follows.
+func appendCanonical(to, text []byte) (_, rest []byte) {
+	switch text = skip(text); text[0] {
+	case '"':
+		to, _, text = appendString(to, text)
+		return to, text
+	case '[':
+		to, text = append(to, '['), skip(text[1:])
+		for text[0] != ']' {
+			to, text = appendCanonical(to, text)
+			if text = skip(text); text[0] == ',' {
+				to, text = append(to, ','), text[1:]
+			}
 		}
-		return "[" + strings.Join(items, ",") + "]"
-	case object:
-		for _, name := range slices.Sorted(maps.Keys(v)) {
-			items = append(items, canonical(name)+":"+canonical(v[name]))
+		return append(to, ']'), text[1:]
+	case '{':
+		begin := len(to)
+		to, members, text := appendMembers(to, make([]member, 0, 16), text)
+		slices.SortStableFunc(members, func(a, b member) int { return bytes.Compare(a.name, b.name) })
+		end := len(to)
+		for i, m := range members {
+			if i+1 == len(members) || !bytes.Equal(m.name, members[i+1].name) { // Of two, the last counts.
+				to = append(append(to, ','), to[m.begin:m.end]...)
+			}
 		}
-		return "{" + strings.Join(items, ",") + "}"
-	case string:
-		return `"` + escapes.Replace(v) + `"`
-	case json.Number:
-		return canonicalNumber(v)
-	case nil:
-		return "null"
+		sorted := to[min(end+1, len(to)):]
+		return append(append(append(to[:begin], '{'), sorted...), '}'), text
 	}
-	return fmt.Sprint(value)
+	n := 1
+	for n < len(text) && text[n] > ' ' && text[n] != ',' && text[n] != ']' && text[n] != '}' {
+		n++
+	}
+	if word := text[:n]; word[0] > '9' || word[0] != '-' && n < 16 && !bytes.ContainsAny(word, ".eE") {
+		return append(to, word...), text[n:]
+	}
+	return append(to, canonicalNumber(json.Number(text[:n]))...), text[n:]
+}
+
+// appendMembers appends the members of an object as they come, without commas.
+func appendMembers(to []byte, members []member, text []byte) ([]byte, []member, []byte) {
+	for text = skip(text); text[0] != '}'; text = skip(text) {
+		if text = skip(text[1:]); text[0] == '}' {
+			break
+		}
+		m := member{begin: len(to)}
+		to, m.name, text = appendString(to, text)
+		m.value = len(to) + 1
+		to, text = appendCanonical(append(to, ':'), skip(text)[1:])
+		m.end = len(to)
+		members = append(members, m)
+	}
+	return to, members, text[1:]
+}
+
+// appendString also returns the string's own bytes.
+func appendString(to, text []byte) (_, own, rest []byte) {
+	n, hasEscape := 1, false
+	for ; text[n] != '"'; n++ {
+		if text[n] == '\\' {
+			n, hasEscape = n+1, true
+		}
+	}
+	if !hasEscape && utf8.Valid(text[:n]) {
+		return append(to, text[:n+1]...), text[1:n], text[n+1:]
+	}
+	var s string
+	_ = json.Unmarshal(text[:n+1], &s)
+	return append(to, `"`+escapes.Replace(s)+`"`...), []byte(s), text[n+1:]
+}
+
+func skip(text []byte) []byte {
+	for text[0] <= ' ' {
+		text = text[1:]
+	}
+	return text
 }
 
 var escapes = func() *strings.Replacer {
@@ -123,8 +184,10 @@ var escapes = func() *strings.Replacer {
 }()
 
 func canonicalNumber(n json.Number) string {
-	if i, err := n.Int64(); err == nil {
-		return strconv.FormatInt(i, 10)
+	if !strings.ContainsAny(string(n), ".eE") { // An error would be slow.
+		if i, err := n.Int64(); err == nil {
+			return strconv.FormatInt(i, 10)
+		}
 	}
 	x, _ := n.Float64()
 	switch size := math.Abs(x); {

@@ -44,9 +44,38 @@ static int integer_write(struct buf *to, json_int_t n)
     return buf_add_whole(to, n < 0 ? -(uint64_t)n : (uint64_t)n);
 }
 
+/* Returns the size of x in millionths, if that tells it exactly, has at most 15
+ * digits, and needs no exponent. Returns 0 otherwise. */
+static uint64_t millionths(double x)
+{
+    double size = x < 0 ? -x : x;
+    uint64_t n = size >= 1e-4 && size < 1e9 ? (uint64_t)(size * 1e6 + 0.25) : 0;
+    double back = (double)n / 1e6;
+    return back < size || back > size ? 0 : n;
+}
+
+/* Most reals are such, and printf is slow. */
+static int millionths_write(struct buf *to, bool is_negative, uint64_t n)
+{
+    char places[] = ".000000";
+    size_t len = 2;
+    for (uint64_t i = 6, rest = n % 1000000; i > 0; i--, rest /= 10) {
+        places[i] = (char)('0' + rest % 10);
+        len = places[i] != '0' && i >= len ? (size_t)i + 1 : len;
+    }
+    if ((is_negative && buf_add(to, "-", 1) < 0) ||
+        buf_add_whole(to, n / 1000000) < 0)
+        return -1;
+    return buf_add(to, places, len);
+}
+
 /* What has 15 digits at most is right as jansson writes it. */
 static int real_write(struct buf *to, const json_t *v, size_t flags)
 {
+    double x = json_real_value(v);
+    uint64_t n = flags & JSON_REAL_PRECISION(31) ? 0 : millionths(x);
+    if (n > 0)
+        return millionths_write(to, x < 0, n);
     char text[NUMBER_TEXT_LEN] = "";
     size_t len = json_dumpb(v, text, sizeof(text) - 1, flags | JSON_ENCODE_ANY);
     if (len == 0 || len >= sizeof(text))

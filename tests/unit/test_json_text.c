@@ -83,6 +83,17 @@ TEST(only_numbers_are_written_anew)
                   JSON_ENCODE_ANY | JSON_REAL_PRECISION(3), "0.123");
 }
 
+TEST(reals_with_few_places_get_the_digits_of_printf)
+{
+    char text[NUMBER_TEXT_LEN];
+    for (int64_t n = 1; n < INT64_MAX / 1000; n += n / 16 + 1)
+        for (int64_t unit = -1; llabs(unit) < 100000000; unit *= -10) {
+            double x = (double)n / (double)unit;
+            check_written(json_real(x), JSON_ENCODE_ANY,
+                          json_number_write(text, x));
+        }
+}
+
 /* The text grows by two characters for each of these. */
 TEST(many_numbers_have_room)
 {

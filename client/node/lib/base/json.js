@@ -205,19 +205,36 @@ function jsonWrite(v, onLoss = opaqueRefuse, onEscape = escapeWrite) {
 // Below these characters, the order of UTF-16 is that of UTF-8.
 const HIGH = /[\ud800-\uffff]/;
 
-// Writes what jsonRead returned, with the keys of objects in the order of their bytes.
-function jsonSorted(v) {
-    if (typeof v === 'string') {
-        const text = JSON.stringify(v);
-        return text.includes('\\u') ? jsonWrite(v) : text;
+const NOT_LITERAL = /["\\\0-\x1f\ud800-\udfff]/;
+
+/** Writes what jsonRead returned, with the keys of objects in the order of their bytes.
+ * @param {any} v
+ * @param {{given: string[], keys: string[], fronts: string[]}[]} shapes the last object at each depth
+ * @returns {string} */
+function jsonSorted(v, shapes = [], depth = 0) {
+    if (typeof v === 'string' && !NOT_LITERAL.test(v))
+        return `"${v}"`;
+    if (v === null || typeof v === 'boolean' ||
+        typeof v === 'number' && (v === 0 || Math.abs(v) >= 1e-4 && Math.abs(v) <= Number.MAX_SAFE_INTEGER))
+        return String(v);
+    if (typeof v !== 'object')
+        return String(jsonWrite(v));
+    let text = '';
+    if (Array.isArray(v)) {
+        for (let i = 0; i < v.length; i++)
+            text += (i === 0 ? '' : ',') + jsonSorted(v[i], shapes, depth + 1);
+        return `[${text}]`;
     }
-    if (v === null || typeof v !== 'object')
-        return Number.isSafeInteger(v) ? String(v) : jsonWrite(v);
-    if (Array.isArray(v))
-        return `[${v.map(jsonSorted).join(',')}]`;
-    const keys = Object.keys(v);
-    keys.sort(keys.some((key) => HIGH.test(key)) ? (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)) : undefined);
-    return `{${keys.map((key) => `${jsonSorted(key)}:${jsonSorted(v[key])}`).join(',')}}`;
+    const given = Object.keys(v), last = shapes[depth];
+    if (last?.given.length !== given.length || given.some((key, i) => key !== last.given[i])) {
+        const keys = [...given].sort(
+            given.some((key) => HIGH.test(key)) ? (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)) : undefined);
+        shapes[depth] = {given, keys, fronts: keys.map((key, i) => `${i === 0 ? '' : ','}${jsonSorted(key)}:`)};
+    }
+    const {keys, fronts} = shapes[depth];
+    for (let i = 0; i < keys.length; i++)
+        text += fronts[i] + jsonSorted(v[keys[i]], shapes, depth + 1);
+    return `{${text}}`;
 }
 
 // ---- Reading ----------------------------------------------------------------

@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import math
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from json.encoder import encode_basestring
 from typing import Any
 
@@ -14,6 +14,7 @@ from .generated import JSON_DEPTH_MAX
 
 # Python writes e+16, e-05 and \u001f; the C library e16, e-5 and \u001F.
 _EXPONENT = re.compile(r"(e(?:\+|-0)[0-9]+)(?![^,\]}])")
+_POINT_ZERO = re.compile(r"(\.0)(?=[,\]}])")
 _ESCAPE = re.compile(r"\\(?:\\|u00([01][a-f]))")
 _encode = json.JSONEncoder(ensure_ascii=False, check_circular=False,
                            separators=(",", ":")).encode
@@ -97,14 +98,36 @@ def _check_texts(texts: list[Any]) -> None:
         raise Unfit("holds text that is not Unicode") from None
 
 
-def _with_short_exponents(text: str) -> str:
-    """Respells the exponents of numbers, and nothing within a string."""
-    pieces, n_quotes = _EXPONENT.split(text), 0
+def _outside_strings(pieces: list[str]) -> Iterator[int]:
+    """Takes JSON that is split at a pattern, and yields the index of each match
+    that is not within a string."""
+    n_quotes = 0
     for i in range(1, len(pieces), 2):
         before = pieces[i - 1].replace("\\\\", "")
         n_quotes += before.count('"') - before.count('\\"')
         if n_quotes % 2 == 0:
-            pieces[i] = "e%d" % int(pieces[i][1:])
+            yield i
+
+
+def _with_short_exponents(text: str) -> str:
+    pieces = _EXPONENT.split(text)
+    if len(pieces) == 1:
+        return text
+    for i in _outside_strings(pieces):
+        pieces[i] = "e%d" % int(pieces[i][1:])
+    return "".join(pieces)
+
+
+def with_integers(text: str) -> str:
+    """Takes what `canonical` has written of a list, and spells each whole real
+    below 2^53 as an integer."""
+    pieces = _POINT_ZERO.split(text)
+    for i in _outside_strings(pieces):
+        digits = pieces[i - 1][-16:]
+        if digits.endswith("-0"):
+            pieces[i - 1], pieces[i] = pieces[i - 1][:-2], "0"
+        elif not digits.isdigit() or int(digits) < 2**53:
+            pieces[i] = ""
     return "".join(pieces)
 
 

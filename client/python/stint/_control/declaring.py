@@ -20,7 +20,7 @@ from .._connection.verbs import Verb
 from .._queueing.durability import durability_check, durability_wait
 from .._queueing.encryption import keys_load, unseal
 from .._queueing.parents import deliver
-from .._queueing.record import Task, unique_key
+from .._queueing.record import Task, unique_keys
 from . import audit
 
 Declared = Literal["created", "changed", "unchanged", "restarted"]
@@ -69,7 +69,7 @@ def _digests(payload: str) -> list[str]:
     for name in ("traceparent", "limits"):  # the rules compare the limits
         o.pop(name, None)
     return ["" if "locked" in o else
-            unique_key(function, json.dumps(one), "{}", keys_load())[:_DIGITS]
+            unique_keys(function, one, {}, keys_load())[0][:_DIGITS]
             for one in ([o], [o.get("args"), o.get("vars")])]
 
 

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import contextlib
+import operator
 from collections.abc import Mapping
 from typing import Any
 
-from .._base import json as _json
 from .._base.ids import id_text
 from .._connection import testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed, text_of
 from .._control.status import State
 from .._queueing.encryption import keys_load
-from .._queueing.record import unique_key
+from .._queueing.record import unique_keys
 from .signature import Arguments
 
 
@@ -23,10 +23,9 @@ def has_default_key(options: Mapping[str, Any]) -> bool:
         unique or options.get("unique_for"))
 
 
-def _keys(function: str, call: Arguments) -> tuple[str, str]:
-    """Returns the key of a call, and the one that tells 10.0 from 10."""
-    words = function, _json.dumps(call[0]), _json.dumps(call[1]), keys_load()
-    return unique_key(*words), unique_key(*words, as_spelled=True)
+def _is_same(a: Arguments, b: Arguments) -> bool:
+    return len(a[0]) == len(b[0]) and list(a[1]) == list(b[1]) and all(map(
+        operator.is_, (*a[0], *a[1].values()), (*b[0], *b[1].values())))
 
 
 def _is_held(link: Link, group: str, key: str) -> bool:
@@ -51,13 +50,16 @@ def key_of(link: Link | None, group: str, function: str, spelled: Arguments,
     function make the key of a call as it is spelled, and older data tells 10.0
     from 10. If a task holds such a key, this call is its duplicate.
     Without a link, it does not look for one."""
+    keys = keys_load()
     try:
-        own, own_spelled = _keys(function, spelled)
-        common, common_spelled = _keys(function, shortest)
-    except _json.Unfit:
+        own, own_spelled = both = unique_keys(function, *spelled, keys)
+        common, common_spelled = both if _is_same(
+            spelled, shortest) else unique_keys(function, *shortest, keys)
+    except (TypeError, ValueError, RecursionError):
         return True  # queueing refuses it
     for key in dict.fromkeys((own, own_spelled, common_spelled)):
         if (key != common and link and not testing_switch.active
                 and _is_held(link, group, key)):
             return key
-    return own == common or common
+    # With True, queueing makes the key again, and adds the older one.
+    return own == common and (own != own_spelled or not link) or common

@@ -6,7 +6,7 @@ from __future__ import annotations
 import functools
 import hashlib
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any
 
@@ -44,26 +44,18 @@ _ARGS, _VARS, _TRACE, _CONTEXT, _ID = (CHECKS[name][1]
                                        for name in (*_OWN, "id"))
 
 
-def _whole(text: str) -> float:
-    x = float(text)
-    return int(x) if x.is_integer() and abs(x) < 2**53 else x
+def unique_keys(function: str, args: Sequence[Any], vars: Mapping[str, Any],
+                keys: Keys | None) -> tuple[str, str]:
+    """Returns the SHA-1 of [function, args, vars] as canonical JSON, twice. In
+    the first, 10.0 counts as 10, as it must in Node.js. The second tells them
+    apart, as older data does."""
+    def key_of(text: str) -> str:
+        sha1 = hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest()
+        return keys.digest(sha1) if keys else sha1
 
-
-@functools.lru_cache(4)  # One call asks for its key several times.
-def _sha1(function: str, args: str, vars: str, makes_whole: bool) -> str:
-    text = _json.canonical([function, *(json.loads(
-        one, parse_float=_whole if makes_whole and ".0" in one else None)
-        for one in (args, vars))])
-    return hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest()
-
-
-def unique_key(function: str, args: str, vars: str, keys: Keys | None, *,
-               as_spelled: bool = False) -> str:
-    """Returns the SHA-1 of [function, args, vars] as canonical JSON. 10.0
-    counts as 10, as it must in Node.js, unless `as_spelled`."""
-    sha1 = _sha1(function, args, vars,
-                 not as_spelled and (".0" in args or ".0" in vars))
-    return keys.digest(sha1) if keys else sha1
+    spelled = _json.canonical([function, args, vars])
+    whole, former = _json.with_integers(spelled), key_of(spelled)
+    return former if whole == spelled else key_of(whole), former
 
 
 def _context(values: Mapping[str, Any], index: int) -> str:
@@ -248,7 +240,7 @@ class Task:
             self.id = new_id or (ids.id_make() if form.customer is None
                                  else ids.id_make_for(form.customer))
         if form.has_key:
-            key = self._key_set(args, vars, keys)
+            key = self._key_set(options, keys)
             if self.made and (new_id or form.customer is None):
                 self.id = ids.id_join(self.id, key)
         own = ',"args":' + args if args != "[]" else ""
@@ -280,16 +272,14 @@ class Task:
         """Writes what Redis keeps: the function, and the rest as JSON."""
         self.text = f"{self.function} {{{members[1:]}}}".encode()
 
-    def _key_set(self, args: str, vars: str, keys: Keys | None) -> str:
+    def _key_set(self, options: Mapping[str, Any], keys: Keys | None) -> str:
         """Returns the task's own unique key, or makes the default one."""
         key = self.form.options.get("unique")
         if not isinstance(key, str):
-            key = unique_key(self.function, args, vars, keys)
+            key, former = unique_keys(self.function, options.get("args", []),
+                                      options.get("vars", {}), keys)
             self.rules = rules_write({**self.form.options, "unique": key})
-            if ".0" in args or ".0" in vars:  # Older data has another key.
-                former = unique_key(self.function, args, vars, keys,
-                                    as_spelled=True)
-                self.rules += "" if former == key else " former=" + former
+            self.rules += "" if former == key else " former=" + former
         return key
 
     def inherit_unique(self, rules: str, parts: int) -> None:
@@ -300,8 +290,8 @@ class Task:
             own = json.loads(self.text.partition(b" ")[2])
             if "sealed" in own:
                 own = unseal(own["sealed"], self.function)
-            key = unique_key(self.function, _json.dumps(own.get("args", [])),
-                             _json.dumps(own.get("vars", {})), keys_load())
+            key, _ = unique_keys(self.function, own.get("args", []),
+                                 own.get("vars", {}), keys_load())
         self.rules = f"{self.rules} unique={key}{blank}{rest}".lstrip()
         self.watch = ""
         if self.made and parts > 1 and self.form.customer is None:

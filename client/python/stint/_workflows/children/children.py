@@ -37,7 +37,7 @@ from ..._functions.signature import Arguments, Signature, _are_json
 from ..._queueing.encryption import keys_load
 from ..._queueing.options import defaults_read
 from ..._queueing.parents import deliver
-from ..._queueing.record import unique_key
+from ..._queueing.record import unique_keys
 from ..._runs import outcome
 from ..journal.journal import Manner, Step, Trouble, Waits, is_large
 from ..steps.keys import step_key
@@ -109,8 +109,7 @@ class Callee:
             key = _unique_key.key_of(link, self.group, self.name, call,
                                      self.signature.shortest(*call))
             if not isinstance(key, str):
-                key = unique_key(self.name, _json.dumps(call[0]),
-                                 _json.dumps(call[1]), keys_load())
+                key, _ = unique_keys(self.name, *call, keys_load())
         if isinstance(key, str):  # it must be in the part of its key
             return dict(task, id=id_join(id + "-0000", key), unique=key)
         return dict(task, id=id)
