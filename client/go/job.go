@@ -250,14 +250,16 @@ type shown Status // An embedded Status would hide its field Status.
 func (j *Job[R]) Status(ctx context.Context) (Status, error) {
 	var a struct {
 		shown
-		Unsplit []json.RawMessage // the parts that are too large for Redis to read
+		Unsplit [3]*shown // the parts that are too large for Redis to read
 	}
+	a.Args, a.Vars, a.Tags = []byte("[]"), []byte("{}"), []string{}
+	a.Unsplit = [3]*shown{&a.shown, &a.shown, &a.shown}
 	key := j.client.key(j.Group)
-	err := j.client.callAt(ctx, "show", &key, &a, j.ID)
-	for _, part := range a.Unsplit {
-		err = errors.Join(err, json.Unmarshal(part, &a.shown))
+	err := j.client.callAt(ctx, "show", &key, &a, j.ID, "unsplit")
+	if err != nil {
+		return Status{}, err
 	}
-	return Status(a.shown), err
+	return Status(a.shown), nil
 }
 
 // Act does an action to the task, such as [Stop] or [Requeue].

@@ -16,6 +16,7 @@ local quote = syntax.quote
 
 local LOCKED = '"it is encrypted, and only a client that has the key can read it"'
 local LONG = 2048 -- bytes of an outcome
+local HASTY_MARKS = 100 -- of a payload, if the client can as well split it
 local NOT_LISTED = {result = true, result_bytes = true, output = true, error_class = true, progress = true}
 
 local status = {}
@@ -189,7 +190,7 @@ end
 -- `reply` is that of task_status with the detail "runs 0". A list adds the outcome as reply.last,
 -- and does not repeat its error as the reason. `left_out` is a set of fields.
 -- With a list `unsplit`, each JSON that exceeds the budget goes there as it is, and its fields are left out.
-local function write(group, id, reply, budget, left_out, unsplit)
+local function write(group, id, reply, budget, left_out, unsplit, payload_budget)
     local r = reply[2] ~= '' and records.decode(reply[2]) or records.fresh(count(reply[4]))
     local now = math.floor(reply[1] / 1000)
     local fn, at = match(reply[3], '^(%S*) ?()')
@@ -207,6 +208,7 @@ local function write(group, id, reply, budget, left_out, unsplit)
     local outcome = reply.last or status.last_outcome(r, reply[5], reply[6][1])
     local last = whole(read_outcome(r, outcome, budget), outcome, 'result output error error_class')
     local saved = whole(syntax.members(reply[7] or '', budget), reply[7] or '', '')
+    budget = payload_budget or budget
     local queued = whole(syntax.members(payload, budget), payload, 'args vars context task_name')
     budget = unsplit and {} or budget
     local fields = {
@@ -257,8 +259,8 @@ local function write(group, id, reply, budget, left_out, unsplit)
     return table.concat(members)
 end
 
-function status.write(group, id, reply)
-    return write(group, id, reply, syntax.soft_budget(syntax.MARKS_MAX), {}, {})
+function status.write(group, id, reply, is_hasty)
+    return write(group, id, reply, syntax.soft_budget(syntax.MARKS_MAX), {}, {}, is_hasty and syntax.soft_budget(HASTY_MARKS))
 end
 
 -- Writes a row of public/pages.lua as a list has it.

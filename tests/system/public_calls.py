@@ -2,6 +2,7 @@
 """Holds the public verbs against the vectors and the command
 line. A worker for the group main must run. Run: public_calls.py SOCKET."""
 import hashlib
+import itertools
 import json
 import os
 import pathlib
@@ -419,6 +420,39 @@ class Queue(unittest.TestCase):
             redis.command("ZRANGE", "{stint:bulk}:queued", "0", "-1"), ids)
         self.assertEqual(show(ids[699], "bulk")["args"], [699])
 
+    def test_tasks_that_differ_in_some_words_are_read_as_each_alone(self):
+        words = ["a", "b", "7", "a@b.c", "a/b", "a b", "é", "%1", "a]", "_:1:_",
+                 "", "a", "x" * 64, "x" * 65, "y" * 121, "y" * 129, "z" * 513]
+        shapes = [
+            '"id":"W"', '"id": W ', '"id":1W', '"id":0W', '"unique":"W"',
+            '"id":"W","broadcast":true', '"tags":["red", "W"]',
+            '"id":"W","unique":"W","limits":["t/W","u/%","v","w/kW"],'
+            '"costs":{"t":2,"id":3},"task_name":"(%1.*]","retry_failed":2',
+            '"limits":["t/W"],"costs":{"t/a":2}', '"vars":{"id":"W"}',
+            '"task_name":"\\"id\\":\\"W"', '"id":"W","timeout":0',
+            '"tags":[%s]' % ",".join('"%dW"' % i for i in range(10))]
+
+        def last(group, *texts):
+            key = "{%s:main}" % group
+            answer = json.loads(redis.command(
+                "FCALL", "stint_queue", "1", key, "{}", *(
+                    word for i, text in enumerate(texts, 3 - len(texts))
+                    for word in (text, "%026d" % i, "", ""))))
+            if "refused" in answer:
+                return answer["refused"]["error"]
+            return answer["ids"][-1], stored(key, answer["ids"][-1])
+
+        for i, (shape, word) in enumerate(itertools.product(shapes, words)):
+            first, text = ('{"function":"f",%s}' % shape.replace("W", one)
+                           for one in ("5", word))
+            if isinstance(last(f"first{i}", first), str):
+                first = '{"function":"f"}'
+            with self.subTest(text):
+                alone = last(f"alone{i}", text)
+                self.assertEqual(last(f"second{i}", first, text), alone)
+                if isinstance(alone, str):
+                    self.assertEqual(last(f"wrong{i}", text, first), alone)
+
     def test_a_chain_across_parts_and_groups(self):
         stint("group", "links", "--parts", "4")
         ids = queue("links", [[json.dumps({
@@ -504,6 +538,14 @@ class Show(unittest.TestCase):
                          [{"args": [""] * 7000, "tags": ["red"]}])
         self.assertEqual((shown["status"], {"args", "tags"} & shown.keys()),
                          ("QUEUED", set()))
+
+    def test_a_client_may_ask_for_that_sooner(self):
+        for n in 3, 300:
+            id = add("s", args=[""] * n)
+            self.assertEqual(show(id, "s")["args"], [""] * n)
+            shown = json.loads(fcall("show", "s", id, "unsplit"))
+            self.assertEqual((shown.get("args"), shown.get("unsplit")), (
+                ([""] * n, None) if n == 3 else (None, [{"args": [""] * n}])))
 
     def test_counts(self):
         add("c")

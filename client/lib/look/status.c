@@ -761,9 +761,11 @@ static struct stint_status *status_look(stint *s, const char *group,
     group_name in;
     if (status_locate(s, group, id, in, err))
         return NULL;
-    struct redisReply *r = status_call(
-        s, in, flags & STATUS_ERRORS_ONLY ? "runs 0 brief" : "runs 0", &id, 1,
-        err);
+    const char *how = flags & STATUS_ERRORS_ONLY ? "runs 0 brief"
+                      : flags & (STINT_WITH_OUTPUT | STINT_WITH_RUNS)
+                          ? "runs 0"
+                          : "runs 0 bare";
+    struct redisReply *r = status_call(s, in, how, &id, 1, err);
     if (r == NULL)
         return NULL;
     struct stint_status *t = status_of_reply(s, in, id, flags, r, err);

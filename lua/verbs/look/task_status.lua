@@ -9,7 +9,8 @@
 --                     tasks, the caller asks for the others again.
 --                   - `runs N`: the earlier runs of one task, from the Nth on. With N = 0, which
 --                     is the newest run, the reply also has the payload, the outcome and the
---                     saved state. `runs N brief` leaves out the output of failed runs.
+--                     saved state. `runs N brief` leaves out the output of failed runs, and `runs
+--                     0 bare` an outcome that has only a readable result and output.
 --                   - `1`: the payloads. `2` adds the outcomes, and `3` also the earlier runs.
 --                     These are meant for one task, because the caller does not ask again.
 --   ARGV[4] id      The id of a task.
@@ -152,6 +153,9 @@ return function(KEYS, ARGV)
         look_at_runs(base, ids[1], states[1], tonumber(first_run), found)
         if manner == 'brief' then
             drop_outputs(found)
+        elseif manner == 'bare' and find(states[1] or '', '^COMPLETED ') and find(found.outcomes[1] or '', '^{"result":')
+            and not find(states[1], 'shown=', 1, true) then -- shown= is the field keeps_progress.
+            found.outcomes[1] = nil
         end
     else
         look_by_number(base, ids, detail, found)

@@ -2,8 +2,10 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: <id>
---   ARGV[1] id  The id of a task.
+-- Arguments: <id> [<manner>]
+--   ARGV[1] id      The id of a task.
+--   ARGV[2] manner  `unsplit` if you read the list `unsplit` anyway. Redis then gives up sooner
+--                   on large arguments, which saves it time.
 -- Reply: <status>
 --   status  The JSON that `stint task-status --json --output` prints. If the task has too many
 --           values for a script, some fields are missing. They are then among the members of the
@@ -17,7 +19,7 @@ local task_status = require 'verbs.look.task_status'
 
 return function(KEYS, ARGV)
     local here = place.enter(KEYS)
-    local id, refusal = request.task_id(here, #ARGV == 1 and ARGV[1])
+    local id, refusal = request.task_id(here, #ARGV == (ARGV[2] == 'unsplit' and 2 or 1) and ARGV[1])
     if refusal then
         return refusal
     end
@@ -25,5 +27,5 @@ return function(KEYS, ARGV)
     if reply[3] == '' or reply[3] == '-' then
         return redis.error_reply('NOTFOUND the group has no task with this id')
     end
-    return status.write(here.group, id, reply)
+    return status.write(here.group, id, reply, ARGV[2] ~= nil)
 end

@@ -380,7 +380,7 @@ class Client {
         await sealReady();
         const part = await this.#locate(groups, options.group, id);
         const reply = await groups.caller.call('task_status', part,
-                                              ['runs 0', id]);
+                                              [options.output || options.runs ? 'runs 0' : 'runs 0 bare', id]);
         if (!isThere(reply[2]))
             throw notFound(id);
         const st = stateRead(reply[1], reply[3]);

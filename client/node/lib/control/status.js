@@ -182,7 +182,7 @@ function reasonOf(st, fn, error, nowMs) {
 function optionOf(name, rules, task) {
     const {kind, usual, choices, rule} = FIELDS[name];
     if (!rule)
-        return task[name] ?? structuredClone(usual);
+        return task[name] ?? (Array.isArray(usual) ? [] : usual);
     const value = rules[rule];
     if (value === undefined)
         return usual;
@@ -263,8 +263,8 @@ function statusFull(id, part, st, reply, parts, options, nowMs) {
             status.locked ??= run.locked;
         delete run.locked;
     }
-    const {progress} = objectRead(payload);
-    if (progress && (st.status === 'RUNNING' && st.rules.live && !isCast || st.rules.shown))
+    const {progress} = objectRead(st.status === 'RUNNING' && st.rules.live && !isCast || st.rules.shown ? payload : '');
+    if (progress)
         status.progress = progress;
     if (options.output)
         Object.assign(status, {result: last.result, ...sizeShown(last.evidence?.result_bytes),

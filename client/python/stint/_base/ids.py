@@ -61,6 +61,7 @@ def unique_shown(stored: str) -> str:
 
 
 _DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
+_TO_BASE_32 = str.maketrans(_DIGITS, "0123456789abcdefghijklmnopqrstuv")
 _PAIRS = [first + second for first in _DIGITS for second in _DIGITS]
 _MADE_ID = re.compile("0[%s]{9}[ef][%s]{2}[89abrstv][%s]{12}"
                       % ((_DIGITS,) * 3))
@@ -89,8 +90,7 @@ def id_time(id: str) -> int | None:
     ids."""
     if not _MADE_ID.fullmatch(id):
         return None
-    return sum(_DIGITS.index(digit) << 5 * i
-               for i, digit in enumerate(reversed(id[:10])))
+    return int(id[:10].translate(_TO_BASE_32), 32)
 
 
 def part_slot(id: str) -> int:

@@ -80,8 +80,8 @@ def time_read(text: str) -> tuple[int, bool] | None:
 
 def time_write(ms: int) -> str:
     """2026-11-23T20:02:50.123Z"""
-    at = EPOCH + timedelta(milliseconds=ms)
-    return "%s.%03dZ" % (at.strftime("%Y-%m-%dT%H:%M:%S"), ms % 1000)
+    at = EPOCH + timedelta(0, 0, 0, ms)
+    return at.isoformat("T", "milliseconds")[:23] + "Z"
 
 
 def span(ms: int) -> str:

@@ -402,7 +402,8 @@ class Client:
 
         def look() -> dict[str, Any]:
             part = self._locate(group, id)
-            reply = self._link.call("task_status", part, "runs 0", id)
+            reply = self._link.call("task_status", part, "runs 0"
+                                    if output or runs else "runs 0 bare", id)
             if reply[2] in ("", "-"):
                 raise _not_found(id)
             reply[5] = self._lines(part, id, reply[5], runs)

@@ -4,7 +4,6 @@
 client writes them out: client/lib/look/status.c is the same in C."""
 from __future__ import annotations
 
-import copy
 import json
 import math
 from typing import Any
@@ -26,6 +25,10 @@ CAST_MAX = 1000  # parts of a broadcast, as in lua/base/bounds.lua
 _AWAITS_SIGNAL = 2  # as in lua/features/workflows/steps.lua
 _EVIDENCE = ("error_class", "exit_status", "signal", "max_rss_kb", "stderr",
              "worker_end")
+_USUAL = {name: FIELDS[name].default for name in SHOWN}
+_LISTS = [name for name in SHOWN if isinstance(_USUAL[name], list)]
+_IN_TASK = frozenset(name for name in SHOWN if FIELDS[name].rule is None)
+_IN_RECORD = [(name, rule) for name in SHOWN if (rule := FIELDS[name].rule)]
 
 
 class State:
@@ -63,7 +66,7 @@ class State:
 def _object(text: str, context: str = "") -> dict[str, Any]:
     """Reads and decrypts JSON. The member "locked" says why it could not."""
     try:
-        o = json.loads(text)
+        o = json.loads(text) if text else {}  # An exception is slow.
     except ValueError:
         return {}
     if not isinstance(o, dict):
@@ -224,16 +227,12 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
     return error or "" if st.status in ("FAILED", "TIMEOUT") else ""
 
 
-def _option(name: str, st: State, task: dict[str, Any]) -> Any:
-    """Returns the option as it was given, or its default."""
-    kind, _, _, _, usual, choices, rule, *_ = FIELDS[name]
-    if rule is None:
-        return task.get(name, copy.copy(usual))
-    if rule not in st.rules:
-        return usual
+def _option(name: str, stored: str) -> Any:
+    """Returns an option of the record as it was given."""
+    kind, _, _, _, _, choices, rule, _ = FIELDS[name]
     if kind == "UNIQUE":
-        return unique_shown(st.rules[rule])
-    n = float(st.rules[rule])
+        return unique_shown(stored)
+    n = float(stored)
     if choices:  # a number that no word has stands for the last word
         return choices[int(n) if 0 <= n < len(choices) else -1]
     if rule == "level":  # the priority, and .5 for immediate
@@ -283,8 +282,13 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
     }
     if "locked" in task:
         status.update(args=None, vars=None, context=None, locked=task["locked"])
-    for name in SHOWN:
-        status[name] = _option(name, st, task)
+    status.update(_USUAL)
+    for name in _LISTS:
+        status[name] = []
+    status.update((name, task[name]) for name in _IN_TASK.intersection(task))
+    for name, rule in _IN_RECORD:
+        if rule in st.rules:
+            status[name] = _option(name, st.rules[rule])
     if function and "limits" in st.rules:
         _add_inherited(status, st)
     return status
@@ -316,9 +320,9 @@ def status_full(id: str, part: str, reply: list[Any],
         locked = run.pop("locked", None)
         if locked:
             status.setdefault("locked", locked)
-    progress = _object(payload).get("progress")
     is_live = st.status == "RUNNING" and st.rule("live") and not is_cast
-    if progress and (is_live or st.rule("shown")):
+    if (is_live or st.rule("shown")) and (
+            progress := _object(payload).get("progress")):
         status["progress"] = progress
     if output:
         evidence = last["evidence"] or {}
