@@ -72,11 +72,12 @@ while read -r path; do
             paths+=("${path/'{id}'/$id}")
         done
         ;;
+    */result) paths+=("${path/'{id}'/position}" "${path/'{id}'/named}") ;;
     *'{id}'*) for id in "${ids[@]}"; do paths+=("${path/'{id}'/$id}"); done ;;
     *) paths+=("$path") ;;
     esac
 done < <(sed -n 's/.*{"GET", "\([^"]*\)".*/\1/p' "$here/../../broker/server/routes.c" |
-    sed '/stream\|follow\|readyz\|cron/d; s/{group}/main/; s/{batch}/b/')
+    sed '/stream\|follow\|readyz\|cron\|id-for/d; s/{group}/main/; s/{batch}/b/')
 [ ${#paths[@]} -gt 80 ] || fail "the routes were not found"
 for path in "${paths[@]}"; do
     echo "$path $(get "$admin" "$path" | tr '\n' ' ')"
