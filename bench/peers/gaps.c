@@ -108,6 +108,11 @@ static void status(void)
     take(stint_task_status(client, group, ids[0], 0, &err));
 }
 
+static void result(void)
+{
+    take(stint_task_status(client, group, ids[0], STINT_WITH_OUTPUT, &err));
+}
+
 static void remote(void)
 {
     take(stint_queue_and_wait(client, &options, WAIT_S, queued[0], &errors,
@@ -202,11 +207,12 @@ static const struct {
     const char *name;
     void (*make)(void);
 } calls[] = {
-    {"queue", queue},       {"unique", unique},  {"bulk", bulk},
-    {"costs", costs},       {"status", status},  {"result", status},
-    {"wait", wait_for_all}, {"follow", follow},  {"signal", send_signal},
-    {"search", search},     {"act", act},        {"why", why},
-    {"remote", remote},     {"results", results}, {"ids", with_ids}, {"keys", with_keys}};
+    {"queue", queue},       {"unique", unique},   {"bulk", bulk},
+    {"costs", costs},       {"status", status},   {"result", result},
+    {"wait", wait_for_all}, {"follow", follow},   {"signal", send_signal},
+    {"search", search},     {"act", act},         {"why", why},
+    {"remote", remote},     {"results", results}, {"load", results},
+    {"ids", with_ids},      {"keys", with_keys}};
 #define N_CALLS (sizeof calls / sizeof *calls)
 
 /* Returns 0 at the end of the input. */
@@ -242,7 +248,8 @@ static void drive(void)
     size_t times;
     client = stint_open(&o, &err);
     check(!client);
-    printf("{\"functions\":[\"echo\",\"fail\",\"progress\",\"spend\",\"emit\"],"
+    printf("{\"functions\":[\"echo\",\"fail\",\"progress\",\"spend\",\"emit\","
+           "\"large\"],"
            "\"calls\":[");
     for (size_t i = 0; i < N_CALLS; i++)
         printf("\"%s\"%s", calls[i].name, i + 1 < N_CALLS ? "," : "]}\n");
@@ -261,6 +268,22 @@ static void drive(void)
     stint_close(client);
 }
 
+/* Returns 40 copies of the only item of a list. */
+static int copies_return(stint_run *run, const char *list)
+{
+    size_t len = strlen(list) - 1;
+    char *all = calloc(40 * len + 2, 1);
+    if (!all)
+        return 1;
+    for (size_t i = 0; i < 40; i++) {
+        memcpy(all + i * len, list, len + 1);
+        all[i * len] = i ? ',' : '[';
+    }
+    int rc = stint_run_set_result(run, all);
+    free(all);
+    return rc;
+}
+
 static int handle(stint_run *run, void *name)
 {
     const char *list = stint_run_args(run);
@@ -269,6 +292,8 @@ static int handle(stint_run *run, void *name)
         char *value = strndup(list + 1, strlen(list) - 2);
         rc = !value || stint_run_set_result(run, value);
         free(value);
+    } else if (!strcmp(name, "large")) {
+        rc = copies_return(run, list);
     } else if (!strcmp(name, "fail")) {
         stint_run_set_error(run, "on purpose");
         rc = 1;
@@ -286,7 +311,8 @@ static int handle(stint_run *run, void *name)
 
 static void work(void)
 {
-    static char names[][16] = {"echo", "fail", "progress", "spend", "emit"};
+    static char names[][16] = {"echo",  "fail", "progress",
+                               "spend", "emit", "large"};
     struct stint_worker_options o = STINT_WORKER_OPTIONS_INIT;
     const char *groups[] = {"work", NULL};
     o.groups = groups;

@@ -9,6 +9,7 @@ const { Queue, QueueEvents, Worker } = createRequire(import.meta.url)('bullmq');
 const connection = { path: process.env.STINT_URL.slice('unix://'.length), maxRetriesPerRequest: null };
 const functions = {
   echo: (job) => job.data[0],
+  large: (job) => Array(40).fill(job.data[0]),
   fail: () => { throw new Error('on purpose'); },
   progress: (job) => Promise.all(Array.from({ length: 10 }, (_, i) => job.updateProgress(10 * i))).then(() => {}),
 };
@@ -29,6 +30,7 @@ if (process.argv[2]) {
     ids: (r) => bulk(r, () => ({ jobId: newId() })),
     status: (r) => one(of(r.group).getJob(r.ids[0])),
     result: (r) => one(of(r.group).getJob(r.ids[0])),
+    load: (r) => one(of(r.group).getJob(r.ids[0])),
     results: async (r) => (await Promise.all(r.ids.map((id) => of(r.group).getJob(id)))).length,
     search: async (r) => (await of(r.group).getJobs(['waiting'])).filter((job) => job.name === r.name).length,
     act: async (r) => (await of(r.group).clean(0, 0, 'wait')).length,

@@ -27,6 +27,11 @@ def fail(_: Any) -> None:
     raise ValueError("on purpose")
 
 
+@app.task(name="large")
+def large(value: Any) -> list[Any]:
+    return [value] * 40
+
+
 def queue(r: Request) -> list[str]:
     with app.producer_pool.acquire(block=True) as producer:
         return [app.send_task(r.function, [r.arg], queue=r.group,
@@ -42,6 +47,7 @@ else:
     drive({"queue": queue, "bulk": queue,
            "status": lambda r: len([AsyncResult(r.ids[0]).state]),
            "result": lambda r: len([AsyncResult(r.ids[0]).get()]),
+           "load": lambda r: len([AsyncResult(r.ids[0]).get()]),
            "results": lambda r: len(dict(app.backend.get_many(r.ids))),
            "remote": lambda r: len([app.send_task("echo", [r.arg]).get()])},
-          "echo fail")
+          "echo fail large")

@@ -15,8 +15,24 @@ task('fail', work, () => { throw new Error('on purpose'); });
 task('progress', work, (run) => { for (let i = 0; i < 10; i++) run.progress(10 * i); });
 task('spend', work, (run) => run.spend('tokens', 7));
 task('emit', work, (run, count) => { for (let i = 0; i < count; i++) run.emit('token'); });
-task('steps', work, async (run, value) => {
-  for (let i = 0; i < 10; i++) await run.step('step', () => value);
+async function steps(run, value, ...options) {
+  for (let i = 0; i < 10; i++) await run.step('step', () => value, ...options);
+}
+task('steps', work, (run, value) => steps(run, value));
+task('limited', work, (run, value) => steps(run, value, { limits: ['tokens'] }));
+task('map', work, async (run, value) => { await run.map('children', echo, Array(20).fill(value)); });
+task('undo', work, async (run, value) => {
+  for (let i = 0; i < 3; i++) {
+    run.undo('step', echo, value);
+    await run.step('step', () => value);
+  }
+  await run.step('last', () => { throw new Error('on purpose'); });
+});
+task('large', work, (_run, value) => Array(40).fill(value));
+task('paused', work, async (run, value) => {
+  await steps(run, value);
+  await run.call('child', echo, value);
+  await run.waitFor('never');
 });
 task('call', work, async (run, value) => { await run.call('child', service, value); });
 
@@ -36,7 +52,7 @@ async function insert({ count, arg }) {
   return ids;
 }
 
-if (!process.env.STINT_WORKER) {
+if (!process.env.STINT_CHILD_FD) {
   const c = defaultClient(), idle = task('idle', () => {});
   const bulk = (r, more) => c.queueTasks(Array.from({ length: r.count }, (_, i) => (
     { function: r.name, group: r.group, args: [r.arg], ...more?.(i) })));
@@ -49,6 +65,7 @@ if (!process.env.STINT_WORKER) {
     costs: (r) => bulk(r, () => ({ limits: ['tokens'], costs: { tokens: 5 } })),
     status: ({ ids, group }) => one(c.taskStatus(ids[0], { group })),
     result: ({ ids }) => one(echo.job(ids[0]).result()),
+    load: ({ ids }) => one(echo.job(ids[0]).result()),
     results: async ({ ids, group }) => (await c.results(ids, { group })).length,
     wait: async ({ ids, group }) => (await c.wait(ids, { group })).length,
     follow: ({ ids, group }) => length(c.follow(ids[0], { group })),
@@ -59,5 +76,5 @@ if (!process.env.STINT_WORKER) {
     counts: ({ group }) => one(c.taskCounts({ group })),
     remote: async ({ arg }) => one((await service.delay(arg)).result()),
     ...(pool && { outbox: insert }),
-  }, 'echo fail progress spend emit steps call');
+  }, 'echo fail progress spend emit steps call map undo limited large paused');
 }

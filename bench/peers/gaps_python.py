@@ -53,6 +53,37 @@ def call(value: Any) -> None:
     stint.current_run().call("child", remote, value)
 
 
+@task(name="map")
+def fan_out(value: Any) -> None:
+    stint.current_run().map("children", echo, [value] * 20)
+
+
+@task()
+def undo(value: Any) -> None:
+    for _ in range(3):
+        stint.current_run().undo("step", echo, value)
+        stint.current_run().step("step", lambda: value)
+    stint.current_run().step("last", fail.__wrapped__, value)
+
+
+@task()
+def limited(value: Any) -> None:
+    for _ in range(10):
+        stint.current_run().step("step", echo.options(limits=["tokens"]), value)
+
+
+@task()
+def large(value: Any) -> list[Any]:
+    return [value] * 40
+
+
+@task()
+def paused(value: Any) -> None:
+    steps.__wrapped__(value)
+    stint.current_run().call("child", echo, value)
+    stint.current_run().wait_for("never")
+
+
 def main() -> None:
     def insert(r: Request) -> list[str]:
         ids = [echo.delay_in(db, r.arg).id for _ in range(r.count)]
@@ -87,9 +118,11 @@ def main() -> None:
         "counts": lambda r: one(c.task_counts(group=r.group)),
         "remote": lambda r: one(remote.delay(r.arg).get()),
     }
+    calls["load"] = calls["result"]
     if "PGHOST" in os.environ:
         db, calls["outbox"] = psycopg.connect(), insert
-    drive(calls, "echo fail progress spend emit steps call")
+    drive(calls, "echo fail progress spend emit steps call map undo limited "
+          "large paused")
 
 
 if __name__ == "__main__":

@@ -45,6 +45,10 @@ BACKLOG = Input("10 tasks", 10, times=10, got=1), Input(
     "1,000 tasks", 1000, times=10, got=1)
 RUNS = Input("100 of 100 B", 100), Input("20 of 50 KB", 20, ROWS)
 FLOWS = Input("10 of 100 B", 10), Input("2 of 50 KB", 2, ROWS)
+# The function "large" returns 40 copies of its argument.
+LARGE = Input("10 of 400 KB", 10, ROWS[:90]), Input("2 of 2 MB", 2, ROWS)
+LOADED = Input("400 KB", arg=ROWS[:90], times=3), Input("2 MB", arg=ROWS)
+PAUSED = Input("10 workflows", 10), Input("200 more", 200)
 EMITTED = Input("10 values", 10, 10), Input("2,000 values", 1, 2000)
 STREAM = (Input("10 values", 1, 10, times=10, got=10),
           Input("2,000 values", 1, 2000, got=2000))
@@ -58,6 +62,7 @@ class Feature:
     function: str = "idle"  # no worker has this one
     stored: str = ""        # tasks are queued before: "once", or for "each" try
     ends: int = 0           # for each task that it queues, so many have to end
+    status: str = "COMPLETED"  # of those
 
 
 FEATURES = {
@@ -80,7 +85,8 @@ FEATURES = {
                       "echo"),
     "run": Feature("run tasks that return their argument", "bulk", RUNS,
                    "echo", ends=1),
-    "fail": Feature("run tasks that fail", "bulk", RUNS, "fail", ends=1),
+    "fail": Feature("run tasks that fail", "bulk", RUNS, "fail", ends=1,
+                    status="FAILED"),
     "progress": Feature("run tasks that report progress ten times", "bulk",
                         RUNS, "progress", ends=1),
     "costs": Feature("run tasks that spend of a limit", "costs", RUNS, "spend",
@@ -90,6 +96,21 @@ FEATURES = {
                      ends=1),
     "call": Feature("run workflows that call a remote function", "bulk", FLOWS,
                     "call", ends=2),
+    "map": Feature("run workflows of 20 children", "bulk", FLOWS, "map",
+                   ends=21),
+    "undo": Feature("run workflows that fail, and undo three steps", "bulk",
+                    FLOWS, "undo", ends=1, status="FAILED"),
+    "limited": Feature("run workflows of ten steps with a limit", "bulk", FLOWS,
+                       "limited", ends=1),
+    "large": Feature("run tasks with large results", "bulk", LARGE, "large",
+                     ends=1),
+    "load": Feature("read a large result", "load", LOADED, "large", "once"),
+    # What ends in the function "paused" is its child.
+    "check": Feature("check paused workflows of ten steps", "check", PAUSED,
+                     "paused", "once"),
+    # The group keeps its archive, so only features of other drivers follow.
+    "archive": Feature("write finished tasks to an archive", "archive", ONCE,
+                       "echo", "each"),
     # It comes last, because the relay sends its rows again later.
     "outbox": Feature("run tasks from a transaction in PostgreSQL", "outbox",
                       RUNS, "echo", ends=1),
@@ -101,6 +122,7 @@ class Interface:
     driver: list[str]
     worker: list[str]
     peer: str = ""  # its row in peers.py, which says what to install
+    code: tuple[str, ...] = ()  # the words by which stint check finds its code
 
 
 def interfaces(build: str) -> dict[str, Interface]:
@@ -122,10 +144,11 @@ def interfaces(build: str) -> dict[str, Interface]:
         "python": Interface(
             script("stint", "python"), python(
                 "stint", *worker, "--python", "gaps_python", "--threads", "32"),
-            "stint-python"),
+            "stint-python", ("--python", "gaps_python")),
         "node": Interface(["node", node], [
-            *worker, "--node", node, "--concurrency", "32"], "stint-node"),
-        "go": Interface([go], [go, "work"]),
+            *worker, "--node", node, "--concurrency", "32"], "stint-node",
+            ("--node", node)),
+        "go": Interface([go], [go, "work"], code=("--", go, "work")),
         "celery": Interface(script("celery", "celery"),
                             script("celery", "celery", "work"), "celery"),
         "bullmq": Interface(["node", bullmq], ["node", bullmq, "work"],

@@ -10,6 +10,7 @@ import os
 import resource
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -43,6 +44,8 @@ def command_line() -> Calls:
         return run(*words, "--group", r.group, "--function", r.function,
                    "--json")
 
+    folder = tempfile.TemporaryDirectory(
+        dir=os.path.dirname(os.environ["STINT_URL"].removeprefix("unix://")))
     file = "queue-task", "--file", "-"
     return {
         "start": lambda r: len([run("group", "work")]),
@@ -53,6 +56,9 @@ def command_line() -> Calls:
         "keys": lambda r: run(*file, text=lines_of(r.with_keys())),
         "costs": lambda r: run(*file, text=lines(r, **COSTS)),
         "status": lambda r: len(of_task(r, "task-status", "--json")),
+        "load": lambda r: len(of_task(r, "task-result")),
+        "archive": lambda r: int(run(
+            "archive", folder.name, "--once")[-1].split()[1].replace(",", "")),
         "wait": lambda r: len(r.ids) * len([run(
             "wait", "-", "--group-name", r.group, text="\n".join(r.ids))]),
         "follow": lambda r: len(of_task(r, "follow")),
@@ -116,7 +122,10 @@ def over_http() -> Calls:
         "keys": lambda r: bulk(lines_of(r.with_keys())),
         "costs": lambda r: bulk(lines(r, **COSTS)),
         "status": lambda r: len([of_task(r, "")]),
-        "result": lambda r: len([of_task(r, "/wait")]),
+        "result": lambda r: len([of_task(r, "/result")]),
+        "load": lambda r: len([of_task(r, "/result")]),
+        "results": lambda r: len(json.loads(send("/tasks/results", json.dumps(
+            {"ids": r.ids, "group_name": r.group})))["results"]),
         "follow": lambda r: of_task(r, "/follow").count(b'"value"'),
         "signal": lambda r: len(
             [of_task(r, "/signal", json.dumps({"data": r.arg}))]),
@@ -181,5 +190,5 @@ def in_redis() -> Calls:
 
 
 drive({"cli": command_line, "http": over_http,
-       "redis-cli": in_redis}[sys.argv[1]](), "echo emit spend",
+       "redis-cli": in_redis}[sys.argv[1]](), "echo emit spend large",
       lambda: sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]))

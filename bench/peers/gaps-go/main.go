@@ -44,9 +44,20 @@ func define(name string, work func(context.Context, any) error) stint.Served {
 	}, stint.WithGroup("work"))
 }
 
+func steps(ctx context.Context, value any, options ...stint.Option) error {
+	for range 10 {
+		must(stint.Step(ctx, "step", func(context.Context) (any, error) { return value, nil }, options...))
+	}
+	return nil
+}
+
 func work() error {
+	echo := stint.Define("echo", func(_ context.Context, value any) (any, error) { return value, nil }, stint.WithGroup("work"))
 	return stint.Serve(ctx, stint.Worker{Concurrency: 32, Program: os.Getenv("STINT"), Functions: []stint.Served{
-		stint.Define("echo", func(_ context.Context, value any) (any, error) { return value, nil }, stint.WithGroup("work")),
+		echo,
+		stint.Define("large", func(_ context.Context, value any) ([]any, error) {
+			return slices.Repeat([]any{value}, 40), nil
+		}, stint.WithGroup("work")),
 		define("fail", func(context.Context, any) error { return errors.New("on purpose") }),
 		define("progress", func(ctx context.Context, _ any) error {
 			for i := range 10 {
@@ -61,11 +72,29 @@ func work() error {
 			}
 			return nil
 		}),
-		define("steps", func(ctx context.Context, value any) error {
-			for range 10 {
+		define("steps", func(ctx context.Context, value any) error { return steps(ctx, value) }),
+		define("limited", func(ctx context.Context, value any) error { return steps(ctx, value, stint.WithLimits("tokens")) }),
+		define("call", func(ctx context.Context, value any) error {
+			_, err := stint.Call(ctx, "child", echo, value)
+			return err
+		}),
+		define("map", func(ctx context.Context, value any) error {
+			_, err := stint.Map(ctx, "children", echo, slices.Repeat([]any{value}, 20))
+			return err
+		}),
+		define("undo", func(ctx context.Context, value any) error {
+			for range 3 {
+				must(0, stint.Undo(ctx, "step", echo, value))
 				must(stint.Step(ctx, "step", func(context.Context) (any, error) { return value, nil }))
 			}
-			return nil
+			_, err := stint.Step(ctx, "last", func(context.Context) (any, error) { return nil, errors.New("on purpose") })
+			return err
+		}),
+		define("paused", func(ctx context.Context, value any) error {
+			must(0, steps(ctx, value))
+			must(stint.Call(ctx, "child", echo, value))
+			_, err := stint.WaitFor[any](ctx, "never", stint.Forever)
+			return err
 		}),
 	}})
 }
@@ -104,6 +133,7 @@ func drive(c *stint.Client) {
 		"costs":   func() any { return bulk(stint.WithLimits("tokens"), stint.WithCosts(map[string]int{"tokens": 5})) },
 		"status":  func() any { return one(f.Job(c, ids[0]).Status(ctx)) },
 		"result":  func() any { return one(f.Job(c, ids[0]).Wait(ctx)) },
+		"load":    func() any { return one(f.Job(c, ids[0]).Wait(ctx)) },
 		"results": func() any { return len(must(stint.Results[any](ctx, c, filter.Group, ids))) },
 		"follow":  func() any { return length(stint.Follow[string](ctx, f.Job(c, ids[0]), 0)) },
 		"signal":  func() any { return must(1, f.Job(c, ids[0]).Signal(ctx, "go", arg)) },
@@ -113,7 +143,7 @@ func drive(c *stint.Client) {
 	}
 	in, out := bufio.NewReader(os.Stdin), json.NewEncoder(os.Stdout)
 	must(0, out.Encode(map[string]any{"calls": slices.Collect(maps.Keys(calls)),
-		"functions": strings.Fields("echo fail progress spend emit steps")}))
+		"functions": strings.Fields("echo fail progress spend emit steps call map undo limited large paused")}))
 	for {
 		var call string
 		var times int
