@@ -23,6 +23,21 @@ class PrivateNames(unittest.TestCase):
 
         self.assertEqual(asyncio.run(main()), [False, True, False])
 
+    def test_an_async_generator_hides_nothing(self):
+        async def items(work):
+            yield await work
+
+        async def loops(work):
+            return [one async for one in items(work)]
+
+        async def main():
+            tasks = [asyncio.create_task(loops(work))
+                     for work in (asyncio.Queue().get(), asyncio.sleep(1000))]
+            await asyncio.sleep(0)
+            return [_is_outside(one, set(tasks)) for one in tasks]
+
+        self.assertEqual(asyncio.run(main()), [False, True])
+
     def test_the_task_of_asyncio_run_is_known(self):
         async def is_main():
             return _stops_its_loop(asyncio.current_task())

@@ -8,6 +8,7 @@ the pause never reaches. Then it is cancelled."""
 from __future__ import annotations
 
 import asyncio
+import gc
 import time
 import weakref
 from types import FrameType
@@ -43,11 +44,15 @@ def _innermost(task: asyncio.Task[Any]) -> FrameType | None:
     frame = None
     at: Any = task.get_coro()
     while True:
-        inner = getattr(at, "cr_frame", None) or getattr(at, "gi_frame", None)
+        if type(at).__name__ == "async_generator_asend":  # of `async for`
+            at = gc.get_referents(at)[0]
+        inner = (getattr(at, "cr_frame", None) or getattr(at, "gi_frame", None)
+                 or getattr(at, "ag_frame", None))
         if inner is None:
             return frame
         frame = inner
-        at = getattr(at, "cr_await", None) or getattr(at, "gi_yieldfrom", None)
+        at = (getattr(at, "cr_await", None) or getattr(at, "gi_yieldfrom", None)
+              or getattr(at, "ag_await", None))
         module = frame.f_globals.get("__name__")
         if at is None and module == "stint._worker.event_loop":
             at = frame.f_locals.get("steps")  # _within hides what it awaits
