@@ -44,6 +44,7 @@ function(stint_node folder)
   install(FILES client/node/package.json client/node/index.cjs
                 client/node/index.js client/node/index.d.cts
                 client/node/index.d.mts client/node/README.md
+                client/node/ai.cjs client/node/ai.d.cts
                 client/node/nestjs.cjs client/node/nestjs.d.cts
                 client/node/applications.md
                 ${PROJECT_BINARY_DIR}/lua/library.lua

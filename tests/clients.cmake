@@ -40,7 +40,7 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
 # system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
   ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry
-  test_step_closures test_outbox test_celery_addons test_celery_airflow)
+  test_step_closures test_outbox test_celery_addons test_celery_airflow test_agents)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()
@@ -74,6 +74,13 @@ foreach(version 6.0 6.1)
   python_test(django_${version} WITH python-3.12 django-${version} PYTHON python3
     MODULES test_django)
 endforeach()
+# test_agents also tests the adapter for Node.js.
+set(of_agents PYTHON ${python} ENV NODE_PATH=/usr/share/nodejs
+  WITH pydantic-ai-new pydantic-ai-needs)
+python_test(test_agents ${of_agents} ai-sdk-old)
+python_test(agents-new ${of_agents} ai-sdk-new runtimes-new MODULES test_agents)
+python_test(test_agents_many ${of_agents} ai-sdk-old ENV MANY=1
+  MODULES test_agents.Python.test_a_crowd test_agents.Node.test_a_crowd)
 # Workflows with 10,000 steps, and with 10,000 children.
 python_test(test_workflow_worker_many ENV MANY=1
   MODULES test_workflow_worker.Workflows.test_many_steps_and_children)

@@ -43,7 +43,7 @@ set(long_tests
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
   "node/.*_runtimes-.*"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
-  "python/test_celery_(.*_5.3|airflow)" python/django_6.0
+  "python/test_celery_(.*_5.3|airflow)" python/django_6.0 python/agents-new
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
   fuzzing
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
@@ -122,5 +122,5 @@ set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
 # These compile all of Stint, or compute for minutes, while other tests run.
 set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing "browser/.*"
-  system/test_python_apps system/test_go)
+  system/test_python_apps system/test_go python/test_agents_many)
 set(slow_properties TIMEOUT 2400)

@@ -11,6 +11,7 @@ import prose
 from source import SchemaError, Source
 
 FILES = {'stint': 'client/node/index.d.cts',
+         'stint/ai': 'client/node/ai.d.cts',
          'stint/nestjs': 'client/node/nestjs.d.cts'}
 INTRODUCTION = '''\
 # Reference of Node.js

@@ -23,11 +23,14 @@ A *group* is a queue.
 FURTHER = [('Settings of @task', '_tasks/settings', 'Settings'),
            ('stint.aio.Client', 'aio', 'Client'),
            ('stint.sentry.StintIntegration', 'sentry', 'StintIntegration'),
+           ('stint.pydantic_ai.StintDurability', 'pydantic_ai',
+            'StintDurability'),
            ('stint.django.Backend', '_integrations/django_backend', 'Backend'),
            ('stint.celery.Transport', 'celery/_transport', 'Transport'),
            ('stint.celery.Worker', 'celery/_embedded', 'Worker')]
 # Classes whose members have a page of their own, or are not for users.
-WITHOUT_MEMBERS = {'Options', 'StintIntegration', 'Transport'}
+WITHOUT_MEMBERS = {'Options', 'StintDurability', 'StintIntegration',
+                   'Transport'}
 # Classes that users get from Stint, and never make themselves.
 WITHOUT_CONSTRUCTOR = {'Backend', 'ChildFailed', 'Run', 'StepFailed',
                        'Testing', 'Transport'}
