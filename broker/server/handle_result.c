@@ -82,6 +82,11 @@ static int large_send(stint *s, struct http_call *c,
 
 static void small_send(struct http_call *c, const struct stint_status *t)
 {
+    if (!hide_touches_results(&c->server->hide)) {
+        const char *result = t->result != NULL ? t->result : "null";
+        call_bytes(c, 200, JSON_TYPE, result, strlen(result));
+        return;
+    }
     json_t *task =
         task_json(t, &(struct task_json){.flags = STINT_WITH_OUTPUT});
     call_hide(c, task);

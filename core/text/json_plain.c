@@ -18,6 +18,17 @@ static const char *digits_end(const char *at, const char *end)
     return at;
 }
 
+/* Only the writer knows whether a long real needs all its digits. */
+static int is_written_so(const char *at, size_t len)
+{
+    char text[NUMBER_TEXT_LEN] = "";
+    if (len >= sizeof(text))
+        return 0;
+    memcpy(text, at, len);
+    json_number_write(text, json_number_read(text));
+    return strlen(text) == len && memcmp(text, at, len) == 0;
+}
+
 /* json_write gives reals below 0.0001 an exponent, and drops zeros at the end
  * unless the real is whole. */
 static const char *number_end(const char *at, const char *end)
@@ -30,8 +41,9 @@ static const char *number_end(const char *at, const char *end)
                    ? NULL
                    : point;
     const char *last = digits_end(point + 1, end);
-    if (last == point + 1 || last - first > REAL_DIGITS + 1 ||
-        (last[-1] == '0' && last > point + 2) ||
+    if (last - first > REAL_DIGITS + 1)
+        return is_written_so(at, (size_t)(last - at)) ? last : NULL;
+    if (last == point + 1 || (last[-1] == '0' && last > point + 2) ||
         (last - first > 6 && memcmp(first, "0.0000", 6) == 0))
         return NULL;
     return last;

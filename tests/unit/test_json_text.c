@@ -167,6 +167,7 @@ TEST(test_plain_json_is_written_again_as_it_is)
 {
     static const char plain[] =
         "{\"a\":[0,-12,0.0001,-0.0,99999999999999.5,123456789012345678],"
+        "\"c\":[0.30000000000000004,-52.52000659182734,0.00012345678901234567],"
         "\"b\":{\"a\":{},\"b\":[]},\"\":[true,false,null,\"\xc3\xa9\\n\\\"/"
         "\"]}";
     static const char bytes[] = "\"\\/{}[],:.-+eE019abu \x1f\x7f\xc3\xed\xff";

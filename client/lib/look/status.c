@@ -19,6 +19,7 @@
 #include "task/seal.h"
 #include "task/task_kind.h"
 #include "text/buf.h"
+#include "text/json_plain.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -29,18 +30,24 @@ struct box_text {
     char at[];
 };
 
-static const char *box_keep(struct status_box *b, const char *s, size_t len)
+/* Returns room for a string of this length, or NULL. */
+static char *box_room(struct status_box *b, size_t len)
 {
     struct box_text *t = malloc(sizeof(*t) + len + 1);
     if (t == NULL) {
         b->failed = 1;
-        return "";
+        return NULL;
     }
-    memcpy(t->at, s, len);
     t->at[len] = '\0';
     t->next = b->texts;
     b->texts = t;
     return t->at;
+}
+
+static const char *box_keep(struct status_box *b, const char *s, size_t len)
+{
+    char *room = box_room(b, len);
+    return room != NULL ? memcpy(room, s, len) : "";
 }
 
 static const char *box_printf(struct status_box *b, const char *fmt, ...)
@@ -97,6 +104,30 @@ static const char *box_string(struct status_box *b, const json_t *v)
                : NULL;
 }
 
+/* Spares a member that may be long from being parsed and written again. `text`
+ * ends with an object, which begins at `from`. If that is plain and has the
+ * member, this returns its value, and puts a 0 in its place in the text. */
+static const char *box_lift(struct status_box *b, const char **text,
+                            size_t *len, size_t from, const char *name)
+{
+    struct json_members all;
+    if (!json_plain_object(*text + from, *len - from, &all) ||
+        json_member_find(&all, "sealed") != NULL)
+        return NULL;
+    const struct json_member *m = json_member_find(&all, name);
+    size_t rest_len = m != NULL ? *len - m->value_len + 1 : 0;
+    char *rest = m != NULL ? box_room(b, rest_len) : NULL;
+    if (rest == NULL)
+        return NULL;
+    size_t before = (size_t)(m->value - *text);
+    memcpy(rest, *text, before);
+    rest[before] = '0';
+    memcpy(rest + before + 1, m->value + m->value_len, rest_len - before - 1);
+    *text = rest;
+    *len = rest_len;
+    return box_keep(b, m->value, m->value_len);
+}
+
 void status_box_clear(struct status_box *b)
 {
     while (b->texts != NULL) {
@@ -144,8 +175,11 @@ static const char *outcome_evidence(struct status_box *b, const json_t *o)
 void run_outcome(struct status_box *b, struct stint_run_status *run,
                  const char *payload, size_t len)
 {
+    const char *result =
+        len > 0 ? box_lift(b, &payload, &len, 0, "result") : NULL;
     json_t *o = len > 0 ? box_load(b, payload, len) : NULL;
-    run->result = box_json(b, json_object_get(o, "result"));
+    run->result =
+        result != NULL ? result : box_json(b, json_object_get(o, "result"));
     run->output = box_string(b, json_object_get(o, "output"));
     run->error = box_string(b, json_object_get(o, "error"));
     run->evidence = o != NULL ? outcome_evidence(b, o) : NULL;
@@ -495,6 +529,11 @@ static void status_task(struct status_box *b, const struct task_state *st,
     size_t record_len, len;
     const char *record = reply_str(r, i, &record_len);
     const char *task = reply_str(r, i + 1, &len);
+    const char *blank = len > 0 ? memchr(task, ' ', len) : NULL;
+    const char *args =
+        blank != NULL
+            ? box_lift(b, &task, &len, (size_t)(blank + 1 - task), "args")
+            : NULL;
     json_t *o = task_text_load(task, len); /* NULL if pruned */
     if (o == NULL && errno == ENOMEM)
         b->failed = 1;
@@ -503,7 +542,7 @@ static void status_task(struct status_box *b, const struct task_state *st,
     s = box_string(b, json_object_get(o, "task_name"));
     p->task_name = s != NULL ? s : p->function;
     int is_locked = box_unseal(b, p->function, o) < 0;
-    s = box_json(b, json_object_get(o, "args"));
+    s = args != NULL ? args : box_json(b, json_object_get(o, "args"));
     p->args = s != NULL ? s : is_locked ? "null" : "[]";
     s = box_json(b, json_object_get(o, "vars"));
     p->vars = s != NULL ? s : is_locked ? "null" : "{}";
