@@ -34,6 +34,9 @@ func (c *Client) load(ctx context.Context, key, id, place, digest string) (text 
 				return nil, err
 			}
 		}
+		if k == 0 {
+			text = make([]byte, 0, min(n*len(piece), largeBytesMax))
+		}
 		text = append(text, piece[1:]...)
 	}
 	return text, nil

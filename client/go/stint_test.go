@@ -102,7 +102,7 @@ func TestArgumentsAndResults(t *testing.T) {
 	one, all, large := Define("one", echo[size], f.in), Define("all", echo[Args], f.in), Define("large", echo[[]size], f.in)
 	f.serve(Worker{}, one, all, large)
 	equal(t, must(call(f, one, size{1<<53 + 1})), size{1<<53 + 1})
-	mixed := Args{"ü<", true, 7.0, int64(1<<53 + 1), 1e19, float64(1 << 60), object{"n": []any{int64(-1 << 62)}}}
+	mixed := Args{"ü<", true, 7.0, 0.30000000000000004, int64(1<<53 + 1), 1e19, float64(1 << 60), object{"n": []any{int64(-1 << 62)}}}
 	equal(t, must(call(f, all, mixed)), mixed)
 	_, err := must(Remote[Vars, size]("one", f.in).Queue(f.ctx, f.c, Vars{"width": 3, "dry_run": true})).Wait(f.ctx)
 	equal(t, strings.Contains(fmt.Sprint(err), `no field for the named argument "dry_run"`), true)

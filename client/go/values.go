@@ -59,11 +59,13 @@ func decode(text []byte, into any) error {
 	return err
 }
 
-// hasLongNumber says whether the text has as many digits in a row as exactMax.
+// hasLongNumber says whether the text has as many digits in a row as exactMax, other than behind a point.
 func hasLongNumber(text []byte) bool {
 	n := 0
 	for _, c := range text {
-		if n++; c < '0' || c > '9' {
+		if n++; c == '.' {
+			n = 16 // so that it does not become that
+		} else if c < '0' || c > '9' {
 			n = 0
 		} else if n == 16 {
 			return true

@@ -3,6 +3,7 @@
 result that JSON cannot hold. Reading either raises."""
 from __future__ import annotations
 
+import marshal
 from typing import Any
 
 from .._base.errors import Error
@@ -45,6 +46,14 @@ def _guarded(id: str, v: Any) -> Any:
     return _marked(members, lacks) if lacks else members
 
 
+def _may_have_mark(result: Any) -> bool:
+    """marshal looks at all members much sooner than a walk in Python does."""
+    try:
+        return MARK.encode() in marshal.dumps(result, 2)
+    except ValueError:  # It has an instance of a subclass.
+        return True
+
+
 def result_guarded(id: str, result: Any) -> Any:
     """Returns a result whose marks raise. Raises Error if it is lost."""
     if not isinstance(result, (dict, list)):
@@ -53,8 +62,7 @@ def result_guarded(id: str, result: Any) -> Any:
     if isinstance(tag, list) and tag[:1] == ["lost"]:
         raise Error("task %s has completed, but its result could not be "
                     "kept: it %s" % (id, tag[-1]), "INVALID")
-    # repr looks at all members sooner than a walk in Python does.
-    return _guarded(id, result) if MARK in repr(result) else result
+    return _guarded(id, result) if _may_have_mark(result) else result
 
 
 def parent_guarded(id: str, parent: Any) -> Any:
