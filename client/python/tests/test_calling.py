@@ -7,12 +7,14 @@ import os
 import pickle
 import subprocess
 import sys
+import traceback
 import unittest
 from unittest import mock
 
 import stint
 from stint import task
 from stint._base.generated import FIELDS
+from stint._runs import outcome
 from test_client import PROGRAM, Server
 
 
@@ -131,6 +133,17 @@ class Delay(unittest.TestCase):
         self.assertEqual(why.error, "ZeroDivisionError: division by zero")
         self.assertRegex(why.traceback, r"\ATraceback.*\n.* in divide\n")
         self.assertIn(why.traceback.rstrip(), str(why))
+
+    def test_a_traceback_is_as_python_writes_it_each_time(self):
+        def fail(what):
+            return int(what) + 1 / int(what) + what.uper
+
+        for what in "a", "0", "b", "1", "0":
+            try:
+                fail(what)
+            except Exception as e:
+                self.assertEqual(outcome.failed(e)["traceback"],
+                                 traceback.format_exc())
 
     def test_options_and_a_task_that_never_runs(self):
         job = add.options(group_name="a", priority=5).options(

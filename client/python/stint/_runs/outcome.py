@@ -33,6 +33,10 @@ TOO_LARGE = ("has %%d bytes of JSON, more than %d. Keep it in your own storage,"
 _FINAL = "_stint_is_final"  # an attribute of exceptions
 _UNRUN = "_stint_is_unrun"  # another one
 
+_HEADING = "Traceback (most recent call last):\n"
+_PLACES_KEPT = 100
+_frames: dict[tuple[object, ...], list[str]] = {}  # by the place of an error
+
 
 class _Done(Frame):
     """A frame with a result, whose JSON is kept in `text`."""
@@ -64,6 +68,26 @@ def _own_traceback(tb: TracebackType | None) -> TracebackType | None:
     for one in reversed(frames):
         tb = TracebackType(tb, one.tb_frame, one.tb_lasti, one.tb_lineno)
     return tb
+
+
+def _traceback_lines(e: BaseException, tb: TracebackType | None) -> list[str]:
+    """Formats an error without a cause. Python parses the source of each frame
+    for that, and tasks often fail at the same place, so this keeps the
+    frames."""
+    if _leaves(e)[0] is not e:  # A group indents its frames.
+        return traceback.format_exception(type(e), e, tb)
+    place, one = [], tb
+    while one is not None:
+        code, at = one.tb_frame.f_code, one.tb_lasti
+        place.append((code.co_filename, code, at, one.tb_lineno))
+        one = one.tb_next
+    frames = _frames.get(key := tuple(place))
+    if frames is None:
+        if len(_frames) >= _PLACES_KEPT:
+            _frames.clear()
+        frames = _frames[key] = traceback.format_tb(tb)
+    last = traceback.format_exception(type(e), e, tb, limit=0)
+    return [_HEADING, *frames, *(line for line in last if line != _HEADING)]
 
 
 def _error_of(e: BaseException) -> str:
@@ -154,7 +178,8 @@ def failed(e: BaseException, retry_on: Errors | None = None,
     meant = isinstance(e, (Retry, NoRetry))  # its place tells nothing
     if cause is not None or (tb is not None and not meant):
         try:
-            lines = traceback.format_exception(type(e), e, tb)
+            lines = (_traceback_lines(e, tb) if cause is None
+                     else traceback.format_exception(type(e), e, tb))
         except Exception:  # its str() fails
             lines = traceback.format_tb(tb)
         out["traceback"] = clean("".join(lines), TEXT_BYTES_MAX, end=True)
