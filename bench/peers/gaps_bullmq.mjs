@@ -17,7 +17,7 @@ const functions = {
 if (process.argv[2]) {
   new Worker('work', async (job) => functions[job.name](job), { connection, concurrency: 32 });
 } else {
-  const queues = {}, events = new QueueEvents('work', { connection, autorun: false });
+  const queues = {}, events = new QueueEvents('work', { connection, autorun: false, lastEventId: '0-0' });
   const of = (group) => queues[group] ??= new Queue(group, { connection });
   const bulk = async (r, options) => (await of(r.group).addBulk(Array.from({ length: r.count }, () => (
     { name: r.name, data: [r.arg], opts: options?.() })))).map((job) => job.id);
