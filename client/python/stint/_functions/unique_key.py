@@ -61,5 +61,5 @@ def key_of(link: Link | None, group: str, function: str, spelled: Arguments,
         if (key != common and link and not testing_switch.active
                 and _is_held(link, group, key)):
             return key
-    # With True, queueing makes the key again, and adds the older one.
-    return own == common and (own != own_spelled or not link) or common
+    # With True, Redis looks for the older key, but the key is made again.
+    return (own == common and not link) or common
