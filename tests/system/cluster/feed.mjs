@@ -5,8 +5,8 @@ import {createWriteStream, existsSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, StintError} from '../../client/node/index.js';
-import {urlRead} from '../../client/node/lib/connection/url.js';
+import {Client, StintError} from '../../../client/node/index.js';
+import {urlRead} from '../../../client/node/lib/connection/url.js';
 
 const [, , name, group, stop, out] = process.argv;
 const require = createRequire(import.meta.url);

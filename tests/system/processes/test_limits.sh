@@ -178,9 +178,9 @@ run echo e --group-name stay
 wait_for e
 pid=$(pgrep -f -x "$CHILD_HELPER good $tmp/starts")
 looks "a child" "$pid"
-equal "a child: environment" "GREETING=hello PATH STINT_*" "$(
+equal "a child: environment" "GREETING=hello PATH PYTHONHASHSEED STINT_*" "$(
     tr '\0' '\n' <"/proc/$pid/environ" | sed 's/^STINT_.*/STINT_*/
-        s/^PATH=.*/PATH/' | sort -u | xargs)"
+        s/^PATH=.*/PATH/; s/^PYTHONHASHSEED=[0-9]*$/PYTHONHASHSEED/' | sort -u | xargs)"
 kill_hard "$stay"
 until_true 8 "a killed worker leaves no child" gone "$pid"
 no_cgroup() {

@@ -30,7 +30,8 @@ login() {
 # /readyz reports the fault, and a stream has no end.
 mapfile -t routes < <(sed -n 's/.*{"GET", "\([^"]*\)".*/\1/p' "$here/../../broker/server/routes.c" |
     sed "/readyz/d; /stream/d; s/{group}/main/; s/{id}/t/; s/{batch}/b/
-         s/next/&?expression=@daily/; s|^|-o/dev/null\n$url|")
+         s/next/&?expression=@daily/; s/id-for/&?id=a\&key=b/
+         s|^|-o/dev/null\n$url|")
 [ ${#routes[@]} -gt 50 ] || fail "the routes were not found"
 
 look() { # WHAT [STATUS]: of a dry run
