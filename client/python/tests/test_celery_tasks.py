@@ -330,8 +330,9 @@ class Failures(Case):
         self.assertEqual(self.get(result), "celery")
 
     def test_a_retry_in_another_queue(self):
+        # Without a countdown, Celery's backend may write RETRY over SUCCESS.
         result = shop.retries.apply_async(
-            [1], {"countdown": 0, "queue": "mail:eu"}, stint={"unique": "k"})
+            [1], {"countdown": 3, "queue": "mail:eu"}, stint={"unique": "k"})
         self.assertEqual(self.get(result), "mail:eu")
         later, = ids_with(result.id) - {result.id}
         self.assertIn("goes on as the task " + later,
