@@ -21,7 +21,8 @@ char *held_limits_read(const char *record, size_t len)
     char *limits = strndup(at, len - (size_t)(at - record));
     check(limits != NULL);
     char *end = limits + strcspn(limits, " ");
-    while (strncmp(end, piece, strlen(piece)) == 0) { /* A long value goes on. */
+    while (strncmp(end, piece, strlen(piece)) ==
+           0) { /* A long value goes on. */
         memmove(end, end + strlen(piece), strlen(end + strlen(piece)) + 1);
         end += strcspn(end, " ");
     }
