@@ -80,6 +80,21 @@ char *last_line(char *to, size_t cap, const char *text)
     return is_heading(at, end) ? lines_append(to, cap, end) : to;
 }
 
+char *error_line(char *to, size_t cap, const char *error)
+{
+    static const char *const printed[] = {"exit status ", "killed by signal ",
+                                          "Traceback ("};
+    const char *at = error != NULL ? error + strspn(error, " \t\r\n") : "";
+    const char *end = at + strcspn(at, "\r\n");
+    for (size_t i = 0; i < sizeof(printed) / sizeof(*printed); i++) {
+        const char *found = strstr(at, printed[i]);
+        if (found != NULL && found < end)
+            return last_line(to, cap, at);
+    }
+    line_copy(to, cap, at, end);
+    return at < end && is_heading(at, end) ? lines_append(to, cap, end) : to;
+}
+
 void last_line_keep(char *cut, size_t max, const char *whole)
 {
     static const char gap[] = "...\n";

@@ -29,6 +29,24 @@ TEST(test_a_heading_gets_its_next_lines)
     }
 }
 
+TEST(test_only_a_printed_error_has_its_headline_at_the_end)
+{
+    static const char *const rows[][2] = {
+        {NULL, ""},
+        {"UniqueViolation: duplicate key\nDETAIL: id 7",
+         "UniqueViolation: duplicate key"},
+        {"\nOSError: no upload\ntry 1: TimeoutError: late",
+         "OSError: no upload"},
+        {"ZodError: [\n  1\n]", "ZodError: [ 1 ]"},
+        {"exit status 1: starting\nno file", "no file"},
+        {"Traceback (most recent call last):\n  File\nKeyError: 7\nSee",
+         "KeyError: 7"}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char to[40];
+        assert_string_equal(error_line(to, sizeof to, rows[i][0]), rows[i][1]);
+    }
+}
+
 TEST(test_kept)
 {
     static const char *const rows[][2] = {

@@ -63,7 +63,7 @@ static void task_copy(struct top_task *to, const struct stint_status *t,
     COPY(to->function, t->function);
     COPY(to->worker, t->worker);
     COPY(to->status, t->status);
-    last_line(to->text, sizeof to->text, text);
+    error_line(to->text, sizeof to->text, text);
     to->began_ms = t->last_run_time_ms;
     to->percent = t->percent;
 }

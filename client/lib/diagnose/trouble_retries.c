@@ -57,7 +57,7 @@ static void retried_tell(struct trouble_look *l, const char *group,
     struct stint_status *t =
         stint_task_status(l->s, group, row->id, STINT_WITH_RUNS, NULL);
     for (size_t i = 0; t != NULL && i < t->n_runs && *error == '\0'; i++)
-        last_line(error, sizeof(error), t->runs[i].error);
+        error_line(error, sizeof(error), t->runs[i].error);
     stint_status_free(t);
     trouble_tell(
         l, &(struct trouble_facts){

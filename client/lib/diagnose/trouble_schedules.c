@@ -32,7 +32,7 @@ static int schedule_tell(const struct stint_schedule *c, void *arg)
                               .schedule = c};
     if (strcmp(c->trouble, "failing") == 0) {
         f.code = TROUBLE_SCHEDULE_FAILING;
-        last_line(error, sizeof(error), t->error);
+        error_line(error, sizeof(error), t->error);
         f.error = error;
         int has_ended =
             !strcmp(t->status, "FAILED") || !strcmp(t->status, "TIMEOUT");

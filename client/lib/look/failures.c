@@ -66,7 +66,7 @@ struct tally {
 
 static void row_set_latest(struct row *r, const struct stint_status *t)
 {
-    last_line(r->line, sizeof(r->line), t->error);
+    error_line(r->line, sizeof(r->line), t->error);
     snprintf(r->group, sizeof(r->group), "%s", t->group_name);
     snprintf(r->id, sizeof(r->id), "%s", t->id);
     r->pub.locked = t->error == NULL && t->locked != NULL;

@@ -115,7 +115,7 @@ static int row_add(const struct stint_schedule *c, void *arg)
     time_add(table, c->last_success_ms);
     table_add(table, c->usual_ms < 0 ? NULL : age_text(c->usual_ms, age));
     time_add(table, has_next_run(t) ? t->next_run_time_ms : 0);
-    last_line(error, sizeof error, t->error);
+    error_line(error, sizeof error, t->error);
     bool is_locked = !t->error && t->locked && c->trouble;
     table_add(table, is_locked ? "(encrypted)" : error);
     l->n_troubled += c->trouble != NULL;
