@@ -45,6 +45,9 @@ bool query_flag(struct http_call *c, const char *name, int *on);
  * missing or null. */
 bool member_text(struct http_call *c, const json_t *o, const char *name,
                  const char **text);
+/* Reads the value `v` of the member `name`. *status is NULL if that is absent. */
+bool input_status(struct http_call *c, const char *name, const json_t *v,
+                  const char **status);
 bool member_number(struct http_call *c, const json_t *o, const char *name,
                    int64_t least, int64_t most, int64_t otherwise, int64_t *n);
 bool member_flag(struct http_call *c, const json_t *o, const char *name,

@@ -22,8 +22,9 @@ enum {
 
 /* A step, and the reason of its last failure. */
 struct step {
-    json_t *noted; /* old values for the audit log, or NULL */
-    json_t *kinds; /* the counts of a purge, or NULL */
+    json_t *noted;     /* old values for the audit log, or NULL */
+    json_t *kinds;     /* the counts of a purge, or NULL */
+    json_t *functions; /* the rows for by_function, or NULL */
     struct stint_search_options filter;
     struct stint_act_options o;
     char why[STINT_ERROR_LEN + STINT_ID_LEN];
@@ -45,10 +46,28 @@ static void task_hear(const char *group, const char *id,
                  why->text[0] ? why->text : stint_code_text(why->code));
 }
 
+static void function_count(json_t *rows, const char *function)
+{
+    size_t i;
+    json_t *row;
+    json_array_foreach (rows, i, row) {
+        json_t *n = json_object_get(row, "tasks");
+        if (!strcmp(json_string_value(json_object_get(row, "function")),
+                    function)) {
+            json_integer_set(n, json_integer_value(n) + 1);
+            return;
+        }
+    }
+    json_add(rows, json_pack("{s:s, s:i}", "function", function, "tasks", 1));
+}
+
 static void task_note(const struct stint_status *t, void *arg)
 {
     const struct step *st = arg;
-    settings_bulk_note(st->noted, &st->o, t);
+    if (st->noted)
+        settings_bulk_note(st->noted, &st->o, t);
+    if (st->functions)
+        function_count(st->functions, t->function);
 }
 
 static void kind_count(const char *kind, int64_t tasks, void *arg)
@@ -80,6 +99,8 @@ static void step_answer(struct http_call *c, const struct step *st,
     json_put(o, "cursor", json_of_text(cursor));
     if (st->kinds)
         json_put(o, "kinds", json_incref(st->kinds));
+    if (st->functions)
+        json_put(o, "functions", json_incref(st->functions));
     api_time_warning_put(o, json_object_get(call_body(c), "filter"));
     call_json(c, 200, o);
 }
@@ -89,18 +110,23 @@ static int step_run(stint *s, struct http_call *c, struct step *st,
 {
     struct stint_acted acted = STINT_ACTED_INIT;
     char *cursor = NULL;
+    int by_function;
+    if (!member_flag(c, call_body(c), "by_function", &by_function))
+        return 0;
+    st->functions = by_function ? json_new_array() : NULL;
     st->filter.scan = st->o.dry_run ? DRY_LOOK : STEP_LOOK;
     st->o.filter = &st->filter;
     st->o.limit = st->o.dry_run ? 0 : STEP_TASKS;
     st->o.on_task = task_hear;
     st->noted = call_bulk_changes(c);
-    st->o.on_found = st->noted ? task_note : NULL;
+    st->o.on_found = st->noted || by_function ? task_note : NULL;
     st->o.arg = st;
-    if (stint_act(s, &st->o, &acted, &cursor, err))
-        return -1;
-    step_answer(c, st, &acted, cursor);
+    int rc = stint_act(s, &st->o, &acted, &cursor, err);
+    if (!rc)
+        step_answer(c, st, &acted, cursor);
+    json_decref(st->functions);
     free(cursor);
-    return 0;
+    return rc;
 }
 
 /* Reads the members that actions and purges have in common. */
@@ -128,6 +154,18 @@ static void named_hear(const struct stint_requeued *t, void *arg)
     task_hear(t->group_name, t->id, t->why, &n->step);
 }
 
+/* Reads the member "statuses" into `seen`, which has room for n. */
+static bool statuses_read(struct http_call *c, const char **seen, size_t n)
+{
+    const json_t *given = json_object_get(call_body(c), "statuses");
+    if (given && json_array_size(given) != n)
+        return input_refuse(c, "statuses", "must have a status for each id");
+    for (size_t i = 0; i < n; i++)
+        if (!input_status(c, "statuses", json_array_get(given, i), &seen[i]))
+            return false;
+    return true;
+}
+
 static int changed_hear(const char *id, int is_stopping,
                         const struct stint_err *why, void *arg)
 {
@@ -151,18 +189,23 @@ static int named_run(stint *s, struct http_call *c,
     size_t n;
     if (!member_ids(c, call_body(c), &ids, &n))
         return 0;
-    if (!ids) {
-        err->code = STINT_NOMEM;
-        return -1;
+    const char **seen = calloc(n, sizeof *seen);
+    bool has_memory = ids && seen;
+    if (!has_memory || !statuses_read(c, seen, n)) {
+        free(ids);
+        free(seen);
+        err->code = has_memory ? STINT_OK : STINT_NOMEM;
+        return has_memory ? 0 : -1;
     }
     unsigned flags = (o->reset ? STINT_REQUEUE_RESET : 0u) |
                      (o->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
     int rc = strcmp(o->action, "requeue")
                  ? stint_private_change_tasks(s, o, NULL, ids, n, changed_hear,
                                               &named, err)
-                 : stint_requeue_tasks(s, NULL, ids, n, flags, named_hear,
-                                       &named, err);
+                 : stint_private_requeue(s, NULL, ids, seen, n, NULL, flags,
+                                         named_hear, &named, err);
     free(ids);
+    free(seen);
     if (named.lost.code) {
         *err = named.lost;
         return -1;

@@ -200,6 +200,20 @@ bool member_text(struct http_call *c, const json_t *o, const char *name,
     return input_refuse(c, name, "must be a string");
 }
 
+bool input_status(struct http_call *c, const char *name, const json_t *v,
+                  const char **status)
+{
+    static const char *const all[] = {"QUEUED",    "ASSIGNED", "RUNNING",
+                                      "COMPLETED", "FAILED",   "TIMEOUT",
+                                      "STOPPED",   "EXPIRED"};
+    *status = NULL;
+    for (size_t i = 0; json_is_string(v) && i < sizeof all / sizeof *all; i++)
+        if (!strcmp(all[i], json_string_value(v)))
+            *status = all[i];
+    return *status || !v || json_is_null(v) ||
+           input_refuse(c, name, "must be a status, such as FAILED");
+}
+
 bool member_number(struct http_call *c, const json_t *o, const char *name,
                    int64_t least, int64_t most, int64_t otherwise, int64_t *n)
 {

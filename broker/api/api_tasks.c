@@ -6,6 +6,7 @@
 
 #include "api.h"
 #include "api_json.h"
+#include "change/change_named.h"
 #include "diagnose/why.h"
 #include "task/changes.h"
 #include "task/public_json.h"
@@ -246,9 +247,11 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
 {
     int reset, dependents, dry_run;
     struct requeued r = {0};
-    const char *step, *id = call_segment(c, "id");
+    const char *step, *seen, *id = call_segment(c, "id");
     const char *group = call_query(c, "group_name");
     if (!member_text(c, call_body(c), "from_step", &step) ||
+        !input_status(c, "status", json_object_get(call_body(c), "status"),
+                      &seen) ||
         !member_flag(c, call_body(c), "reset", &reset) ||
         !query_flag(c, "dependents", &dependents) ||
         !query_flag(c, "dry_run", &dry_run))
@@ -257,10 +260,8 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
                      (dependents ? STINT_REQUEUE_DEPENDENTS : 0u) |
                      (dry_run ? STINT_REQUEUE_DRY_RUN : 0u);
     int64_t since_ms = skipped_since(s, c);
-    if (step ? stint_requeue_from_step(s, group, id, step, flags, requeued_note,
-                                       &r, err)
-             : stint_requeue_tasks(s, group, &id, 1, flags, requeued_note, &r,
-                                   err))
+    if (stint_private_requeue(s, group, &id, &seen, 1, step, flags,
+                              requeued_note, &r, err))
         return -1;
     /* A task that was requeued earlier is refused with STATE. That is no error
      * if its dependents were requeued now. */
@@ -301,9 +302,10 @@ int api_task_priority(stint *s, struct http_call *c, struct stint_err *err)
 
 int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
 {
-    const char *key, *name, *id = call_segment(c, "id");
+    const char *key, *name, *step, *id = call_segment(c, "id");
     char awaited[STINT_STEP_NAME_LEN + 1];
     if (!member_text(c, call_body(c), "name", &name) ||
+        !member_text(c, call_body(c), "step", &step) ||
         !member_text(c, call_body(c), "key", &key))
         return 0;
     const json_t *data = json_object_get(call_body(c), "data");
@@ -313,8 +315,8 @@ int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
         *err = (struct stint_err){STINT_NOMEM, "out of memory"};
         return -1;
     }
-    int what = stint_signal_named(s, call_query(c, "group_name"), id, name,
-                                  text, key, awaited, err);
+    int what = stint_private_signal(s, call_query(c, "group_name"), id, name,
+                                    step, text, key, awaited, err);
     free(text);
     if (what >= 0)
         call_json(c, 200, signal_json(id, what, awaited));

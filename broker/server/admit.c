@@ -118,12 +118,16 @@ void admit_gate(struct http_call *c, int is_open)
                            : NULL);
 }
 
+int admit_bars_filter(const struct http_call *c, const char *name)
+{
+    return c->role != ROLE_ADMIN && hide_is_searched_by(&c->server->hide, name);
+}
+
 void admit_filters(struct http_call *c)
 {
     const char *name;
     for (size_t i = 0; (name = call_query_name(c, i)) != NULL; i++)
-        if (c->role != ROLE_ADMIN &&
-            hide_is_searched_by(&c->server->hide, name))
+        if (admit_bars_filter(c, name))
             call_problem(c, 403, "forbidden",
                          "the broker hides values: only the role admin may "
                          "search in them",

@@ -16,8 +16,10 @@ void admit_gate(struct http_call *c, int is_open);
 /* Would a request that goes on be let in now? Its user or token may be gone. */
 int admit_still(const struct http_call *c);
 
-/* Refuses a filter by which the user could guess hidden values, letter by letter.
- * An admin could also get them by a copy of their task. */
+/* Returns 1 for a filter by which the user could guess hidden values, letter by
+ * letter. An admin could also get them by a copy of their task. */
+int admit_bars_filter(const struct http_call *c, const char *name);
+/* Refuses a request that has such a filter. */
 void admit_filters(struct http_call *c);
 
 #endif

@@ -129,9 +129,16 @@ end
 
 -- ---- By ids --------------------------------------------------------------------------------
 
--- Answers an errand: selects the task that a user has named.
-function choosing.name(c, id, index)
+-- Answers an errand: selects the task that a user has named. If the user has `seen` it in another status,
+-- it is refused before it brings in other tasks.
+function choosing.name(c, id, index, seen)
     local r = redis.call('HSTRLEN', c.base .. keys.TASK, id) > 1 and reads.read_record(c.base, id)
+    if r and seen and seen ~= r.status and r.requeue_mark ~= c.mark and not selection.entry(c, id) then
+        local e = {id = id, status = r.status, role = 'named', index = index, tie = '~'}
+        applying.refuse(c, e, string.format('STATE it is %s now, and not %s', r.status, seen))
+        selection.save(c, e)
+        return {}
+    end
     choosing.add(c, id, r or {status = 'GONE', fence = '0', next = 0}, 'named', index)
     return {}
 end
@@ -139,8 +146,9 @@ end
 local function by_ids(c)
     local s, refs = c.s, c.answers.ids
     for i, ref in ipairs(refs and refs[1] or {}) do
-        local part, id = string.match(ref, '^([^/]+)/(.+)$')
-        s.errands[#s.errands + 1] = {part = part, name = '', 'name', id, num(s.n_named + i - 1)}
+        local part, id, seen = string.match(ref, '^([^/]+)/(%S+) ?(.*)$')
+        s.errands[#s.errands + 1] = {part = part, name = '', 'name', id, num(s.n_named + i - 1),
+                                     seen ~= '' and seen or nil}
     end
     if refs then
         s.n_named, s.is_chosen = s.n_named + #refs[1], #refs[1] < NAMES

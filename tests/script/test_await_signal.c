@@ -33,6 +33,27 @@ TEST(test_a_signal_wakes_the_wait_with_its_name)
     FIELD_IS("kept", "1");
 }
 
+TEST(test_a_signal_for_a_step_reaches_no_later_one)
+{
+    static const char late[] = "-STATE it does not wait at that step any more";
+    flow_start("");
+    ASSERT_NO_WRITE(EXPECT(late, "signal_task", "a", "0", "x", "go", "go"));
+    STEP_IS("0 signal WAITING 1 +0 0 0 go", "await_signal", "go", "", "");
+    PAUSES();
+    EXPECT("WOKEN", "signal_task", "a", "1", "one", "go", "go");
+    EXPECT("AGAIN", "signal_task", "a", "1", "one", "go", "go");
+    ASSERT_NO_WRITE(EXPECT(late, "signal_task", "a", "2", "x", "go", "go"));
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 0 go one", "await_signal", "go", "",
+            "");
+    STEP_IS("1 signal WAITING 1 +0 0 +5 go#2", "await_signal", "go#2", "+5",
+            "");
+    PAUSES();
+    ASSERT_NO_WRITE(EXPECT(late, "signal_task", "a", "2", "x", "go", "go"));
+    rules_now += 6;
+    ASSERT_NO_WRITE(EXPECT(late, "signal_task", "a", "2", "x", "go", "go#2"));
+}
+
 TEST(test_a_signal_before_the_first_run_is_kept)
 {
     rules_queue("a", "");

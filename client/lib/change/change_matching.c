@@ -33,7 +33,11 @@ static int act_answer(struct procedure *p, const struct redisReply *ask,
         size_t i = (size_t)reply_i64(ask, 1),
                end = i + (size_t)reply_i64(ask, 2);
         for (; i < end && i < json_array_size(a->refs) && rc == 0; i++)
-            rc = json_array_append(words, json_array_get(a->refs, i));
+            rc = json_array_append_new(
+                words,
+                json_sprintf("%s %s",
+                             json_string_value(json_array_get(a->refs, i)),
+                             json_string_value(json_array_get(a->seen, i))));
     } else {
         struct status_box b;
         struct task_state st;

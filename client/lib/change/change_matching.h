@@ -27,6 +27,7 @@ struct acting {
     struct stint_acted sum;
     char token[CHANGE_MARK_CAP];
     json_t *refs;          /* borrowed: PART/ID of the named tasks, or NULL */
+    json_t *seen;          /* borrowed: the status that each must have, or "" */
     const char *from_step; /* may be NULL */
     /* It gets each row `task`, and may be NULL. `why` is NULL unless the task
      * was refused. */

@@ -14,6 +14,7 @@ struct named {
     stint_requeued_fn on_requeued;
     stint_changed_fn on_changed;
     void *arg;
+    const char *const *seen; /* as for stint_private_requeue */
     json_t *
         given; /* the ids as the caller has written them, in the order of refs */
 };
@@ -58,7 +59,7 @@ static void named_hear(struct acting *a, const struct redisReply *row,
 
 /* Adds a task to a->refs, or tells the caller that there is none. */
 static int named_add(stint *s, struct acting *a, const char *group,
-                     const char *given, struct stint_err *err)
+                     const char *given, const char *seen, struct stint_err *err)
 {
     const struct named *n = a->arg;
     group_name part, own_group;
@@ -70,7 +71,8 @@ static int named_add(stint *s, struct acting *a, const char *group,
     if (status_find(s, group, id, part, &why) == 0)
         return json_array_append_new(a->refs,
                                      json_sprintf("%s/%s", part, id)) ||
-                       procedure_add(n->given, given)
+                       procedure_add(n->given, given) ||
+                       procedure_add(a->seen, seen != NULL ? seen : "")
                    ? err_set(err, STINT_NOMEM, "out of memory")
                    : 0;
     if (why.code != STINT_NOT_FOUND && why.code != STINT_INVALID)
@@ -87,13 +89,16 @@ static int named_change(stint *s, struct acting a, struct named n,
 {
     int rc = 0;
     a.refs = json_array();
+    a.seen = json_array();
     a.on_row = named_hear;
     a.arg = &n;
     n.given = json_array();
     for (size_t i = 0; i < n_ids && rc == 0 && !a.is_stopped; i++)
-        rc = named_add(s, &a, group, ids[i], err);
+        rc = named_add(s, &a, group, ids[i], n.seen != NULL ? n.seen[i] : NULL,
+                       err);
     rc = rc ? rc : act_on_refs(s, &a, err);
     json_decref(a.refs);
+    json_decref(a.seen);
     json_decref(n.given);
     return rc;
 }
@@ -137,16 +142,29 @@ static struct acting requeue_of(unsigned flags, const char *from_step)
         .from_step = from_step};
 }
 
-int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
-                        size_t n, unsigned flags, stint_requeued_fn fn,
-                        void *arg, struct stint_err *err)
+int stint_private_requeue(stint *s, const char *group, const char *const *ids,
+                          const char *const *seen, size_t n, const char *step,
+                          unsigned flags, stint_requeued_fn fn, void *arg,
+                          struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL || ids == NULL || fn == NULL)
         return err_null(err, "s, ids, fn");
-    return named_change(s, requeue_of(flags, NULL),
-                        (struct named){.on_requeued = fn, .arg = arg}, group,
-                        ids, n, err);
+    if (step != NULL && !journal_name_is_valid(step, strlen(step)))
+        return err_set(err, STINT_INVALID,
+                       "from_step: must be the name of a step");
+    return named_change(
+        s, requeue_of(flags, step),
+        (struct named){.on_requeued = fn, .arg = arg, .seen = seen}, group, ids,
+        n, err);
+}
+
+int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
+                        size_t n, unsigned flags, stint_requeued_fn fn,
+                        void *arg, struct stint_err *err)
+{
+    return stint_private_requeue(s, group, ids, NULL, n, NULL, flags, fn, arg,
+                                 err);
 }
 
 int stint_requeue_from_step(stint *s, const char *group, const char *id,
@@ -157,12 +175,8 @@ int stint_requeue_from_step(stint *s, const char *group, const char *id,
     ERR_OWN(err);
     if (s == NULL || id == NULL || step == NULL || fn == NULL)
         return err_null(err, "s, id, step, fn");
-    if (!journal_name_is_valid(step, strlen(step)))
-        return err_set(err, STINT_INVALID,
-                       "from_step: must be the name of a step");
-    return named_change(s, requeue_of(flags, step),
-                        (struct named){.on_requeued = fn, .arg = arg}, group,
-                        &id, 1, err);
+    return stint_private_requeue(s, group, &id, NULL, 1, step, flags, fn, arg,
+                                 err);
 }
 
 struct outcome {

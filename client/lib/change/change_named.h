@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What the program and the broker need beyond stint_change_tasks. */
+/* What the program and the broker need beyond the public changes of tasks. */
 #ifndef STINT_CHANGE_NAMED_H
 #define STINT_CHANGE_NAMED_H
 
@@ -12,6 +12,22 @@ stint_private_change_tasks(stint *s, const struct stint_act_options *o,
                            const char *group, const char *const *ids, size_t n,
                            stint_changed_fn fn, void *arg,
                            struct stint_err *err);
+
+/* Does what stint_requeue_from_step does if there is a `step`, and otherwise what
+ * stint_requeue_tasks does. `seen` is NULL, or has a status or NULL for each id.
+ * A task that has another status is refused. */
+STINT_API STINT_CHECKED int
+stint_private_requeue(stint *s, const char *group, const char *const *ids,
+                      const char *const *seen, size_t n, const char *step,
+                      unsigned flags, stint_requeued_fn fn, void *arg,
+                      struct stint_err *err);
+
+/* Does what stint_signal_named does. Unless `step` is NULL, the signal is refused
+ * if that step does not wait for one. */
+STINT_API STINT_CHECKED int
+stint_private_signal(stint *s, const char *group, const char *id,
+                     const char *name, const char *step, const char *data,
+                     const char *key, char *awaited, struct stint_err *err);
 
 /* Gives the following actions on `s` a key, until you pass NULL. The handle
  * borrows `key`. An action that repeats a key does not requeue a task again,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "bounds.h"
+#include "change_named.h"
 #include "change_task.h"
 #include "err.h"
 #include "handle/audit.h"
@@ -59,9 +60,9 @@ static char *data_encode(const char *id, const char *data,
     return text;
 }
 
-int stint_signal_named(stint *s, const char *group, const char *id,
-                       const char *name, const char *data, const char *key,
-                       char *awaited, struct stint_err *err)
+int stint_private_signal(stint *s, const char *group, const char *id,
+                         const char *name, const char *step, const char *data,
+                         const char *key, char *awaited, struct stint_err *err)
 {
     ERR_OWN(err);
     char other[STINT_STEP_NAME_LEN + 1] = "";
@@ -86,8 +87,9 @@ int stint_signal_named(stint *s, const char *group, const char *id,
     args_add_str(&args, id);
     args_add_str(&args, key != NULL ? key : mark);
     args_add_str(&args, text);
-    if (name != NULL)
-        args_add_str(&args, name);
+    args_add_str(&args, name != NULL ? name : "");
+    if (step != NULL)
+        args_add_str(&args, step);
     int rc = signal_send(s, group, id, &args, other, err);
     if (rc < 0 && parts_look_again(s, group, err))
         rc = signal_send(s, group, id, &args, other, err);
@@ -97,6 +99,14 @@ int stint_signal_named(stint *s, const char *group, const char *id,
         snprintf(awaited, sizeof(other), "%s",
                  name == NULL || strcmp(name, other) != 0 ? other : "");
     return rc;
+}
+
+int stint_signal_named(stint *s, const char *group, const char *id,
+                       const char *name, const char *data, const char *key,
+                       char *awaited, struct stint_err *err)
+{
+    return stint_private_signal(s, group, id, name, NULL, data, key, awaited,
+                                err);
 }
 
 int stint_signal_task(stint *s, const char *group, const char *id,

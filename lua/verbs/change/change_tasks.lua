@@ -18,7 +18,8 @@
 --   asks       Questions of these forms:
 --              - `test ROW`: 1 if the task fits the filters `text`, `error` and `error_digest`,
 --                and otherwise 0.
---              - `ids FROM N`: `PART/ID` of the next N named tasks.
+--              - `ids FROM N`: `PART/ID[ STATUS]` of the next N named tasks. A task that has
+--                another status than STATUS is refused.
 --              - `deliver PART`: nothing, but the client delivers the messages of that part.
 -- Refuses: INVALID
 -- end generated: call

@@ -5,13 +5,15 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
--- Arguments: <id> <key> <json> [<name>]
+-- Arguments: <id> <key> <json> [<name> [<step>]]
 --   ARGV[3] id    The id of a task.
 --   ARGV[4] key   A name for this signal. A call with the key of one of the task's last 200
 --                 signals changes nothing.
 --   ARGV[5] json  `{"signal": DATA}`, which may be encrypted.
 --   ARGV[6] name  The name by which a workflow waits for the signal. Empty means that the signal
 --                 has none.
+--   ARGV[7] step  The wait that the signal is meant for. The call is refused if that wait has
+--                 ended, or has a signal already.
 -- Reply: <now_us> <verdict:WOKEN|KEPT|AGAIN> [<awaited>]
 --   verdict  AGAIN means that the task has already had a signal with this key.
 --   awaited  With KEPT, the name of the signal that the workflow waits for instead, if there is
@@ -30,6 +32,7 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
+local journal = require 'features.workflows.journal'
 local open_calls = require 'features.workflows.open_calls'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
@@ -65,6 +68,15 @@ local function check_receiver(r, task, data, name)
     end
 end
 
+-- Returns an error reply unless this step still needs a signal. A later wait would take it otherwise.
+-- A step whose signal or deadline has come is WAITING until the workflow's next run.
+local function check_step(base, id, r, name, now)
+    local step = journal.find(base, id, r, name)
+    local is_open = step and step.kind == 'signal' and step.status == 'WAITING'
+        and (step.deadline == 0 or now <= step.deadline) and not signals.has(base, id, r, step)
+    return not is_open and redis.error_reply('STATE it does not wait at that step any more')
+end
+
 -- Stores a signal without a name.
 local function add_unnamed(w, id, r, data, wakes)
     r.signals_sent = num(tonumber(r.signals_sent or 0) + 1)
@@ -95,7 +107,7 @@ return function(KEYS, ARGV)
     if find(seen, entry, 1, true) then
         return {num(now_us), 'AGAIN'}
     end
-    local refusal = check_receiver(r, task, data, name)
+    local refusal = check_receiver(r, task, data, name) or ARGV[7] and check_step(base, id, r, ARGV[7], now)
     if refusal then
         return refusal
     end

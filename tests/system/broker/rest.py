@@ -473,6 +473,15 @@ def repeated_actions():
         c.refused("POST", f"{API}/tasks/once/requeue", {"key": key}, "key")
     c.post(f"{API}/tasks/once/requeue")
     same("runs without a key", 7, runs("once"))
+    c.post(f"{API}/tasks/once/requeue", {"status": "COMPLETED"}, 409)
+    c.refused("POST", f"{API}/tasks/once/requeue", {"status": "F"}, "status")
+    both = {"ids": ["none", "once"]}
+    c.refused("POST", f"{API}/tasks/requeue", {**both, "statuses": ["FAILED"]},
+              "statuses")
+    same("a task that was seen in another status stays", 0, c.post(
+        f"{API}/tasks/requeue",
+        {**both, "statuses": ["FAILED", "TIMEOUT"]})["done"])
+    same("runs after these refusals", 7, runs("once"))
     c.call("DELETE", f"{API}/batches/once")
 
     url = f"{API}/tasks/yearly"
