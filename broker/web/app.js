@@ -133,12 +133,10 @@ function context(route, leave, first) {
 }
 
 function show(first = false) {
-    if (!session && !location.hash.startsWith('#/login')) {
-        wanted = location.hash || '#/';
-        location.replace('#/login');
-        return;
-    }
-    const route = parse(location.hash);
+    /* The login stands at the wanted address, so that a reload keeps it. */
+    const isDiverted = !session && !location.hash.startsWith('#/login');
+    if (isDiverted) wanted = location.hash || '#/';
+    const route = parse(isDiverted ? '#/login' : location.hash);
     const key = [route.name, ...route.params].join('/');
     arrive();
     if (!lacks.hidden || route.query.has('group_name')) lookAround().catch(() => {});
@@ -366,7 +364,8 @@ function listen() {
     document.addEventListener('stint:unauthorized', sessionLost);
     document.addEventListener('stint:login', () => {
         drawWho();
-        location.replace(wanted);
+        if (location.hash === wanted) show();
+        else location.replace(wanted);
     });
 }
 

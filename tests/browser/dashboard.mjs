@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The dashboard in a real browser against a real fleet: test_dashboard.sh has
 // started both.
+import {colleagues, consequences, smallThings} from './acts.mjs';
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {failedChild, floodByClicks, oneCustomer} from './clicks.mjs';
 import {errors} from './errors.mjs';
@@ -33,6 +34,7 @@ const all = [
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,
         workflow, typed, nextTimes, missingShard}],
     [NARROW, {lostAnswers, limitForm, absences}],
+    [WIDE, {colleagues, consequences, smallThings}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));
 
 const wanted = process.argv.slice(2);

@@ -59,6 +59,7 @@ export async function oneTask() {
     await until('it gets a signal', async () =>
         (await api('GET', `/tasks/${id}/why`)).reason.includes('keeps 1 signal'));
     await press(page, 'Stop');
+    await page.locator('dialog').waitFor();
     await check(page, 'dialog-stop');
     await answer(page, 'Stop');
     await page.locator('.head .STOPPED').waitFor();
@@ -72,6 +73,7 @@ export async function oneTask() {
     await until('it has two runs', async () =>
         await page.locator('section:has-text("Runs, newest first") tbody tr').count() >= 2);
     await press(page, 'Stop');
+    await page.locator('dialog').waitFor();
     await page.keyboard.press('Escape');
     await until('Escape leaves the question', async () =>
         await page.locator('dialog').count() === 0);

@@ -20,6 +20,10 @@ export function breakerButton(group) {
             field('Failures that open it (0: never)', failures), field('Within, in seconds', seconds),
         ], async () => {
             const body = valuesOf([failures, seconds], (one) => readNumber(one.value.trim()));
+            /* The broker takes both values at once, and a colleague may have changed the other. */
+            const latest = await get(pathOf(group));
+            if (failures.value === String(set.failures)) body.failures = latest.failures;
+            if (seconds.value === String(set.window || 60)) body.window = latest.window || 60;
             await post(pathOf(group), body);
             toast(body.failures ? 'The breaker is set.' : 'The breaker is off.');
         });

@@ -2,7 +2,7 @@
 /* One group: its numbers, its past, its functions, and what changes it. */
 import {fill, h, redraw, say, toast} from '../base/dom.js';
 import {get, post, seg} from '../base/api.js';
-import {carryOut, countFirst, neededText, othersText} from '../widgets/actions.js';
+import {carryOut, countFirst, functionList, neededText, othersText} from '../widgets/actions.js';
 import {breakerButton, breakerCard} from './breaker.js';
 import {confirm, number} from '../widgets/dialog.js';
 import {brief, count, duration, tasks, visible} from '../base/format.js';
@@ -10,7 +10,7 @@ import {KINDS} from '../widgets/filter.js';
 import {charts, history, spanChoice} from '../widgets/history.js';
 import {limits} from './limits.js';
 import {badge, button, select, text, tile} from '../widgets/parts.js';
-import {pauseButton} from './groups.js';
+import {pauseButtons} from './groups.js';
 import {countKept, dueTile, failedAge, failedLink, failedTotal, listLink} from '../widgets/counts.js';
 import {Table} from '../widgets/table.js';
 
@@ -90,7 +90,7 @@ async function purge(name, look) {
     }
     const sure = await confirm(`Delete ${tasks(n)}?`,
         `All that are ${status.value} in the group.${kindsText(kinds)}${othersText(found, 'purge')} This cannot be undone.`,
-        `Delete ${tasks(n)}`, {danger: true, typed: name});
+        `Delete ${tasks(n)}`, {danger: true, typed: name, more: functionList(found)});
     if (!sure) return;
     const sum = await carryOut('Purging', path, body, n);
     const told = `${tasks(sum.done)} deleted.${kindsText(sum.kinds)}${neededText(sum.needed)}`;
@@ -103,7 +103,7 @@ async function purge(name, look) {
 function tools(g, look) {
     const path = `/groups/${seg(g.group_name)}`;
     return [
-        pauseButton(g, look),
+        pauseButtons(g, look),
         button(g.events ? 'Turn events off' : 'Turn events on', 'admin', async () => {
             await post(`${path}/events`, {keep: g.events ? 0 : 2000});
             toast(g.events ? 'Its events are no longer kept.'

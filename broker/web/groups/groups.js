@@ -11,17 +11,18 @@ import {badge, button, groupLink} from '../widgets/parts.js';
 const number = (label, name, cls = 'num') => ({label, class: cls,
     cell: (g) => count(g[name])});
 
-/* Pause or resume, as it is now. */
-export function pauseButton(group, done, props) {
-    const verb = group.paused ? 'resume' : 'pause';
-    const label = group.paused ? 'Resume' : 'Pause';
-    return button([label, h('span', {class: 'unseen'}, ` ${group.group_name}`)],
+/* Pause keeps its place, and Resume appears beside it. So no second press undoes the first,
+ * or a colleague's. */
+export function pauseButtons({group_name: name, paused}, done, props) {
+    const one = (label, told) => button([label, h('span', {class: 'unseen'}, ` ${name}`)],
         'admin', async () => {
-            await post(`/groups/${seg(group.group_name)}/${verb}`);
-            toast(group.paused ? 'Its tasks are handed out again.'
-                : 'Nothing new of it is handed out until it is resumed.');
+            await post(`/groups/${seg(name)}/${label.toLowerCase()}`);
+            toast(told);
             await done?.();
         }, props);
+    return h('div', {class: 'row leftwards'},
+        one('Pause', 'Nothing new of it is handed out until it is resumed.'),
+        paused && one('Resume', 'Its tasks are handed out again.'));
 }
 
 /* `brief`: without what changes it. */
@@ -47,7 +48,7 @@ export function groupsTable(caption, brief, done) {
         columns.push({label: 'Events', class: 'opt', cell: (g) =>
             (g.events ? `last ${count(g.events)}` : 'off')},
         {say: 'Actions', class: 'right corner', cell: (g) =>
-            pauseButton(g, done, {class: 'small'})});
+            pauseButtons(g, done, {class: 'small'})});
     }
     return new Table(caption, columns, {key: (g) => g.group_name,
         shownCaption: brief, steady: true, sorted: true});

@@ -24,8 +24,8 @@ function edit(path, was) {
     const inputs = Object.keys(VALUES).map((name) => input(name, {value: String(was[name] ?? '')}));
     const read = ({name, value}) => {
         const typed = value.trim();
+        if (typed === String(was[name] ?? '')) return undefined; /* A colleague may have changed it. */
         if (typed !== '') return typed === 'none' ? typed : readNumber(typed);
-        if (String(was[name] ?? '') === '') return undefined;
         throw new Error('An empty field would keep its value. Type a value, or none.');
     };
     return formDialog(isNew ? 'Set a limit' : 'Change a limit', 'Set', [
@@ -36,7 +36,8 @@ function edit(path, was) {
             inputs.map((one) => field(VALUES[one.name], one))),
     ], async () => {
         const given = valuesOf(inputs, read);
-        if (Object.keys(given).length === 0) throw new Error('Fill in at least one value.');
+        if (Object.keys(given).length === 0) throw new Error(`${isNew ? 'Fill in' : 'Change'} at least one value.`);
+        if (given.rate > 0) given.per ??= was.per ?? undefined; /* A rate needs its period. */
         await call('PUT', `/api/v1${path}`, {body: {limit: limit.value.trim(), ...given}});
         toast('The limit is set.');
     });

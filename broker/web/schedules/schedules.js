@@ -2,7 +2,7 @@
 /* The schedules, with how their last runs went. Those with a problem come first. */
 import {fill, h, toast} from '../base/dom.js';
 import {ageNote, get, madeAt, now} from '../base/api.js';
-import {act} from '../widgets/actions.js';
+import {act, foresee} from '../widgets/actions.js';
 import {confirm} from '../widgets/dialog.js';
 import {duration, short, time} from '../base/format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
@@ -114,8 +114,11 @@ function lastRun(one) {
             when(one.last_success_time, 'never'))];
 }
 
-const mayStop = (task) => confirm(`Stop the schedule ${short(task.id, 60)}?`, 'A run that is under way '
-    + 'is ended. No run follows until you resume it, and none is made up for.', 'Stop', {danger: true});
+async function mayStop(task) {
+    const others = await foresee('stop', task);
+    return others !== null && confirm(`Stop the schedule ${short(task.id, 60)}?`, 'A run that is under way '
+        + `is ended. No run follows until you resume it, and none is made up for.${others}`, 'Stop', {danger: true});
+}
 
 function buttons(task, look) {
     const one = (action, label, told, ask) => button([label, h('span', {class: 'unseen'},

@@ -16,9 +16,9 @@ const CHANGES = [
     {label: 'Requeue', past: 'requeued', fits: (b) => failures(b) > 0,
         told: 'Its FAILED and TIMEOUT tasks run again.'},
     {label: 'Stop', past: 'stopped', danger: true, fits: (b) => b.pending > 0,
-        told: 'Its tasks are stopped, and nobody can add more.'},
+        told: 'Its tasks are stopped, and nobody can add more. Tasks that depend on them fail.'},
     {label: 'Delete', past: 'deleted', danger: true, fits: () => true,
-        told: 'Its tasks are stopped and removed, with their results.'},
+        told: 'Its tasks are stopped and removed, with their results. Tasks that wait for them fail.'},
 ];
 
 function changeButton(name, {label, past, role = 'admin', danger, told}, done) {

@@ -3,6 +3,7 @@
  * fields that the reader changed; the broker knows the rest, hidden or not. */
 import {h, toast} from '../base/dom.js';
 import {now, patch, seg} from '../base/api.js';
+import {declaredText} from '../widgets/declared.js';
 import {formDialog, input, refusal, valuesOf} from '../widgets/form.js';
 import {short, time} from '../base/format.js';
 import {queuer} from '../widgets/once.js';
@@ -28,7 +29,7 @@ function fields(task, start) {
         line('Priority', 'priority', 'higher goes first'),
         line('Timeout of a run, s', 'timeout'),
         json('Arguments', 'args'), json('Named arguments', 'vars'),
-        line('Cron expression', 'cronline'),
+        line('Cron expression', 'cronline', task.cronline && 'empty: one run, unless you change the period'),
         line('Its time zone', 'timezone', null, {placeholder: 'UTC'}),
         line('Repeats', 'repeats', '0: without end'), line('Period, s', 'period'),
         line('Tries after a failure', 'retry_failed'),
@@ -44,7 +45,7 @@ function ask(title, verb, note, node, send) {
         if (value === before.get(control)) return undefined;
         return type === 'datetime-local' && value ? fromWall(value) : valueOf(control) ?? null;
     };
-    return formDialog(title, verb, [note && h('p', {class: 'notice warn'}, note), node],
+    return formDialog(title, verb, [Boolean(note) && h('p', {class: 'notice warn'}, note), node],
         () => send(valuesOf(before.keys(), changed)));
 }
 
@@ -59,12 +60,15 @@ function checkHold(at, steps) {
 
 export async function edit(task) {
     const steps = await waitingSteps(task);
-    const note = steps.length > 0 && `The workflow waits at step ${short(steps[0].name, 60)}. `
-        + 'An edit neither ends that wait nor moves its end.';
-    const start = note ? [null, 'Hold it until', 'nothing wakes it before']
-        : [task.next_run_time, 'Not before', 'empty: now'];
+    const waits = steps.length > 0;
+    const note = (waits ? `The workflow waits at step ${short(steps[0].name, 60)}. `
+        + 'An edit neither ends that wait nor moves its end.' : '') + await declaredText(task);
+    const start = waits ? [null, 'Hold it until', 'nothing wakes it before'] : [task.next_run_time, 'Not before',
+        isSchedule(task) ? 'a new cron expression or period moves it' : 'empty: now'];
     return ask('Edit this task', 'Save', note, fields(task, start), async (body) => {
-        const holds = note && body.start_time;
+        const holds = waits && body.start_time;
+        /* Without its cronline, the task would fall back to a start_time that has long passed. */
+        if (body.cronline === null && !waits) body = {start_time: task.next_run_time, ...body};
         if (holds) checkHold(body.start_time, steps);
         const told = Object.keys(body).length > 0
             && await patch(`/tasks/${seg(task.id)}`, body, {group_name: task.group_name});

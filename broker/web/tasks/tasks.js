@@ -354,9 +354,11 @@ class List {
             toast('Select tasks first, or choose “all that match”.', true);
             return;
         }
-        const did = all ? await actOnAll(action, this.filter)
+        const filter = {...this.filter, ...this.form.unsent()};
+        const did = all ? await actOnAll(action, filter)
             : await actOnSome(action, [...this.chosen.values()]);
         if (!did) return;
+        if (all && JSON.stringify(filter) !== JSON.stringify(this.filter)) this.go(filter);
         this.chosen.clear();
         this.scope.value = 'some';
         this.table.rows.clear();

@@ -6,10 +6,16 @@ import {post, remove, seg} from '../base/api.js';
 import {confirm, number, progress} from './dialog.js';
 import {count, short, tasks, time} from '../base/format.js';
 import {zone} from '../base/zone.js';
+import {declaredText} from './declared.js';
 import {mayRunNow} from './waits.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
+const FUNCTIONS_MAX = 10; /* that a dialog names */
 const DEPENDENTS = 'the tasks that failed because of them';
+const FOLLOWERS = {
+    stop: 'Dependent tasks fail, a workflow’s children stop, and a child’s workflow may fail.',
+    delete: 'Tasks that wait for a deleted one fail, and a workflow’s children are stopped and deleted.',
+};
 
 const moment = (text) => (/^\d{4}-/.test(text) ? `${time(text)} ${zone()}` : text);
 /* How a dialog names each part of a filter. */
@@ -94,12 +100,17 @@ export function fits(action, status) {
     return ACTIONS[action].states.includes(status);
 }
 
-/* One task, without a question. `action` may also be 'signal'. */
+/* One task, without a question. `action` may also be 'signal'. The broker refuses to requeue a task
+ * that has left the status in which the reader saw it. */
 export function act(action, task, {dependents, dry_run, ...extra} = {}) {
     const fields = {group_name: task.group_name, dependents, dry_run};
     const path = `/tasks/${seg(task.id)}`;
     if (ACTIONS[action]?.method === 'DELETE') return remove(path, fields);
-    return post(`${path}/${action}`, extra, fields);
+    return post(`${path}/${action}`, action === 'requeue' ? {...extra, status: task.status} : extra, fields)
+        .catch((e) => {
+            if (e.type === 'state') e.message = `Nothing was changed: ${e.message}.`;
+            throw e;
+        });
 }
 
 /* Returns the filter in words. `error` is the line that its error_digest stands for. */
@@ -112,14 +123,22 @@ function filterList(filter, error) {
         .map(([name, label]) => h('li', null, `${label}: `, h('b', null, short(words[name], 200)))));
 }
 
+/* Returns the functions that a count has found, the most frequent first. */
+export function functionList({functions}) {
+    const all = [...functions].sort(([, a], [, b]) => b - a);
+    return h('p', null, 'By function: ', all.slice(0, FUNCTIONS_MAX).map(([name, n], i) =>
+        [i > 0 && ', ', `${count(n)} `, h('b', null, short(name, 60))]),
+    all.length > FUNCTIONS_MAX && `, and ${count(all.length - FUNCTIONS_MAX)} more functions`, '.');
+}
+
 /* What the action needs to know: null if the reader left. `offer`: the words for
- * the dependents that a requeue can include. `note` says what else a count has found, and
- * `scope` is the filter in words. */
-async function ask(action, what, sure, many = 1, {offer, note = '', scope} = {}) {
+ * the dependents that a requeue can include. `note` says what else will happen, `scope` is the
+ * filter in words, and `priority` the one that the tasks have now. */
+async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = ''} = {}) {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
-            'Priority, from -100 to 100; higher goes first', 0, -100, 100, 'Set');
+            'Priority, from -100 to 100; higher goes first', priority, -100, 100, 'Set', note);
         return n === null ? null : {priority: n};
     }
     const verb = label.replace('…', '');
@@ -157,16 +176,28 @@ export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
         : '';
 }
 
+/* Says which other tasks a stop or a deletion of this one takes. null if the reader stopped the count. */
+export async function foresee(action, {group_name, id}) {
+    const body = {action, filter: {group_name, id}, dry_run: true};
+    const first = await post('/tasks/actions', body);
+    const found = first.cursor ? await countFirst('/tasks/actions', body) : first;
+    return found && endedText(found.others_ended, action);
+}
+
 /* One task, with a question where it takes something away. True if it was done. */
 export async function actOnOne(action, task) {
+    const others = FOLLOWERS[action] ? await foresee(action, task) : '';
+    if (others === null) return false;
+    const note = others + (action === 'delete' || action === 'priority' ? await declaredText(task) : '');
     /* With too many dependents to count, the task can still be requeued alone. */
     const {dependents} = action === 'requeue'
         ? await act(action, task, {dependents: true, dry_run: true}).catch((e) => {
+            if (e.type === 'state') throw e;
             toast(e.message, true);
             return {};
         }) : {};
-    const extra = await ask(action, 'this task', false, 1,
-        {offer: dependents > 0 && `the ${tasks(dependents)} that failed because of it`});
+    const extra = await ask(action, 'this task', false, 1, {note, priority: task.priority ?? 0,
+        offer: dependents > 0 && `the ${tasks(dependents)} that failed because of it`});
     if (!extra) return false;
     const told = await act(action, task, extra);
     const {past} = ACTIONS[action];
@@ -184,23 +215,30 @@ export async function actOnOne(action, task) {
 /* Those that were chosen in a list. One call changes them all, so that none runs or
  * fails because another one was changed first. */
 export async function actOnSome(action, chosen) {
-    const extra = await ask(action, tasks(chosen.length), true, chosen.length, {offer: DEPENDENTS});
+    const [priority, other] = new Set(chosen.map((task) => task.priority ?? 0));
+    const extra = await ask(action, tasks(chosen.length), true, chosen.length, {offer: DEPENDENTS,
+        priority: other === undefined ? priority : '', note: FOLLOWERS[action] && ` ${FOLLOWERS[action]}`});
     if (!extra || (action === 'run-now' && !await mayRunNow(...chosen.filter((task) => task.kind !== 'later'
         && task.kind !== 'due')))) return false;
     const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
+    const [path, body] = action === 'requeue'
+        ? ['/tasks/requeue', {statuses: chosen.map((task) => task.status)}] : ['/tasks/actions', {action}];
     const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: ${tasks(ids.length)}`,
-        '/tasks/actions', {action, ids, ...extra}, ids.length);
+        path, {ids, ...body, ...extra}, ids.length);
     tell(action, sum, ids.length);
     return true;
 }
 
+const endedText = (n, action) => (n ? ` This also affects ${count(n)} other ${n === 1 ? 'task' : 'tasks'}. ${
+    FOLLOWERS[action] ?? FOLLOWERS.delete}` : '');
+
 /* Says which tasks an action leaves out, and which others it would end. */
 export function othersText({lone_children: lone, skipped, others_ended: others}, action) {
     const why = {'purge': 'they are schedules, workflows that have begun, or their children',
-        'run-now': 'they wait for a signal'}[action] ?? 'they are schedules';
+        'run-now': 'they wait for a signal', 'delete': 'they are schedules, or owe undos'}[action] ?? 'they are schedules';
     return (lone ? ` Left out, because their workflows have gone on without them: ${tasks(lone)}.` : '')
         + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '')
-        + (others ? ` This also ends or deletes ${tasks(others)} that depend on them or were called by them.` : '');
+        + endedText(others, action);
 }
 
 /* Says why an action has reached fewer or more tasks than were counted for it. */
@@ -235,6 +273,8 @@ async function steps(title, path, body, sum, told) {
             sum[name] += got[name] ?? 0;
         for (const [kind, n] of Object.entries(got.kinds ?? {}))
             sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
+        for (const row of got.functions ?? [])
+            sum.functions.set(row.function, (sum.functions.get(row.function) ?? 0) + row.tasks);
         sum.why = got.reason ?? sum.why;
         cursor = got.cursor ?? null;
         return {...told(sum), more: cursor !== null};
@@ -242,7 +282,7 @@ async function steps(title, path, body, sum, told) {
 }
 
 const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept_failures: 0,
-    lone_children: 0, skipped: 0, others_ended: 0, why: null, kinds: {}});
+    lone_children: 0, skipped: 0, others_ended: 0, why: null, kinds: {}, functions: new Map()});
 
 /* What a deletion by status has left, or nothing. */
 export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
@@ -251,7 +291,7 @@ export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.`
  * A purge also adds its counts to `kinds`. */
 export async function countFirst(path, body, kinds = {}) {
     const sum = {...none(), kinds};
-    const through = await steps('Counting', path, {...body, dry_run: true}, sum,
+    const through = await steps('Counting', path, {...body, dry_run: true, by_function: true}, sum,
         (n) => ({text: `${tasks(n.matched)} of ${count(n.scanned)} looked at`,
             share: null}));
     return through ? sum : null;
@@ -284,13 +324,15 @@ export async function actOnAll(action, filter, error = null) {
     const counted = found.matched;
     const note = (action === 'requeue' && !filter.status && !filter.id
         ? ' A filter without a state requeues only failed tasks.' : '')
+        + (action === 'run-now' && /paused|schedule|^$/.test(filter.kind ?? '')
+            ? ' A workflow that sleeps skips the rest of its sleep.' : '')
         + neededText(found.needed) + othersText(found, action);
     if (counted === 0) {
         toast(`No task matches that this could be done with.${note}`);
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    const scope = filterList(filter, error);
+    const scope = [filterList(filter, error), !filter.function && functionList(found)];
     if (!extra) extra = await ask(action, what, true, counted, {offer: DEPENDENTS, note, scope});
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change', {more: scope})) return false;

@@ -51,7 +51,7 @@ export function confirm(title, sentence, verb, {danger, typed, more} = {}) {
 }
 
 /* Asks for a whole number; null when it was left. */
-export function number(title, label, value, least, most, verb) {
+export function number(title, label, value, least, most, verb, note) {
     return open(title, (close) => {
         const id = fresh('n');
         /* A field of the type "number" would drop the letters of "2k". */
@@ -64,7 +64,7 @@ export function number(title, label, value, least, most, verb) {
         return [h('form', {method: 'dialog', on: {submit: (e) => {
             e.preventDefault();
             close(Number(input.value));
-        }}}, h('div', {class: 'field'}, h('label', {for: id}, label), input),
+        }}}, note ? h('p', null, note) : null, h('div', {class: 'field'}, h('label', {for: id}, label), input),
         h('div', {class: 'row end'},
             h('button', {type: 'button', on: {click: () => close(null)}}, 'Cancel'),
             h('button', {type: 'submit', class: 'main'}, verb)))];

@@ -2,7 +2,7 @@
 /* The filter of a list of tasks: as fields of a form, as an address, and as the
  * server takes it. The names are the server's. */
 import {fill, h} from '../base/dom.js';
-import {now, seg} from '../base/api.js';
+import {now, seg, session} from '../base/api.js';
 import {input} from './form.js';
 import {short} from '../base/format.js';
 import {STATES, field, select} from './parts.js';
@@ -55,6 +55,8 @@ export function nameField(label, name, value) {
 
 /* The form; change(filter) when something was entered. set(filter) shows one. */
 export function filterForm(change) {
+    /* Where the broker hides values, only an admin may search in them. */
+    const offers = (name) => !session.barred_filters?.includes(name);
     const inUse = h('span', {class: 'in-use'});
     const more = h('details', {class: 'more'}, h('summary', null, 'More filters', inUse),
         h('div', {class: 'fields'},
@@ -65,18 +67,18 @@ export function filterForm(change) {
             nameField('Group', 'group_name'),
             nameField('Function', 'function'),
             field('Id', input('id')),
-            field('Id begins with', input('id_prefix')),
+            offers('text') && field('Id begins with', input('id_prefix')),
             field('Label', input('task_name')),
             nameField('Tag', 'tag'),
             field('Batch', input('batch')),
-            field('Error contains', input('error')),
+            offers('error') && field('Error contains', input('error')),
             field('Error digest', input('error_digest')),
             nameField('Limit or its key', 'limit_key'),
             field('Waits for', select('waits_for', WAITS, '')),
             field(`From, ${zone()}`, input('from', {type: 'datetime-local', step: 1})),
             field(`Until, ${zone()}`, input('until', {type: 'datetime-local', step: 1}))));
-    const text = input('text', {type: 'search', 'aria-label': 'Search for tasks',
-        placeholder: 'Search id, function, label, args, error…  ( / )'});
+    const text = input(offers('text') ? 'text' : 'id_prefix', {type: 'search', 'aria-label': 'Search for tasks',
+        placeholder: `Search ${offers('text') ? 'id, function, label, args, error…' : 'an id, or its beginning'}  ( / )`});
     const days = ['Today', 'Yesterday'].map((label, back) => h('button', {type: 'button',
         on: {click: () => {
             told = '';
@@ -125,6 +127,8 @@ export function filterForm(change) {
 
     return {
         node: form, search: text,
+        /* The other fields apply as soon as they are left, but the search waits for Enter. */
+        unsent: () => (text.value.trim() ? {[text.name]: text.value.trim()} : {}),
         /* Not what it told of: meanwhile the reader types in the next field. */
         set(filter) {
             if (JSON.stringify(filter) === told) return;

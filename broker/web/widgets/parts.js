@@ -67,14 +67,16 @@ export function moment(at) {
 }
 
 /* A button for which a role is needed. One that may not be used stays in the
- * order of the tab key and says why. */
+ * order of the tab key and says why. The second click of a double click does nothing,
+ * because another button may stand there by then. */
 export function button(label, role, act, props = {}) {
     const allowed = may(role);
     const why = `This needs the role ${role}; you have ${session?.role ?? 'none'}.`;
     const node = h('button', {type: 'button', ...props,
         'aria-disabled': allowed ? null : 'true',
         title: allowed ? props.title : why,
-        on: {click: async () => {
+        on: {click: async ({detail: clicks}) => {
+            if (clicks > 1) return;
             if (!allowed) {
                 say('');
                 toast(why, true);

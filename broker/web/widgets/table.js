@@ -8,6 +8,8 @@
  * `steady` one. A button announces new rows, and rows that left turn grey. */
 import {h, fill, isHeld} from '../base/dom.js';
 
+const classOf = (column) => (column.say === 'Actions' ? `${column.class ?? ''} actions` : column.class);
+
 function outdated(row) {
     row.tr.classList.add('outdated');
     row.tr.title = 'This row is no longer updated.';
@@ -33,7 +35,7 @@ export class Table {
         h('table', {role: 'table', class: 'cards'},
             h('caption', {class: shownCaption ? '' : 'unseen'}, caption),
             h('thead', {role: 'rowgroup'}, h('tr', {role: 'row'}, columns.map((c) =>
-                h('th', {scope: 'col', role: 'columnheader', class: c.class}, c.label
+                h('th', {scope: 'col', role: 'columnheader', class: classOf(c)}, c.label
                     ?? h('span', {class: 'unseen'}, c.say))))),
             this.body));
         this.news = h('button', {type: 'button', class: 'main small', hidden: true,
@@ -50,7 +52,7 @@ export class Table {
             if (e.target.closest('button')) this.pressed = this.key(item);
         };
         return h('tr', {role: 'row', class: this.rowClass?.(item), on: {click}},
-            this.columns.map((c) => h(c.head ? 'th' : 'td', {class: c.class,
+            this.columns.map((c) => h(c.head ? 'th' : 'td', {class: classOf(c),
                 scope: c.head ? 'row' : null, role: c.head ? 'rowheader' : 'cell',
                 'data-label': c.class?.includes('num') ? c.label : null},
             c.cell(item))));

@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: MIT */
 /* An error: the line that names the exception first, the rest on demand. */
 import {h} from '../base/dom.js';
-import {visible} from '../base/format.js';
+import {uncoloured, visible} from '../base/format.js';
 import {text} from './parts.js';
 
 const LINE_MAX = 300;
 
-/* The last line that names an exception, or else the last of all. JavaScript and
- * Java print frames below the exception, so there it is the line above the frames.
- * If an exception's line ends with [, { or :, the rest of its message is joined to it. */
+/* The headline of an error, as in core/text/last_line.h: its first line. Of what a program has
+ * printed, it is the last line that names an exception, or else the last of all. Frames below a
+ * message do not count. If the line ends with [, { or :, the rest of the message is joined to it. */
 export function lastLine(error) {
-    const lines = String(error ?? '').split('\n').filter((line) => line.trim());
+    const lines = uncoloured(error).split('\n').filter((line) => line.trim());
     const frames = lines.findIndex((line) => /^\s+at \S/.test(line));
     const message = frames > 0 ? lines.slice(0, frames) : lines;
-    const at = message.findLastIndex((line) => /(Error|Exception): /.test(line));
+    const at = /exit status |killed by signal |Traceback \(/.test(lines[0])
+        ? message.findLastIndex((line) => /(Error|Exception): /.test(line)) : 0;
     if (/[[{:]$/.test(message[at]?.trimEnd() ?? ''))
         return message.slice(at).map((line) => line.trim()).join(' ');
-    return (lines[frames - 1] ?? lines[at] ?? lines.at(-1) ?? '').trim();
+    return (message.at(at) ?? '').trim();
 }
 
 /* Moves the traceback of a task or run from its output to its error. A program's
@@ -40,7 +41,7 @@ export function traceback(run) {
     const line = lastLine(run.error);
     const {whole} = apart(run);
     return [h('p', {class: 'exception mono bad-text'}, text(line, LINE_MAX)),
-        (line !== whole.trim() || visible(line).length > LINE_MAX) && h('details', null,
+        (line !== uncoloured(whole).trim() || visible(line).length > LINE_MAX) && h('details', null,
             h('summary', null, 'The whole error'),
             h('pre', {tabindex: 0, class: 'error', 'aria-label': 'The whole error'},
                 visible(whole)))];

@@ -9,10 +9,12 @@ export async function waitingSteps({id, group_name: group}) {
     return steps.filter((step) => step.status === 'WAITING');
 }
 
-/* Call it before "Run now". It asks if one of the tasks waits for a signal, because that would go on
- * without one. Returns false if the reader declines. */
+/* Call it before "Run now". It asks if one of the tasks sleeps or waits for a signal, because that
+ * wait would end. Returns false if the reader declines. */
 export async function mayRunNow(...tasks) {
-    return !(await Promise.all(tasks.map(waitingSteps))).flat().some((step) => step.kind === 'signal')
-        || Boolean(await confirm('Go on without the signal?', 'The wait ends as if it had timed '
-            + 'out. To approve something, send its signal instead.', 'Run now', {danger: true}));
+    const kinds = (await Promise.all(tasks.map(waitingSteps))).flat().map((step) => step.kind);
+    const sleep = kinds.includes('sleep') ? 'The sleep ends early, and the next steps run at once.' : '';
+    const [title, sentence] = kinds.includes('signal') ? ['Go on without the signal?', 'The wait ends as if '
+        + `it had timed out. To approve something, send its signal instead. ${sleep}`] : ['Skip the sleep?', sleep];
+    return !sentence || Boolean(await confirm(title, sentence, 'Run now', {danger: true}));
 }
