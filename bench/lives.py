@@ -12,6 +12,8 @@ BASE = '{stint:main}'
 WORKER = 'host-12345-0a1b2c3d'
 NOW_MS = 1800000000123
 CELERY = 'retry=-1 delay=0 crashes=-1'  # the rules of a task of Celery
+VERBS = ('queue_task', 'assign', 'report', 'settle', 'save_state', 'offer',
+         'declare_functions', 'set_limit', 'join_batch')  # all that Lives calls
 
 
 @dataclasses.dataclass(frozen=True)
