@@ -2,9 +2,10 @@
 # The linker. lua/join runs it with the files of all modules. It prints the
 # library, or writes a script for each verb into the folder $SCRIPTS.
 #
-# Redis has no `require`, so the library brings its own, and holds each file
-# unchanged as the body of a function. A module runs when a call first needs it:
-# while Redis loads a library, it offers neither `string` nor `math`.
+# Redis has no `require`, so the library brings its own, and holds each file as
+# the body of a function: line for line, but without comments and indentation.
+# A module runs when a call first needs it: while Redis loads a library, it
+# offers neither `string` nor `math`.
 #
 # The linker reads lines and does not parse Lua. lua/README.md shows the forms
 # that it knows. It is written in awk, so that pip and npm need nothing else.
@@ -18,17 +19,34 @@ function fail(where, text) {
     has_failed = 1
 }
 
-# Returns the line without its comment, and with empty strings.
+# Returns the line without its comment, and with empty strings. Leaves the
+# comment in `comment`.
 function code_of(line,    code) {
-    code = ""
+    code = comment = ""
     while (match(line, /--|'([^'\\]|\\.)*'|"([^"\\]|\\.)*"/)) {
         code = code substr(line, 1, RSTART - 1)
-        if (substr(line, RSTART, 1) == "-")
+        if (substr(line, RSTART, 1) == "-") {
+            comment = substr(line, RSTART)
             return code
+        }
         code = code "''"
         line = substr(line, RSTART + RLENGTH)
     }
     return code line
+}
+
+# Returns the line as Redis gets it. That is right only if each string and
+# comment ends in its line, and no line looks like one of the linker's own.
+function stripped(line, code) {
+    gsub(/''/, " ", code)
+    if (code ~ /\[=*\[|['"]/ || comment ~ /^--\[=*\[/)
+        fail(place, "write strings in quotes and comments with --, each within one line")
+    line = substr(line, 1, length(line) - length(comment))
+    sub(/^[ \t]+/, "", line)
+    sub(/[ \t]+$/, "", line)
+    if (line ~ /^(sources\[|redis\.register_function|end, flags=)/)
+        fail(place, "clients cut the library at lines that begin like this")
+    return line
 }
 
 # Remembers each TABLE.NAME of the code. check_uses() looks at them in the end.
@@ -87,9 +105,9 @@ FNR == 1 {
 {
     sub(/\r$/, "")
     gsub(/@LIBRARY_SHA1@/, ENVIRON["SHA1"])
-    text[module] = text[module] $0 "\n"
     place = file ":" FNR
     code = code_of($0)
+    text[module] = text[module] stripped($0, code) "\n"
     if (code ~ /(^|[^A-Za-z0-9_.])require([^A-Za-z0-9_]|$)/)
         note_require($0)
     else

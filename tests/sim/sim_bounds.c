@@ -13,24 +13,24 @@ static const struct {
     const char *is, *small; /* as they stand in lua/ */
 } bounds[] = {
     {"bounds.STEP = 250", "bounds.STEP = 2"},
-    {"local CHILDREN_STEP = 150 ", "local CHILDREN_STEP = 2 "},
-    {"local LEVELS_READ = 64 ", "local LEVELS_READ = 2 "},
-    {"local LEVELS_STEP = 500 ", "local LEVELS_STEP = 2 "},
+    {"local CHILDREN_STEP = 150\n", "local CHILDREN_STEP = 2\n"},
+    {"local LEVELS_READ = 64\n", "local LEVELS_READ = 2\n"},
+    {"local LEVELS_STEP = 500\n", "local LEVELS_STEP = 2\n"},
     {"local SETS_COUNTED = 1000", "local SETS_COUNTED = 3"},
-    {"local EVENT_TASKS = 250 ", "local EVENT_TASKS = 2 "},
-    {"local EXPIRE_STEP = 50 ", "local EXPIRE_STEP = 2 "},
+    {"local EVENT_TASKS = 250\n", "local EVENT_TASKS = 2\n"},
+    {"local EXPIRE_STEP = 50\n", "local EXPIRE_STEP = 2\n"},
     {"assignment.BYTES_MAX = 524288", "assignment.BYTES_MAX = 150"},
     {"bounds.LARGE = 2048", "bounds.LARGE = 50"},
-    {"local SCAN_STEP = 100 ", "local SCAN_STEP = 2 "}, /* of search */
-    {"local PROBES = 100 ", "local PROBES = 3 "},
+    {"local SCAN_STEP = 100\n", "local SCAN_STEP = 2\n"}, /* of search */
+    {"local PROBES = 100\n", "local PROBES = 3\n"},
     {"bounds.ROOM = 262144", "bounds.ROOM = 300"},
-    {"local KEPT_STEP = 100 ", "local KEPT_STEP = 2 "},
-    {"local LOOKS_MAX = 100 ", "local LOOKS_MAX = 3 "},
-    {"local TOUCHES_STEP = 100 ", "local TOUCHES_STEP = 2 "},
-    {"local TIMERS_STEP = 30 ", "local TIMERS_STEP = 2 "},
-    {"local LINES_STEP = 25 ", "local LINES_STEP = 2 "},
+    {"local KEPT_STEP = 100\n", "local KEPT_STEP = 2\n"},
+    {"local LOOKS_MAX = 100\n", "local LOOKS_MAX = 3\n"},
+    {"local TOUCHES_STEP = 100\n", "local TOUCHES_STEP = 2\n"},
+    {"local TIMERS_STEP = 30\n", "local TIMERS_STEP = 2\n"},
+    {"local LINES_STEP = 25\n", "local LINES_STEP = 2\n"},
     {"local SOUGHT_MS = 90000", "local SOUGHT_MS = 3000"},
-    {"PAUSE_MAX = 1000, 60000 ", "PAUSE_MAX = 1000, 2000 "},
+    {"PAUSE_MAX = 1000, 60000\n", "PAUSE_MAX = 1000, 2000\n"},
     {"SPARED_FAILING = 1440, 30, 3", "SPARED_FAILING = 4, 2, 1"},
 };
 

@@ -59,7 +59,7 @@ return table.concat(out, '\\n')
 def changed(library, name, template):
     """Returns the library under another name, with each shortcut redefined."""
     for shortcut, declined in DECLINES.items():
-        last_line = "\nreturn %s\n" % shortcut.split(".")[0]
+        last_line = "\nreturn %s\nend\nsources[" % shortcut.split(".")[0]
         assert library.count(last_line) == 1
         library = library.replace(
             last_line, "\n" + template.format(shortcut, declined) + last_line)

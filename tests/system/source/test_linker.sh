@@ -42,6 +42,14 @@ equal "a script runs" "A.NONE -- REQUIRE2?" "$(r --eval "$tmp/hello.lua" , '?')"
 equal "it has only its own modules" "base.a base.b verbs.look.hello" \
     "$(grep -oP "^sources\['\K[^']+" "$tmp/hello.lua" | xargs)"
 
+module base/c.lua '-- a comment' "    local c = {'  --', \"\\\"--'\", '[[\\\\'} -- it's \"[[" '' $'\treturn c \r' 'return c'
+equal "comments and indentation go, and lines and strings stay" \
+    "|local c = {'  --', \"\\\"--'\", '[[\\\\'}||return c|return c" \
+    "$(sh "$lua/join" | grep -A5 -F "sources['base.c']" | tail -n 5 | paste -sd '|')"
+for text in 'a.X = [[' 'a.X = [=[ -- ]=]' '--[[' "a.X = 'a -- \\\\"; do
+    refused "$text" "lua/base/a.lua:2: write strings in quotes" base/a.lua "2i $text"
+done
+refused "a line like the linker's" "clients cut the library" base/a.lua '2s/^/  sources[1] = 1 /'
 refused "a cycle" "a cycle: base.a -> base.b -> base.a" \
     base/a.lua "1i local b = require 'base.b'"
 refused "an unknown module" "lua/base/b.lua:1: there is no module base.c" \
