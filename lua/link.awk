@@ -59,6 +59,17 @@ function note_uses(code,    pair) {
     }
 }
 
+# Remembers each table that the code counts or goes through. A stand-in (see loader) would seem empty.
+function note_wholes(code,    table) {
+    while (match(code, /(#|(pairs|next|unpack)\(|next, )[a-z_]+([^A-Za-z0-9_.[]|$)/)) {
+        table = substr(code, RSTART, RLENGTH)
+        code = substr(code, RSTART + RLENGTH)
+        sub(/^(#|[a-z]+(\(|, ))/, "", table)
+        sub(/[^a-z_]$/, "", table)
+        note_use(table, "its table as a whole")
+    }
+}
+
 function note_use(table, name) {
     use_module[++n_uses] = module
     use_table[n_uses] = table
@@ -112,6 +123,7 @@ FNR == 1 {
         note_require($0)
     else
         note_uses(code)
+    note_wholes(code)
 }
 
 code ~ /^function [a-z_]+\./ || code ~ /^[a-z_]+\.[^(]* =/ { note_definitions(code) }
@@ -177,11 +189,20 @@ function check_module(name,    verb) {
         visit(name, " ")
 }
 
+# A script keeps no module from call to call. So there `require` returns a stand-in,
+# and the module runs only when one of its names is read. Verbs are functions, and get none.
 function loader() {
-    return "local sources, loaded = {}, {}\n" \
+    return "local sources, loaded, IS_SCRIPT = {}, {}, not redis.register_function\n" \
+        "local STAND_IN = {__index = function(stand_in, key)\n" \
+        "    local module = sources[stand_in[1]]()\n" \
+        "    loaded[stand_in[1]] = module\n" \
+        "    setmetatable(stand_in, {__index = module})\n" \
+        "    return module[key]\n" \
+        "end}\n" \
         "local function require(name)\n" \
         "    if not loaded[name] then\n" \
-        "        loaded[name] = sources[name]()\n" \
+        "        loaded[name] = IS_SCRIPT and string.sub(name, 1, 6) ~= 'verbs.'\n" \
+        "            and setmetatable({name}, STAND_IN) or sources[name]()\n" \
         "    end\n" \
         "    return loaded[name]\n" \
         "end\n"

@@ -28,10 +28,10 @@ local payloads = require 'base.payloads'
 local find, gmatch, match, sub = string.find, string.gmatch, string.match, string.sub
 
 local STORED, NAMES, SIMPLE = fields.KEYS, fields.NAMES, fields.SIMPLE
-local NAME_BY_KEY, INDEX_BY_NAME, PREFIXES = {}, {}, {}
+local NAME_BY_KEY, INDEX_BY_NAME = {}, {}
 for i = 1, #NAMES do
-    local key = STORED[i]
-    NAME_BY_KEY[key], INDEX_BY_NAME[NAMES[i]], PREFIXES[i] = NAMES[i], i, ' ' .. key .. '='
+    local name = NAMES[i]
+    NAME_BY_KEY[STORED[i]], INDEX_BY_NAME[name] = name, i
 end
 
 local VALUE_MAX = 150
@@ -138,8 +138,8 @@ function records.encode_pairs(r)
     end
     local text = ''
     for i = 1, n do
-        local prefix, value = PREFIXES[present[i]], r[NAMES[present[i]]]
-        text = text .. prefix .. value
+        local index = present[i]
+        text = text .. ' ' .. STORED[index] .. '=' .. r[NAMES[index]]
     end
     if #text > VALUE_MAX and (#(r.limits or '') > VALUE_MAX or #(r.unique or '') > VALUE_MAX
                               or r.wanted_by) then

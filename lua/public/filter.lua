@@ -66,9 +66,9 @@ local function json_has(json, wanted, budget)
     if not json or not find(json, '^[[{]') then
         return json and has(syntax.text_of(json) or json, wanted)
     end
-    local values, keys = syntax.split(json, budget)
-    budget.spent = budget.spent + #values + #json / BYTES_PER_MARK
-    for i, value in ipairs(values) do
+    local items, keys = syntax.split(json, budget)
+    budget.spent = budget.spent + #items + #json / BYTES_PER_MARK
+    for i, value in ipairs(items) do
         if syntax.is_spent(budget) or has(keys[i], wanted) or json_has(value, wanted, budget) then
             return true
         end

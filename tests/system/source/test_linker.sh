@@ -42,6 +42,12 @@ equal "a script runs" "A.NONE -- REQUIRE2?" "$(r --eval "$tmp/hello.lua" , '?')"
 equal "it has only its own modules" "base.a base.b verbs.look.hello" \
     "$(grep -oP "^sources\['\K[^']+" "$tmp/hello.lua" | xargs)"
 
+sed -i "s/^local b = {}/& error('it has run')/" "$lua/base/b.lua"
+sed -i 's/b.TEXT/(ARGV[2] and b.TEXT or "")/' "$lua/verbs/look/hello.lua"
+sh "$lua/join" scripts "$tmp"
+equal "a script runs no module that the call does not use" "?" "$(r --eval "$tmp/hello.lua" , '?')"
+contains "but those that it uses" "it has run" "$(r --eval "$tmp/hello.lua" , '?' 1)"
+
 module base/c.lua '-- a comment' "    local c = {'  --', \"\\\"--'\", '[[\\\\'} -- it's \"[[" '' $'\treturn c \r' 'return c'
 equal "comments and indentation go, and lines and strings stay" \
     "|local c = {'  --', \"\\\"--'\", '[[\\\\'}||return c|return c" \
@@ -50,6 +56,8 @@ for text in 'a.X = [[' 'a.X = [=[ -- ]=]' '--[[' "a.X = 'a -- \\\\"; do
     refused "$text" "lua/base/a.lua:2: write strings in quotes" base/a.lua "2i $text"
 done
 refused "a line like the linker's" "clients cut the library" base/a.lua '2s/^/  sources[1] = 1 /'
+refused "going through a module" "base.a does not offer its table as a whole" \
+    base/b.lua '3s/{}/{next(a)}/'
 refused "a cycle" "a cycle: base.a -> base.b -> base.a" \
     base/a.lua "1i local b = require 'base.b'"
 refused "an unknown module" "lua/base/b.lua:1: there is no module base.c" \
