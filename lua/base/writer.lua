@@ -200,6 +200,9 @@ function writer.write(w)
             w.hooks.on_payloads(w, l)
         end
     end
+    if w.keyed then
+        w.hooks.on_limits(w)
+    end
     w.heads, w.order, w.by = {}, {}, {}
 end
 

@@ -276,6 +276,9 @@ end
 
 -- Called when a task is deleted. The caller deletes the keys that the task owns.
 function hooks.on_erase(w, id, r)
+    if w.keyed then
+        w.keyed[id] = nil
+    end
     if r.result_bytes or r.values_bytes then
         large.drop_result(w, id, r)
         large.drop_steps(w, id, r)
@@ -303,6 +306,9 @@ end
 
 -- Called before a record is written.
 function hooks.on_save(w, id, r)
+    if r.limits then
+        indexes.note_limits(w, id, r.limits)
+    end
     if r.watch then
         watch.note(w, id, r)
     end
@@ -320,6 +326,11 @@ end
 -- Called when the writer has stored or deleted payloads, with the list of that command.
 function hooks.on_payloads(w, list)
     indexes.follow(w, list)
+end
+
+-- Called after that, if w.keyed is set.
+function hooks.on_limits(w)
+    indexes.follow_limits(w)
 end
 
 -- ---- The end of a call: flush() calls these in this order ---------------------------
@@ -417,7 +428,7 @@ function hooks.after_flush(w, now)
         events.write_events(w)
     end
     if w.n_stored then
-        indexes.after_queueing(w.base, w.n_stored)
+        indexes.after_queueing(w.base, w.n_stored, now)
     end
     local ended = w.ended_rounds
     if ended then -- The declarations read what this call has written.

@@ -284,7 +284,7 @@ end
 
 -- Searches one page of the index of tags, and returns the next cursor.
 local function search_tagged(call, word, last)
-    local ids, has_more = shortcuts.tagged(call.base, word == 'any' and tags.ANY or call.f.tag or '', last, call.left)
+    local ids, has_more = shortcuts.tagged(call.base, word == 'any' and tags.ANY or call.f.indexed or '', last, call.left)
     local texts, scores = reads.fetch(call.base .. keys.STATE, ids), {}
     for i, id in ipairs(ids) do
         scores[i] = not texts[i] and redis.call('ZSCORE', call.base .. keys.QUEUED, id) or '0'
@@ -294,7 +294,7 @@ local function search_tagged(call, word, last)
     call.left = call.left - n
     if n < #ids or has_more then
         return format('%s,%s', s.head, ids[n])
-    elseif word == 'any' then
+    elseif word == 'any' or not call.f.tag then
         return ''
     end
     return call.left > 0 and search_tagged(call, 'any', '') or format('%d,any,,', TAGGED)
@@ -384,7 +384,8 @@ function candidates.page(base, f, now, cursor, count, pass)
                   has_large = reads.has_large(base)}
     local kind, word, at, id = match(cursor, CURSOR)
     local is_tagged = pass == 'tagged' or tonumber(kind or 0) == TAGGED
-        or not pass and cursor == '' and shortcuts.by_tag(base, f)
+        or not pass and cursor == '' and (f.tag or f.waits_for ~= 'limit') -- Lines give a better order.
+        and shortcuts.by_tag(base, f)
     local after = is_tagged and search_tagged(call, word or '', id or '')
         or pass == 'records' and search_records(call, word, at or '0', id)
         or search_sets(call, tonumber(kind or '0'), word, at, id)

@@ -10,6 +10,7 @@ local ENDED = require('base.records').ENDED
 local texts = require 'base.texts'
 local failures = require 'task.failures'
 local kind_of = require('task.kind').of
+local tags = require 'features.observing.tags'
 local members = require 'finding.members'
 local names = require 'public.names'
 
@@ -91,6 +92,7 @@ function filter.narrow_to_failed(f)
 end
 
 local function complete(f)
+    f.indexed = f.tag or tags.of_limits(f.limit_key)
     f.is_doubtful = (f.text or f.error or f.error_digest) ~= nil
     if f.kind and not filter.narrow(f, {QUEUED = true}) then
         return 'kind: only QUEUED tasks have a kind'
@@ -103,7 +105,8 @@ end
 
 -- Takes a list of names and values. `known` is the set of the names that are options and no filters.
 -- Returns a table with both by name, or nil and what is wrong. In that table, `n` counts the
--- filters, and names_status says whether they include a status.
+-- filters, names_status says whether they include a status, and `indexed` is the tag under which the
+-- index of tags has all tasks that fit, if there is one.
 function filter.read(words, known, now)
     local f = {n = 0}
     for i = 1, #words, 2 do

@@ -1,8 +1,9 @@
 -- The procedure (base/procedure.lua) that lists the tasks that fit a filter. The tasks that have not
 -- ended come first, part by part. The ended tasks of all parts follow, the newest first.
 --
--- The index of tags sorts by id. So a search by tag first asks each part whether it can sort the tag's
--- tasks in one call. If one cannot, the search is *unsorted*: each part gives all of its tasks in turn.
+-- The index of tags sorts by id. So a search by tag or by a limit's key first asks each part whether it can
+-- sort those tasks in one call. If one cannot, the search is *unsorted*: each part gives all of its
+-- tasks in turn.
 --
 -- A *position* is "PART,CURSOR", or "PART,uCURSOR" in an unsorted search. A search can go on from any
 -- position, so users get it as their cursor. The filter `id` means the tasks with that id, or if there
@@ -52,7 +53,7 @@ end
 
 local function walk_step(p, f, parts)
     local s, rows, scanned = p.state, {}, 0
-    local merges = #parts > (f.tag and 0 or 1) and not (f.by_part or s.is_unsorted)
+    local merges = #parts > (f.indexed and 0 or 1) and not (f.by_part or s.is_unsorted)
         and filter.narrow({status = f.status}, ENDED)
     local part = not (merges and candidates.ended_place(s.cursor)) and scope.from(parts, s.part)
     if part and merges and not filter.narrow(f, LIVE) then
@@ -103,7 +104,7 @@ local function begin(s, f)
     s.part, s.cursor = '', ''
     if not f.cursor then
         s.exact = f.id and ''
-        s.asking = f.tag and not f.by_part and filter.narrow({status = f.status}, ENDED) and '' or nil
+        s.asking = f.indexed and not f.by_part and filter.narrow({status = f.status}, ENDED) and '' or nil
         return nil
     end
     local part, mark, cursor = match(f.cursor, '^([%w_.-]+~?%d*),(u?)([%w_.:/~@,+!%%-]*)$')

@@ -24,14 +24,14 @@ local function count_tagged(base, tag)
 end
 
 local function count_candidates(base, f)
-    return count_tagged(base, f.tag) + count_tagged(base, tags.ANY)
+    return count_tagged(base, f.indexed) + (f.tag and count_tagged(base, tags.ANY) or 0)
 end
 
 -- Returns true if the index of tags has all tasks that fit the filter, and has fewer candidates than
 -- the sets of the filter's statuses.
 function shortcuts.by_tag(base, f)
-    local total = f.tag and not f.retries and redis.call('HLEN', base .. keys.TASK) or 0
-    if total <= FEW or not indexes.is_complete(base) then
+    local total = f.indexed and not f.retries and redis.call('HLEN', base .. keys.TASK) or 0
+    if total <= FEW or not (f.tag and indexes.is_complete or indexes.has_keys)(base) then
         return false
     end
     local status, ended = f.status, redis.call('ZCARD', base .. keys.FINISHED)
@@ -83,7 +83,7 @@ function shortcuts.sorted_by_tag(base, f, key)
         return nil
     end
     local members, seen = {}, {}
-    for _, tag in ipairs({f.tag, tags.ANY}) do
+    for _, tag in ipairs({f.indexed, f.tag and tags.ANY}) do
         local ids = shortcuts.tagged(base, tag, '', SORTED_MAX)
         for i, text in ipairs(ids[1] and redis.call('ZMSCORE', key, unpack(ids)) or {}) do
             if text and not seen[ids[i]] then

@@ -20,11 +20,12 @@ local function is_checked(f)
     if f.checks_index == nil then
         f.checks_index = indexes.is_complete(f.base) and has_type(f, keys.TAGGED, 'hash')
             and has_type(f, keys.TAGS, 'zset')
+        f.checks_keys = f.checks_index and indexes.has_keys(f.base)
     end
     return f.checks_index
 end
 
--- Checks that the indexes have a task, if it has failed or has tags.
+-- Checks that the indexes have a task, if it has failed, has tags, or has limits with keys.
 function index_checks.check_task(f, id, r, task)
     if failures.counts(r) and task ~= '-' and is_checked(f) and has_type(f, keys.FAILED, 'zset')
         and not redis.call('ZSCORE', f.base .. keys.FAILED, id) then
@@ -33,16 +34,20 @@ function index_checks.check_task(f, id, r, task)
             failures.index(f.w, id, r)
         end
     end
-    local text = is_checked(f) and not find(id, '@', 1, true) and tags.of(task)
-    local is_right = not text or redis.call('HGET', f.base .. keys.TAGGED, id) == text
+    local own = is_checked(f) and not find(id, '@', 1, true) and tags.of(task)
+    local of_limits = f.checks_keys and tags.of_limits(r.limits)
+    local text = tags.joined(own, of_limits)
+    local stored = text and redis.call('HGET', f.base .. keys.TAGGED, id) or ''
+    local is_right = not own or own == tags.split(stored)
     for tag in gmatch(text or '', '%S+') do
-        is_right = is_right and tonumber(redis.call('ZSCORE', f.base .. keys.TAGS, id .. ' ' .. tag) or -1)
+        is_right = is_right and find(' ' .. stored .. ' ', ' ' .. tag .. ' ', 1, true)
+            and tonumber(redis.call('ZSCORE', f.base .. keys.TAGS, id .. ' ' .. tag) or -1)
             == tonumber(tags.score_of(tag))
     end
     if not is_right then
-        faults.report(f, id .. ': has tags, but is not in the index ' .. f.base .. keys.TAGS)
+        faults.report(f, id .. ': has tags or keys, but is not in the index ' .. f.base .. keys.TAGS)
         if f.w then
-            tags.write(f.base, {id}, {text})
+            tags.write(f.base, {id}, {text}, not of_limits and 'own' or nil)
         end
     end
 end

@@ -28,6 +28,7 @@ local old_schedules = require 'features.schedules.old_schedules'
 local events = require 'features.observing.events'
 local FOLLOWS = require('features.fleet.functions').FOLLOWS
 local hooks = require 'features.hooks'
+local indexes = require 'features.observing.indexes'
 local limits = require 'features.limits.limits'
 local slot_return = require 'features.limits.slot_return'
 local unique = require 'features.limits.unique'
@@ -242,6 +243,11 @@ function store.all_tasks(w, q)
         alike_until = 0, -- up to this index, the tasks differ from task i only in id and payload
     }
     old_schedules.skip_if_new(w, q.n)
+    for i, line in next, q.lines do -- Most of these records are made as text, and pass no hook.
+        if not q.existing[i] then
+            indexes.note_limits(w, q.ids[i], line)
+        end
+    end
     local i, tasks, has_large = 1, out.tasks, false
     while i <= q.n do
         out.alike_until = q.alike_until[i] or out.alike_until

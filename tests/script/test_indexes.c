@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The index of tags follows the payloads, and searches rely on it only while it
  * has all tasks. */
+#include "redis/lua_scripts.h"
 #include "rules.h"
 
 static void queue_json(const char *id, const char *rules, const char *json)
@@ -99,6 +100,63 @@ TEST(test_an_edit_moves_a_task_to_its_new_tags)
                rules_text("%d", i + 1), "0", "+0", "", "", tasks[i]);
         assert_string_equal(entries(), wanted[i]);
     }
+}
+
+TEST(test_a_task_is_under_the_keys_of_its_limits)
+{
+    ASK("set_limit", "api", "running", "5");
+    ASK("set_limit", "gpu", "running", "5");
+    queue_json("a", "limit=api/x limit=gpu", "{\"tags\":[\"t\"]}");
+    queue_json("b", "limit=api/x limit=gpu/y unique=k", "{}");
+    queue_json("c", "limit=gpu", "{}");
+    EXPECT("", "queue_task", "0", "d", "f", "+0", "", "limit=api/z", "{}", "e",
+           "f", "+0", "", "limit=api/z", "{}");
+    assert_string_equal(tags_of("a"), "t @api/x");
+    assert_string_equal(tags_of("b"), "@api/x @gpu/y");
+    assert_string_equal(tags_of("c"), "");
+    assert_string_equal(tags_of("e"), "@api/z");
+    EXPECT("CHANGED", "edit_task", "a",
+           rules_text("%.40s", ASK("edit_task", "a")), "1", "0", "+0", "",
+           "", "f {\"tags\":[\"u\"]}");
+    assert_string_equal(tags_of("a"), "u @api/x");
+    ASK("queue_task", "0", "a", "f", "+0", "", "limit=api/w declare=+0",
+        "{\"tags\":[\"u\"]}");
+    assert_string_equal(tags_of("a"), "u @api/w");
+    REDIS("6", "ZCARD {stint:main}:tags");
+    for (const char *id = "abde"; *id != '\0'; id++)
+        ASK("delete_task", rules_text("%c", *id));
+    REDIS("0", "EXISTS {stint:main}:tags {stint:main}:tagged");
+}
+
+TEST(test_a_task_is_under_the_keys_that_it_inherits)
+{
+    ASK("set_limit", "api", "running", "5");
+    EXPECT("", "queue_task", "0i", "early", "f", "+0", "", "", "{}");
+    ASK("declare_functions", "f", "limit=api/x");
+    EXPECT("", "queue_task", "0i", "late", "f", "+0", "", "", "{}");
+    assert_string_equal(entries(), "late @api/x");
+    rules_assign("w1", 2, 0, "f");
+    assert_string_equal(entries(), "early @api/x late @api/x");
+}
+
+TEST(test_a_new_library_indexes_the_keys_that_another_has_left_out)
+{
+    ASK("set_limit", "api", "running", "5");
+    many_queue("t", 150, "{}");
+    queue_json("a", "limit=api/x", "{\"tags\":[\"t\"]}");
+    for (int is_new = 0; is_new < 2; is_new++) {
+        REDIS("1", "ZREM {stint:main}:tags %s", "a @api/x");
+        REDIS("0", "HSET {stint:main}:tagged a t");
+        if (is_new)
+            REDIS("stint", "FUNCTION LOAD REPLACE %b", lua_library,
+                  lua_library_len);
+        assert_int_equal(faults_with("repair", "not in the index"), !is_new);
+    }
+    rules_now++;
+    walk_finish();
+    assert_string_equal(tags_of("a"), "t @api/x");
+    REDIS("2", "ZCARD {stint:main}:tags");
+    ASSERT_NO_WRITE(ASK("sample"));
 }
 
 TEST(test_tags_are_told_from_arguments_of_the_same_name)

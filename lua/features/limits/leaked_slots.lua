@@ -7,6 +7,7 @@ local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local placement = require 'task.placement'
 local functions = require 'features.fleet.functions'
+local indexes = require 'features.observing.indexes'
 local slot_return = require 'features.limits.slot_return'
 
 local find = string.find
@@ -60,6 +61,7 @@ function leaked_slots.restore_limits(w, id, r, task, line)
     if line.name == table.concat(line, '+') and not r.disabled
         and not redis.call('ZSCORE', (placement.set_of(w.base, r, task)), id) then
         functions.change_limits(w, r, payloads.function_of(task), line.name)
+        indexes.note_limits(w, id, r.limits)
     end
 end
 

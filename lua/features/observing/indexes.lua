@@ -1,4 +1,4 @@
--- Keeps the index of tags (features/observing/tags.lua) in step with the payloads, and knows
+-- Keeps the index of tags (features/observing/tags.lua) in step with the tasks, and knows
 -- whether the indexes of a group are *complete*: whether that one and the index of failed tasks
 -- (task/failures.lua) have all its tasks. A search relies on an index only then, because an action
 -- must never miss a task.
@@ -10,6 +10,13 @@
 -- The field `walk` of :ended is "VERSION STAGE CURSOR" during a walk, and VERSION after it. Any other
 -- value means that the indexes are incomplete. The scripts of 0.4.0 keep the indexes too, or else
 -- delete that field.
+--
+-- But 0.4.0 stores and changes limits without indexing their keys, and leaves no trace. So these have a
+-- second walk, in the field `keyed`, which only the library trusts that has made it. In place of VERSION
+-- it has a *token*, which the library forgets when Redis loads another one or restarts. Scripts for
+-- EVALSHA have no such memory, and those of 0.4.0 may run beside them at any time. So they index no keys.
+--
+-- luacheck: read globals IS_SCRIPT
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -27,19 +34,26 @@ local STEP = 400  -- a step ends when it has met so many tasks, failures and tag
 
 local indexes = {}
 
-local function read_walk(base)
-    return redis.pcall('HGET', base .. keys.ENDED, 'walk')
+local token -- This is the only variable that a module keeps from call to call.
+
+local function read_walk(base, field)
+    return redis.pcall('HGET', base .. keys.ENDED, field)
 end
 
 -- Returns true if the indexes have all tasks of the group.
 function indexes.is_complete(base)
-    return read_walk(base) == VERSION
+    return read_walk(base, 'walk') == VERSION
 end
 
--- Gives each task ids[i] the tags texts[i]. If that is not possible, the indexes are incomplete.
-local function write_tags(base, ids, texts)
-    if not tags.write(base, ids, texts) then
-        redis.pcall('HDEL', base .. keys.ENDED, 'walk')
+-- Returns true if the index of tags also has the keys of all limits.
+function indexes.has_keys(base)
+    return token ~= nil and read_walk(base, 'keyed') == token and indexes.is_complete(base)
+end
+
+-- Calls tags.write. If that fails, the indexes are incomplete.
+local function write_tags(base, ...)
+    if not tags.write(base, ...) then
+        redis.pcall('HDEL', base .. keys.ENDED, 'walk', 'keyed')
         return false
     end
     return true
@@ -92,22 +106,36 @@ local STAGES = {
         for _, text in pairs(n and texts or {}) do
             n = n + #string.gsub(text, '%S', '') -- one for each tag after the first
         end
-        return n and write_tags(base, ids, texts) and n or nil
+        return n and write_tags(base, ids, texts, 'own') and n or nil
     end},
 }
 
--- Takes the next step of the walk, if the group needs one. Returns true if more steps follow.
-function indexes.advance(base)
-    if redis.call('HLEN', base .. keys.TASK) <= SMALL or indexes.is_complete(base) then
-        return false
+local KEY_STAGES = {
+    {key = keys.STATE, visit = function(base, found)
+        local ids, texts = {}, {}
+        for i = 2, #found, 2 do
+            local text = find(found[i], ' limits=', 1, true) and tags.of_limits(records.decode(found[i]).limits)
+            if text then
+                ids[#ids + 1], texts[#ids + 1] = found[i - 1], text
+            end
+        end
+        return (not ids[1] or write_tags(base, ids, texts, 'limits')) and 3 * #ids or nil
+    end},
+}
+
+-- Goes on with the walk in that field, until `met` has reached STEP. Returns true if more steps follow.
+-- If the walk is over, the second result is `met`.
+local function walk(base, field, version, stages, met)
+    local stored = read_walk(base, field)
+    if stored == version then
+        return false, met
     end
-    local stored = read_walk(base)
-    local stage, cursor = match(type(stored) == 'string' and stored or '', '^' .. VERSION .. ' ([12]) (%d+)$')
+    local stage, cursor = match(type(stored) == 'string' and stored or '', '^' .. version .. ' ([12]) (%d+)$')
     stage, cursor = tonumber(stage or 1), cursor or '0'
-    local count, met, bytes = reads.has_large(base) and '1' or '20', 0, 0
-    while STAGES[stage] and met < STEP and bytes < bounds.ROOM do
-        local page = redis.pcall('HSCAN', base .. STAGES[stage].key, cursor, 'COUNT', count)
-        local written = page[2] and STAGES[stage].visit(base, page[2])
+    local count, bytes = reads.has_large(base) and '1' or '20', 0
+    while stages[stage] and met < STEP and bytes < bounds.ROOM do
+        local page = redis.pcall('HSCAN', base .. stages[stage].key, cursor, 'COUNT', count)
+        local written = page[2] and stages[stage].visit(base, page[2])
         if not written then -- fsck has to repair a key first.
             return false
         end
@@ -117,28 +145,76 @@ function indexes.advance(base)
         met, cursor = met + written + math.max(#page[2] / 2, 4), page[1]
         stage = cursor == '0' and stage + 1 or stage
     end
-    redis.pcall('HSET', base .. keys.ENDED, 'walk',
-                STAGES[stage] and VERSION .. ' ' .. num(stage) .. ' ' .. cursor or VERSION)
-    return STAGES[stage] ~= nil
+    redis.pcall('HSET', base .. keys.ENDED, field,
+                stages[stage] and version .. ' ' .. num(stage) .. ' ' .. cursor or version)
+    return stages[stage] ~= nil, not stages[stage] and met
 end
 
--- ---- Following the payloads ----------------------------------------------------------------
+-- Takes the next step of the walks, if the group needs one. Returns true if more steps follow.
+function indexes.advance(base, now)
+    if redis.call('HLEN', base .. keys.TASK) <= SMALL then
+        return false
+    end
+    local has_more, met = walk(base, 'walk', VERSION, STAGES, 0)
+    if IS_SCRIPT or not met then
+        return has_more
+    end
+    token = token or num(now)
+    return (walk(base, 'keyed', token, KEY_STAGES, met))
+end
+
+-- ---- Following the tasks -------------------------------------------------------------------
 
 -- Begins the walk if the n new tasks of a call have made the group outgrow SMALL. So a new group has
 -- complete indexes without a reaper.
-function indexes.after_queueing(base, n)
+function indexes.after_queueing(base, n, now)
     local total = redis.call('HLEN', base .. keys.TASK)
     if total > SMALL and total - n <= SMALL then
-        indexes.advance(base)
+        indexes.advance(base, now)
     end
 end
 
--- Indexes the task that fast/lone.lua has stored.
-function indexes.add(base, id, task)
-    local text = tags.of(task)
+-- Returns true if this call indexes the keys of limits. If not, no library may trust them any longer.
+local function may_write_keys(base)
+    if IS_SCRIPT then
+        redis.pcall('HDEL', base .. keys.ENDED, 'keyed')
+    end
+    return not IS_SCRIPT
+end
+
+-- Indexes the task that fast/lone.lua has stored. `names` are its limits, if it has any.
+function indexes.add(base, id, task, names, now)
+    local own, of_limits = tags.of(task), names and tags.of_limits(names)
+    if of_limits and may_write_keys(base) then
+        write_tags(base, {id}, {tags.joined(own, of_limits)})
+    elseif own then
+        write_tags(base, {id}, {own})
+    end
+    if own then
+        indexes.after_queueing(base, 1, now)
+    end
+end
+
+-- Notes that the call stores a record with these limits. Whoever gives a task a key must call this, or
+-- moves.save. A task may stay under a key that it has lost, until it is deleted.
+function indexes.note_limits(w, id, names)
+    local text = tags.of_limits(names)
     if text then
-        write_tags(base, {id}, {text})
-        indexes.after_queueing(base, 1)
+        w.keyed = w.keyed or {}
+        w.keyed[id] = text
+    end
+end
+
+-- Called when the writer has sent the records that were noted.
+function indexes.follow_limits(w)
+    local ids, texts, n = {}, {}, 0
+    for id, text in next, w.keyed do
+        n = n + 1
+        ids[n], texts[n] = id, text
+    end
+    w.keyed = nil
+    if n > 0 and may_write_keys(w.base) then
+        write_tags(w.base, ids, texts, 'limits', true)
     end
 end
 
@@ -148,7 +224,7 @@ function indexes.follow(w, list)
         write_tags(w.base, list, {})
     else
         local ids, texts = read_tags(list)
-        write_tags(w.base, ids, texts)
+        write_tags(w.base, ids, texts, 'own')
         w.n_stored = (#ids > 1 or texts[1]) and #ids
     end
 end

@@ -6,7 +6,10 @@
 --
 -- The index may name too many tasks, but never too few: a search checks each candidate. A task
 -- whose tags would take long to tell from its arguments gets the tag ANY, and is a candidate of
--- every search.
+-- every search by tag.
+--
+-- Each limit with a key that the task's record names counts as a tag, too: @NAME/KEY. In :tagged these
+-- stand last.
 local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
@@ -72,6 +75,34 @@ function tags.of(task)
     return tags.ANY
 end
 
+-- Returns the tags for the limits of a record, with blanks between them, or nil if none has a key.
+function tags.of_limits(names)
+    if not names or not find(names, '/', 1, true) then
+        return nil
+    elseif not find(names, '+', 1, true) then
+        return '@' .. names
+    end
+    local words = {}
+    for name in gmatch(names, '[^+/]+/[^+]*') do
+        words[#words + 1] = '@' .. name
+    end
+    return table.concat(words, ' ')
+end
+
+-- Returns the text for :tagged, or nil. Both kinds of tags may be nil.
+function tags.joined(own, of_limits)
+    return own and of_limits and own .. ' ' .. of_limits or own or of_limits
+end
+
+-- Returns the two kinds of tags in such a text.
+function tags.split(text)
+    local at = find(text, '@', 1, true)
+    if not at then
+        return text
+    end
+    return at > 1 and sub(text, 1, at - 2) or nil, sub(text, at)
+end
+
 -- Sends a command with any number of arguments. Returns false if Redis refuses it.
 local function send(command, key, arguments)
     for i = 1, #arguments, 1000 do
@@ -83,24 +114,29 @@ local function send(command, key, arguments)
     return true
 end
 
--- Gives each task ids[i] the tags texts[i], as tags.of returns them, in place of those that the index
--- has. Returns false if a key has a wrong type, so that the index lacks some.
-function tags.write(base, ids, texts)
+-- Gives each task ids[i] the tags texts[i] in place of those that the index has. With `kind`, which is
+-- 'own' or 'limits', its tags of the other kind stay. With `skips_same`, a task is not written if :tagged
+-- is right. Returns false if a key has a wrong type, so that the index lacks some.
+function tags.write(base, ids, texts, kind, skips_same)
     local hash, set = base .. keys.TAGGED, base .. keys.TAGS
-    local kind = redis.call('TYPE', hash).ok
-    if kind ~= 'hash' and (kind ~= 'none' or not next(texts)) then
+    local is = redis.call('TYPE', hash).ok
+    if is ~= 'hash' and (is ~= 'none' or not next(texts)) then
         return not next(texts)
     end
     local old_entries, untagged, entries, tagged = {}, {}, {}, {}
     for i, old in ipairs(reads.fetch(hash, ids)) do
         local id, text = ids[i], texts[i]
+        if old and kind then
+            local own, of_limits = tags.split(old)
+            text = kind == 'own' and tags.joined(text, of_limits) or kind == 'limits' and tags.joined(own, text) or nil
+        end
         if old and old ~= text then
             untagged[#untagged + 1] = id
             for tag in gmatch(old, '%S+') do
                 old_entries[#old_entries + 1] = id .. ' ' .. tag
             end
         end
-        if text then
+        if text and not (skips_same and old == text) then
             tagged[#tagged + 1], tagged[#tagged + 2] = id, text
             for tag in gmatch(text, '%S+') do
                 entries[#entries + 1], entries[#entries + 2] = tags.score_of(tag), id .. ' ' .. tag

@@ -48,6 +48,16 @@ function sizes.member(_, id)
     return MEMBER_BYTES + #id
 end
 
+-- The task's entries in the index of tags.
+function sizes.tags(_, id, _, w)
+    local text = redis.pcall('HGET', w.base .. keys.TAGGED, id)
+    if type(text) ~= 'string' then
+        return 0
+    end
+    local _, n = string.gsub(text, '%S+', '')
+    return #text + n * (MEMBER_BYTES + #id)
+end
+
 -- A sorted set of other tasks.
 function sizes.taken(key)
     local n = count('HLEN', key)
@@ -147,6 +157,8 @@ function sizes.of_task(w, id, r)
     if r.pending then
         bytes = bytes + sizes.field(base .. keys.PENDING, id, r, w)
     end
+    bytes = bytes + sizes.tags(base .. keys.TAGS, id, r, w)
+    bytes = bytes + sizes.field(base .. keys.TAGGED, id, r, w)
     -- end generated: size
     return bytes
 end

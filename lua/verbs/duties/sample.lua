@@ -67,6 +67,6 @@ return function(KEYS, ARGV)
     local is_indexing = old_schedules.index_some(base, {
         is_busy = sample or is_counting,
         was_cut_off = ARGV[4] == '1',
-    }) or indexes.advance(base)
+    }) or indexes.advance(base, now)
     return {num(now_us), num(n), (is_counting or is_indexing) and '1' or nil}
 end

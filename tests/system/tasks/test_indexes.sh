@@ -24,8 +24,9 @@ exits "a paused limit" 0 "$STINT" limit api --pause
 exits "many tasks" 0 "$STINT" queue-task --file tasks.jsonl
 exits "a task of another group" 0 "$STINT" queue-task bad --id other --group side --tag rare
 worker w --group main --group side
-have_failed() { [[ $(cli ZCARD '{stint:main}:failed') == 12 ]] && has_status FAILED side/other; }
-until_true 60 "some fail" have_failed
+have_failed() { [[ $(cli ZCARD '{stint:main}:failed') == 12 ]] && has_status FAILED side/other &&
+    [[ $(cli HGET '{stint:main}:ended' keyed) =~ ^[0-9]+$ ]]; }
+until_true 60 "some fail, and the reaper has made its walks" have_failed
 kill "$worker_pid"
 wait "$worker_pid"
 forget "$worker_pid"
@@ -38,7 +39,8 @@ calls() {
     cli CONFIG RESETSTAT >/dev/null
 }
 filters=("--tag rare" "--tag many" "--tag rare --status FAILED" "--tag nobody"
-    "--status FAILED" "--status TIMEOUT" "--limit-key api/c11")
+    "--status FAILED" "--status TIMEOUT" "--limit-key api" "--limit-key api/c11 --tag many"
+    "--limit-key api/c11 --status QUEUED" "--limit-key api/c11 --waits-for limit" "--limit-key api/c11")
 for filter in "${filters[@]}"; do
     # shellcheck disable=SC2086
     ids $filter >>indexed
@@ -71,9 +73,20 @@ equal "pages of a frequent tag give each task once" "$(sed -n 2p indexed)" \
 calls >/dev/null
 ids --tag rare --group main >/dev/null
 (($(calls) < 8)) || fail "the search for a rare tag has read the whole group"
+calls >/dev/null
+exits "stopping a customer's tasks" 0 "$STINT" stop-task --matching --limit-key api/c21 --group main --yes
+equal "all of them are stopped" "$(seq -f 't%04g' 21 100 2999 | xargs)" "$(ids --limit-key api/c21 --status STOPPED)"
+ids --limit-key api/c11 --group main >/dev/null
+n=$(calls)
+((n < 20)) || fail "an action or a search for a customer has read the whole group, in $n calls"
 exits "errors" 0 "$STINT" errors --group main
 sent=$(cli INFO stats | sed -n 's/^total_net_output_bytes:\([0-9]*\).*/\1/p')
 ((sent < 100000)) || fail "Redis has sent $sent bytes, so errors has read the outputs"
+
+# A script for EVALSHA indexes no keys, so the library distrusts them until the next walk.
+cli --eval "${STINT%/*}/lua/queue_task.lua" '{stint:main}' , 1 0 0 late f +0 '' limit=api/c31 '{}' >/dev/null
+contains "a search finds the task of a script" late "$(ids --limit-key api/c31)"
+exits "it is deleted" 0 "$STINT" delete-task late
 
 cli FUNCTION FLUSH >/dev/null
 exits "the library is loaded again, as after a restart" 0 "$STINT" stats
