@@ -152,18 +152,13 @@ keys.AUDIT = ':audit'
 keys.DECLARED = ':audit:declared'
 -- end generated: names
 
--- Returns a table with the full names of the most used keys of `base`: keys.of(base).STATE is
+-- Returns a table with the full names of the keys of `base`: keys.of(base).STATE is
 -- base .. keys.STATE. Joining nine names costs as much as a command.
 keys.of = memo.of(function(base)
-    local full = {}
-    for _, name in ipairs({'NONE', 'TASK', 'STATE', 'RUN', 'EXPIRY', 'QUEUED', 'SUSPECTS',
-                           'BROADCAST', 'FINISHED', 'LEVELS', 'SETTINGS', 'PARTS', 'ENDED', 'LARGE',
-                           'WORKERS', 'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS', 'LINES',
-                           'READY', 'TIMERS', 'NAMESAKES'}) do
-        local key = keys[name]
-        full[name] = base .. key
-    end
-    return full
+    return setmetatable({}, {__index = function(full, name)
+        full[name] = base .. keys[name]
+        return full[name]
+    end})
 end)
 
 return keys

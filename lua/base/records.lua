@@ -28,11 +28,7 @@ local payloads = require 'base.payloads'
 local find, gmatch, match, sub = string.find, string.gmatch, string.match, string.sub
 
 local STORED, NAMES, SIMPLE = fields.KEYS, fields.NAMES, fields.SIMPLE
-local NAME_BY_KEY, INDEX_BY_NAME = {}, {}
-for i = 1, #NAMES do
-    local name = NAMES[i]
-    NAME_BY_KEY[STORED[i]], INDEX_BY_NAME[name] = name, i
-end
+local NAME_BY_KEY, INDEX_BY_NAME = fields.NAME_BY_KEY, fields.INDEX_BY_NAME
 
 local VALUE_MAX = 150
 

@@ -26,7 +26,7 @@ local simple = require 'task.simple'
 local archive = require 'features.retention.archive'
 local events = require 'features.observing.events'
 local indexes = require 'features.observing.indexes'
-local FOLLOWS = require('features.fleet.functions').FOLLOWS
+local functions = require 'features.fleet.functions'
 local kept_ids = require 'features.retention.kept_ids'
 local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
@@ -261,7 +261,7 @@ function lone.queue(base, argv, now, now_us, waiter)
     end
     local fence, now_text = clock_texts(now_us)
     local at, tail = due == now and now_text or num(due), parsed.text
-    local has_rules = stop or argv[8] ~= '' and argv[8] ~= FOLLOWS
+    local has_rules = stop or argv[8] ~= '' and argv[8] ~= functions.FOLLOWS
     if due ~= now and (has_rules or due < now or not queued.is_in_id(id)) then
         tail = ' queued=' .. now_text .. tail
     end

@@ -12,7 +12,7 @@ local num = require('base.numbers').num
 local whole = require('base.numbers').whole
 local records = require 'base.records'
 local parse_rules = require('task.rules').parse
-local PERIOD = require('task.series').PERIOD
+local series = require 'task.series'
 
 local byte, find, match, min, sub = string.byte, string.find, string.match, math.min, string.sub
 
@@ -180,7 +180,7 @@ function simple.ended(text, from, status, now, stop)
     end
     local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)
     -- With a start_time, the record says when a next run would be due: see judge_success.
-    local due = has_start_time and num(min(start + 0, now) + PERIOD) or ''
+    local due = has_start_time and num(min(start + 0, now) + series.PERIOD) or ''
     at = at + rules.n_before_count
     return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
         .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1) .. (journal or ''),

@@ -43,12 +43,9 @@ measures.BOUNDS = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000,
 measures.OTHER = '(other)' -- stands for further functions, and for unknown ones
 measures.ENDS = {COMPLETED = 'C', FAILED = 'F', TIMEOUT = 'T', STOPPED = 'S'}
 
--- Bucket I has the durations above UPPER[I - 1], up to UPPER[I]. NUMBERS[I] is I as text.
-local UPPER, NUMBERS = {[0] = -1, unpack(measures.BOUNDS)}, {}
+-- Bucket I has the durations above UPPER[I - 1], up to UPPER[I].
+local UPPER = {[0] = -1, unpack(measures.BOUNDS)}
 UPPER[#UPPER + 1] = math.huge
-for i = 1, #UPPER do
-    NUMBERS[i] = num(i)
-end
 
 -- Returns a *tally*, in which a call collects the runs of one kind and function for the
 -- flush. Its fields are:
@@ -158,7 +155,7 @@ end
 -- `totals`, the latter is only noted there. Returns the function under which n was counted, which
 -- may be OTHER, or nil if Redis fails.
 local function count(key, kind, fn, n, totals)
-    local text, field = NUMBERS[n] or num(n), kind .. ' ' .. fn
+    local text, field = num(n), kind .. ' ' .. fn
     local sum = redis.pcall('HINCRBY', key, field, text)
     if sum == n and not admit_function(key, fn) then -- The field is new.
         redis.pcall('HDEL', key, field)
@@ -173,7 +170,7 @@ end
 
 -- Counts one run of `ms` at once. This is for fast/lone.lua, which has no writer.
 function measures.count_run(base, kind, fn, ms)
-    local key, field = base .. keys.MEASURES, kind .. NUMBERS[bucket_of(ms > 0 and ms or 0, 1)]
+    local key, field = base .. keys.MEASURES, kind .. num(bucket_of(ms > 0 and ms or 0, 1))
     fn = count(key, field, fn, 1)
     if fn and ms > 0 then
         count(key, 'rs', fn, ms)
@@ -223,10 +220,10 @@ end
 
 local function count_tally(key, t, now, totals)
     local kind, n = t.kind, t.n
-    local fn = n > 0 and count(key, kind .. NUMBERS[t.bucket], t.fn, n, totals)
+    local fn = n > 0 and count(key, kind .. num(t.bucket), t.fn, n, totals)
     for i = 1, fn and t.earlier and #UPPER or 0 do
         if t.earlier[i] then
-            count(key, kind .. NUMBERS[i], fn, t.earlier[i], totals)
+            count(key, kind .. num(i), fn, t.earlier[i], totals)
             n = n + t.earlier[i]
         end
     end

@@ -37,7 +37,7 @@ all_completed() { # N
 
 # It has a field that we do not know, and answers with more.
 newer="s/^local LIBRARY = '7 /local LIBRARY = '8 /
-s/^fields.\(KEYS\|NAMES\) = {/&'zzz',/"
+s/^fields.NAME_BY_KEY = {/&zzz = 'zzz',/"
 load "$newer"
 queue newer 200
 worker old
