@@ -68,7 +68,7 @@ fields.NAMES = {
     'emitted', 'result_bytes', 'values_bytes'
 }
 
--- The name for each key. A script for EVALSHA would spend a fifth of its time on making
+-- The name for each key. A script for EVALSHA would spend much of its time on making
 -- this table and the next.
 fields.NAME_BY_KEY = {
     ['begin'] = 'start_time', ['expire'] = 'stop_time', ['queued'] = 'queued_time',

@@ -134,8 +134,8 @@ function records.encode_pairs(r)
     end
     local text = ''
     for i = 1, n do
-        local index = present[i]
-        text = text .. ' ' .. STORED[index] .. '=' .. r[NAMES[index]]
+        local key, value = STORED[present[i]], r[NAMES[present[i]]]
+        text = text .. ' ' .. key .. '=' .. value
     end
     if #text > VALUE_MAX and (#(r.limits or '') > VALUE_MAX or #(r.unique or '') > VALUE_MAX
                               or r.wanted_by) then

@@ -116,8 +116,8 @@ TEST(test_a_task_is_under_the_keys_of_its_limits)
     assert_string_equal(tags_of("c"), "");
     assert_string_equal(tags_of("e"), "@api/z");
     EXPECT("CHANGED", "edit_task", "a",
-           rules_text("%.40s", ASK("edit_task", "a")), "1", "0", "+0", "",
-           "", "f {\"tags\":[\"u\"]}");
+           rules_text("%.40s", ASK("edit_task", "a")), "1", "0", "+0", "", "",
+           "f {\"tags\":[\"u\"]}");
     assert_string_equal(tags_of("a"), "u @api/x");
     ASK("queue_task", "0", "a", "f", "+0", "", "limit=api/w declare=+0",
         "{\"tags\":[\"u\"]}");

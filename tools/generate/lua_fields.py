@@ -30,8 +30,8 @@ def write(source: Source) -> str:
               (f"'{f.key}'" for f in fields)),
         table('NAMES', 'The names, in the same order.',
               (f"'{f.name}'" for f in fields)),
-        table('NAME_BY_KEY', 'The name for each key. A script for EVALSHA would '
-              'spend a fifth of its time on making this table and the next.',
+        table('NAME_BY_KEY', 'The name for each key. A script for EVALSHA '
+              'would spend much of its time on making this table and the next.',
               (f"['{f.key}'] = '{f.name}'" for f in fields)),
         table('INDEX_BY_NAME', 'The position of each name.',
               (f'{f.name} = {i}' for i, f in enumerate(fields, 1))),
