@@ -8,7 +8,9 @@
 
 static int row_add(const struct stint_failure *f, void *rows)
 {
-    json_add(rows, failure_json(f));
+    json_t *row = failure_json(f), *keys = stint_private_failure_keys(f);
+    json_put(row, "ended_by_key", keys ? json_incref(keys) : json_new_object());
+    json_add(rows, row);
     return 0;
 }
 

@@ -5,6 +5,7 @@
 #include "api.h"
 #include "api_json.h"
 #include "bounds.h"
+#include "look/task_steps.h"
 
 struct answer {
     json_t *steps;
@@ -25,8 +26,12 @@ static int step_add(const struct stint_step *step, void *arg)
 
 int api_task_steps(stint *s, struct http_call *c, struct stint_err *err)
 {
+    int with_pending = 0;
+    if (!query_flag(c, "pending", &with_pending))
+        return 0;
     struct answer a = {.steps = json_new_array()};
-    int rc = stint_task_steps(s, call_query(c, "group_name"),
-                              call_segment(c, "id"), step_add, &a, err);
+    int rc = stint_private_task_steps(s, call_query(c, "group_name"),
+                                      call_segment(c, "id"), with_pending,
+                                      step_add, &a, err);
     return api_answer_list(c, rc, "steps", a.steps);
 }

@@ -11,7 +11,7 @@ const struct route_arguments route_arguments[] = {
     {"POST", "/api/v1/owners/{owner}/forget", "", ""},
     {"GET", "/api/v1/schedules", "group_name trouble limit", NULL},
     {"GET", "/api/v1/tasks/{id}", "group_name output runs", NULL},
-    {"GET", "/api/v1/tasks/{id}/steps", "group_name", NULL},
+    {"GET", "/api/v1/tasks/{id}/steps", "group_name pending", NULL},
     {"GET", "/api/v1/tasks/{id}/wait", "timeout group_name output runs", NULL},
     {"POST", "/api/v1/tasks/results", "", "ids timeout group_name"},
     {"GET", "/api/v1/tasks/{id}/follow", "after group_name", NULL},

@@ -6,6 +6,7 @@ import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {failedChild, floodByClicks, oneCustomer} from './clicks.mjs';
 import {errors} from './errors.mjs';
 import {limitForm, lostAnswers, typed} from './forms.mjs';
+import {overviewTruths, taskPages} from './insights.mjs';
 import {kinds} from './kinds.mjs';
 import {emptied, flood, fullRedis, retries} from './incidents.mjs';
 import {onCall} from './on_call.mjs';
@@ -33,6 +34,7 @@ const all = [
         longSearch, editing, again, family, agenda, counts, ages, deadWorker, failedChild}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,
         workflow, typed, nextTimes, missingShard}],
+    [WIDE, {overviewTruths, taskPages}],
     [NARROW, {lostAnswers, limitForm, absences}],
     [WIDE, {colleagues, consequences, smallThings}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));

@@ -64,7 +64,7 @@ stint.sync_schedules("shop")
 
 // Waits until the worker has declared its schedule, and queues the tasks that a remedy must
 // leave alone.
-async function fleetStart(receiver) {
+async function fleetStart(receiver, moreTasks) {
     const dir = mkdtempSync(join(tmpdir(), 'i')), socket = join(dir, 's');
     const at = ['--url', `unix://${socket}`];
     const run = (program, ...words) => spawnSync(program, words,
@@ -78,7 +78,7 @@ async function fleetStart(receiver) {
     start('redis-server', '--port', '0', '--unixsocket', socket, '--dir', dir, '--save', '',
         '--logfile', 'redis.log');
     await until('Redis answers', () => f.redis('PING') === 'PONG');
-    writeFileSync(join(dir, 'tasks.py'), TASKS);
+    writeFileSync(join(dir, 'tasks.py'), TASKS + moreTasks);
     writeFileSync(join(dir, 'worker.json'), JSON.stringify({concurrency: 1, tasks: {
         '*': {child: ['/usr/bin/python3', '-B', '-m', 'stint', 'tasks'],
             setenv: {PYTHONPATH: `${PYTHONPATH}:${dir}`, STINT_LIBRARY}}}}));
@@ -156,10 +156,10 @@ async function isOver(f, notice, code) {
 export const count = (f, ...filter) =>
     f.stint('list', '--limit', '0', '--json', ...filter).split('\n').filter(Boolean).length;
 
-export const incident = (play) => async () => {
+export const incident = (play, moreTasks = '') => async () => {
     const receiver = createServer();
     try {
-        const f = await fleetStart(receiver);
+        const f = await fleetStart(receiver, moreTasks);
         await play(f);
         await unload();
         await stop(f.worker, 'SIGTERM');

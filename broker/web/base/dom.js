@@ -16,7 +16,7 @@ function set(node, name, value) {
         node[name] = value;
     } else if (name === 'style' || /^on/i.test(name) || name === 'srcdoc') {
         throw new TypeError(`attribute ${name}`);
-    } else if (name === 'href' && !String(value).startsWith('#/')) {
+    } else if (name === 'href' && !/^(#|\.\/api\/v1)\//.test(value)) {
         throw new TypeError('an address that is not ours');
     } else {
         node.setAttribute(name, value === true ? '' : String(value));

@@ -3,11 +3,12 @@
 import {fresh, h, redraw} from '../base/dom.js';
 import {get, overview} from '../base/api.js';
 import {brief, bytes, count, duration, rate} from '../base/format.js';
-import {countKept, dueTile, failedAge, failedLink, failedTotal, listLink, missedWorkers}
+import {archiveTile, countKept, dueTile, failedAge, failedLink, failedTotal, listLink, missedWorkers}
     from '../widgets/counts.js';
 import {charts, history, spanChoice} from '../widgets/history.js';
 import {groupsTable} from '../groups/groups.js';
 import {bar, select, spark, tile} from '../widgets/parts.js';
+import {failures} from './failures.js';
 import {problems} from './troubles.js';
 
 const KEPT = 60;        /* live rates that are kept */
@@ -71,6 +72,7 @@ function tiles(told) {
             : oldest > 0 ? 'of the tasks that are due' : 'no task is due', {href: '#/backlog'}),
         tile('Workers', brief(w.live), w.missed ? `${count(w.missed)} dead`
             : w.live ? 'none is missing' : 'none is running', {href: '#/workers', bad: w.missed > 0}),
+        archiveTile(told.groups),
     ];
 }
 
@@ -116,7 +118,7 @@ export function page(ctx) {
     const none = h('p', {class: 'card empty', hidden: true}, 'There are no tasks yet. ',
         h('a', {href: '#/queue'}, 'Queue one'), ', and its charts appear here.');
     const rest = h('div', null, plots.node, h('div', {class: 'card flush'}, table.node));
-    ctx.root.append(problems(ctx), row, none, rest);
+    ctx.root.append(problems(ctx), row, failures(ctx), none, rest);
 
     ctx.every(2000, async () => {
         const told = await overview(0, ctx.signal);

@@ -6,8 +6,10 @@ import {h, redraw} from '../base/dom.js';
 import {get, seg} from '../base/api.js';
 import {address} from '../widgets/filter.js';
 import {count} from '../base/format.js';
+import {withHeldText} from '../widgets/holds.js';
 import {text} from '../widgets/parts.js';
-import {actionButton, closeBreakerButton, limitButton, resumeGroupButton} from '../widgets/remedies.js';
+import {actionButton, closeBreakerButton, liftButton, limitButton, resumeGroupButton}
+    from '../widgets/remedies.js';
 
 const NAMED = 3; /* of one code; one more line unfolds the rest */
 const LABELS = {'requeue': 'Requeue…', 'run-now': 'Run now…', 'stop': 'Stop its tasks…',
@@ -35,6 +37,7 @@ function buttons({code, group_name: group, subject, name, error, filter, action,
         LABELS[action] && actionButton(LABELS[action], action, filter, subject ?? name, done,
             filter.error_digest && error),
         (mayPause || action === 'resume-limit') && limitButton(group, filter.limit_key, !mayPause, done),
+        action === 'lift-hold' && liftButton(group, name, done),
         code === 'group_paused' && resumeGroupButton(group, done),
         code === 'breaker_open' && closeBreakerButton(group, name, done)];
 }
@@ -53,7 +56,7 @@ function whole(t, opened, done) {
     const toggle = (e) => opened[e.target.open ? 'add' : 'delete'](keyOf(t));
     return line(t,
         h('details', {open: opened.has(keyOf(t)), on: {toggle}},
-            h('summary', null, severity(t), h('span', {class: 'what'}, text(t.text, 1000),
+            h('summary', null, severity(t), h('span', {class: 'what'}, text(withHeldText(t.text), 1000),
                 t.error && [': ', h('span', {class: 'mono'}, text(t.error, 300))])),
             t.effects.map((one) => h('p', null, 'As a result: ', text(one.text, 1000))),
             h('p', {class: 'remedy'}, 'What to do: ', withCommands(t.remedy)),
@@ -63,13 +66,21 @@ function whole(t, opened, done) {
 }
 
 /* One line that unfolds to further problems with the same code. */
-function rest(same, opened, done) {
+function rest(same, words, opened, done) {
     const [{code}] = same;
     const toggle = (e) => opened[e.target.open ? 'add' : 'delete'](code);
     return line(same[0], h('details', {open: opened.has(code), on: {toggle}},
         h('summary', null, severity(same[0]),
-            h('span', {class: 'what'}, `${count(same.length)} more of this kind`)),
+            h('span', {class: 'what'}, words)),
         h('ul', {class: 'alerts'}, same.map((t) => whole(t, opened, done)))));
+}
+
+/* Returns the lines for the problems of one code. Deaths are one incident, so they share a line. */
+function linesOfCode(same, opened, done) {
+    if (same[0].code === 'worker_dead' && same.length > 1)
+        return rest(same, `${count(same.length)} workers have died`, opened, done);
+    return [same.slice(0, NAMED).map((t) => whole(t, opened, done)), same.length > NAMED
+        && rest(same.slice(NAMED), `${count(same.length - NAMED)} more of this kind`, opened, done)];
 }
 
 /* Returns the lines for a list of problems, the critical ones first. */
@@ -79,14 +90,13 @@ function lines(troubles, opened, done) {
         t.effects = troubles.filter((one) => one.cause === t.code
             && (!t.group_name || one.group_name === t.group_name));
         /* A key that is paused has a line of its own, with the button that resumes it. */
-        t.mayPause = t.filter?.limit_key?.includes('/') && !troubles.some((one) =>
+        t.mayPause = t.filter?.limit_key?.includes('/') && t.action !== 'lift-hold' && !troubles.some((one) =>
             one.action === 'resume-limit' && one.group_name === t.group_name
             && one.filter.limit_key === t.filter.limit_key);
         if (!t.cause) byCode.set(t.code, [...byCode.get(t.code) ?? [], t]);
     }
     return [...byCode.values()].sort(([a], [b]) => isCritical(b) - isCritical(a))
-        .flatMap((same) => [...same.slice(0, NAMED).map((t) => whole(t, opened, done)),
-            same.length > NAMED && rest(same.slice(NAMED), opened, done)]);
+        .map((same) => linesOfCode(same, opened, done));
 }
 
 /* Returns the list, which keeps itself up to date. */

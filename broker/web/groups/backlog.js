@@ -4,8 +4,9 @@ import {h} from '../base/dom.js';
 import {get} from '../base/api.js';
 import {address} from '../widgets/filter.js';
 import {count, duration} from '../base/format.js';
-import {badge, bar, groupLink, text} from '../widgets/parts.js';
-import {limitButton, pausesOf} from '../widgets/remedies.js';
+import {bar, groupLink, limitBadges, text} from '../widgets/parts.js';
+import {statesOf} from '../widgets/holds.js';
+import {liftButton, limitButton} from '../widgets/remedies.js';
 import {Table} from '../widgets/table.js';
 
 const WAITS_FOR = {
@@ -18,15 +19,17 @@ const WAITS_FOR = {
 };
 
 const keyOf = (l) => `${l.group_name} ${l.reason} ${l.name ?? ''}`;
-export const isKey = (l) => l.reason === 'limit' && Boolean(l.name?.includes('/'));
+const isLimit = (l) => l.reason === 'limit' && Boolean(l.name);
+export const isKey = (l) => isLimit(l) && l.name.includes('/');
 
 /* The address of the list of a row's tasks. Tasks with limits may lack only a worker, but the
  * filter waits_for says that they wait for a limit. So beside limits, the list has all due tasks. */
 function listOf({group_name, reason, name, hasLimits}) {
-    const waitsFor = reason === 'paused' ? 'worker' : reason;
+    if (reason === 'paused')
+        return address({group_name, function: name, kind: 'due,paused,retrying,schedule', until: 'now'});
     return address({
         group_name,
-        ...waitsFor === 'worker' && hasLimits ? {kind: 'due'} : {waits_for: waitsFor},
+        ...reason === 'worker' && hasLimits ? {kind: 'due'} : {waits_for: reason},
         [reason === 'limit' ? 'limit_key' : 'function']: name,
         until: reason === 'parent' ? 'now' : null,
     });
@@ -52,14 +55,15 @@ export function page(ctx) {
     let rows = [];
     const table = new Table('Late tasks', [
         {label: 'Waiting for', head: true, cell: (l) => (l.name
-            ? h('span', {class: 'below'}, text(l.name, 80), ' ', l.isPaused && badge('paused'))
+            ? h('span', {class: 'below'}, text(l.name, 80), limitBadges(l))
             : h('b', null, WAITS_FOR[l.reason]))},
         {label: 'Group', class: 'half', cell: (l) => groupLink(l.group_name)},
         {label: 'Tasks', class: 'num half', cell: lateLink},
         {label: 'Share', class: 'opt', cell: (l) => share(l, rows)},
         {label: 'Longest wait', class: 'num half', cell: (l) => duration(l.wait_s)},
-        {say: 'Actions', class: 'right', cell: (l) => isKey(l)
-            && limitButton(l.group_name, l.name, l.isPaused, look, true)},
+        {say: 'Actions', class: 'right', cell: (l) => [
+            l.hold && liftButton(l.group_name, l.hold.limit, look), ' ',
+            (isKey(l) || l.isPaused) && limitButton(l.group_name, l.name, l.isPaused, look, true)]},
     ], {key: keyOf});
     const note = h('p', {class: 'empty'}, 'Counting…');
     ctx.head('Backlog');
@@ -70,10 +74,10 @@ export function page(ctx) {
         h('div', {class: 'card flush'}, table.node, note));
     async function look() {
         const told = await get('/backlog', null, ctx.signal);
-        const isPaused = await pausesOf(told.backlog.filter(isKey).map((l) => l.group_name), ctx.signal);
+        const state = await statesOf(told.backlog.filter(isLimit).map((l) => l.group_name), ctx.signal);
         const limited = new Set(told.backlog.filter((l) => l.reason === 'limit').map((l) => l.group_name));
         rows = told.backlog.map((l) => ({...l, hasLimits: limited.has(l.group_name),
-            isPaused: isKey(l) && isPaused(l.group_name, l.name)}));
+            ...isLimit(l) && state(l.group_name, l.name)}));
         table.show(rows);
         note.textContent = told.missing ?? (rows.length ? countNote(rows) : 'No task is late.');
         note.hidden = !note.textContent;

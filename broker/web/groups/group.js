@@ -11,7 +11,8 @@ import {charts, history, spanChoice} from '../widgets/history.js';
 import {limits} from './limits.js';
 import {badge, button, select, text, tile} from '../widgets/parts.js';
 import {pauseButtons} from './groups.js';
-import {countKept, dueTile, failedAge, failedLink, failedTotal, listLink} from '../widgets/counts.js';
+import {archiveTile, countKept, dueTile, failedAge, failedLink, failedTotal, listLink}
+    from '../widgets/counts.js';
 import {Table} from '../widgets/table.js';
 
 const PURGED = ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
@@ -58,6 +59,7 @@ function tiles(g) {
         {href: '#/workers', bad: g.due > 0 && g.workers === 0}),
         tile('Not ready', count((g.disabled ?? 0) + (g.waiting ?? 0)),
             `${count(g.disabled)} disabled, ${count(g.waiting)} wait for others`),
+        archiveTile([g]),
     ];
 }
 

@@ -6,8 +6,9 @@ import {countNote, isKey, lateLink} from './backlog.js';
 import {confirm} from '../widgets/dialog.js';
 import {formDialog, input, valuesOf} from '../widgets/form.js';
 import {count, duration} from '../base/format.js';
-import {badge, button, field, text} from '../widgets/parts.js';
-import {limitButton} from '../widgets/remedies.js';
+import {button, field, limitBadges, text} from '../widgets/parts.js';
+import {stateOf} from '../widgets/holds.js';
+import {liftButton, limitButton} from '../widgets/remedies.js';
 import {Table} from '../widgets/table.js';
 import {readNumber} from '../base/values.js';
 
@@ -56,7 +57,7 @@ async function forget(path, {limit}) {
 function withInherited(limit, byName) {
     const ofName = byName.get(limit.limit.split('/')[0]);
     const inForce = Object.fromEntries(Object.keys(VALUES).map((v) => [v, limit[v] ?? ofName?.[v] ?? null]));
-    return {...limit, inForce: {...limit, ...inForce}};
+    return {...limit, state: stateOf(byName, limit.limit), inForce: {...limit, ...inForce}};
 }
 
 /* Returns the card, which is hidden while no limit is set, and the button that
@@ -70,8 +71,7 @@ export function limits(ctx, group) {
         await look();
     }, props);
     const table = new Table('Limits; a name counts the tasks of all its keys', [
-        {label: 'Limit', head: true, cell: (l) => [text(l.limit), ' ', l.paused && badge('paused'),
-            l.held > 0 && ` held for ${duration(l.held)}`]},
+        {label: 'Limit', head: true, cell: (l) => [text(l.limit), limitBadges(l.state)]},
         counted('May run', 'running'),
         {label: 'May start', class: 'num', cell: ({inForce: l}) => (l.rate > 0
             ? `${count(l.rate)} in ${duration(l.per)}` : setting(l.rate))},
@@ -82,11 +82,12 @@ export function limits(ctx, group) {
         counted('Spent', 'tasks_started', 'num opt'),
         counted('Weight', 'weight', 'num opt'),
         {say: 'Actions', cell: (l) => h('div', {class: 'row'},
+            l.state.hold && liftButton(group, l.state.hold.limit, look),
             limitButton(group, l.limit, l.paused, look, true),
             act('Change…', edit, l, {class: 'small'}), act('Delete', forget, l, {class: 'small danger'}))},
     ], {key: (l) => l.limit, shownCaption: true});
     const keys = new Table('The busiest keys', [
-        {label: 'Key', head: true, cell: (l) => text(l.name)},
+        {label: 'Key', head: true, cell: (l) => [text(l.name), limitBadges(l)]},
         {label: 'Due', class: 'num half', cell: lateLink},
         {label: 'Longest wait', class: 'num half', cell: (l) => duration(l.wait_s)},
         {label: 'Spent', class: 'num opt', cell: (l) => count(l.spent)},
@@ -103,6 +104,7 @@ export function limits(ctx, group) {
         const {backlog} = card.hidden ? {backlog: []}
             : await get('/backlog', {group_name: group}, ctx.signal);
         keys.show(await Promise.all(backlog.filter(isKey).map(async (l, i) => ({...l,
+            ...stateOf(byName, l.name),
             spent: i < SPENDERS_MAX && byName.get(l.name.split('/')[0])?.rate > 0
                 ? (await get(path, {limit: l.name}, ctx.signal)).limits[0].tasks_started : null}))));
         keys.node.hidden = !backlog.some(isKey);

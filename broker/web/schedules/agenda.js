@@ -5,6 +5,7 @@ import {ageNote, get, now, seg} from '../base/api.js';
 import {address} from '../widgets/filter.js';
 import {count, duration, time} from '../base/format.js';
 import {badge, groupLink, taskLink, text, when} from '../widgets/parts.js';
+import {noteHolds} from '../widgets/holds.js';
 import {restUntil, scan} from '../widgets/scan.js';
 import {rhythm} from './schedules.js';
 import {Table} from '../widgets/table.js';
@@ -95,6 +96,7 @@ export function page(ctx) {
             overdue.push(await scan({...LATE, group_name: name}, GROUP_ROWS, ctx.signal));
             planned.push(await scan({...COMING, group_name: name}, GROUP_ROWS, ctx.signal));
         }
+        await noteHolds(overdue.flatMap((f) => f.tasks), ctx.signal);
         late.show(overdue, usual);
         if (planned.some((f) => f.more)) {
             if (Date.now() >= schedules.rest) {

@@ -5,17 +5,18 @@ import {ageNote, get, madeAt} from '../base/api.js';
 import {address} from '../widgets/filter.js';
 import {count} from '../base/format.js';
 import {Table} from '../widgets/table.js';
-import {groupLink, select, spark, taskPath, text, when} from '../widgets/parts.js';
-import {actionButton, limitButton, pausesOf} from '../widgets/remedies.js';
+import {groupLink, limitBadges, select, spark, taskPath, text, when} from '../widgets/parts.js';
+import {statesOf} from '../widgets/holds.js';
+import {actionButton, limitButton} from '../widgets/remedies.js';
 
-const SEVERAL = 3; /* Fewer failures are no reason to pause a customer. */
+export const SEVERAL = 3; /* Fewer failures are no reason to pause a customer. */
 const SPANS = {hours: '24 hours', days: '14 days'};
 
-const keyOf = (e) => `${e.group_name} ${e.function} ${e.error_digest}`;
-const filterOf = ({group_name, function: name, error_digest}) =>
+export const keyOf = (e) => `${e.group_name} ${e.function} ${e.error_digest}`;
+export const filterOf = ({group_name, function: name, error_digest}) =>
     ({status: 'FAILED,TIMEOUT,EXPIRED', group_name, function: name, error_digest});
 const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
-const endedOf = (e) => e.count - e.runs - e.retrying;
+export const endedOf = (e) => e.count - e.runs - e.retrying;
 
 /* Does the error hit mainly one key of a limit, such as one customer? */
 const isOneKey = (e) => e.limit_count >= SEVERAL && e.limit_count > e.count / 2;
@@ -23,7 +24,7 @@ const isOneKey = (e) => e.limit_count >= SEVERAL && e.limit_count > e.count / 2;
 const hitsText = (e) => [`${count(e.limit_count)} of ${count(e.count)} ${
     e.limit_count === 1 ? 'has' : 'have'} the limit `,
 h('a', {href: address({...e.retrying > endedOf(e) ? retriesOf(e) : filterOf(e), limit_key: e.limit_key})},
-    text(e.limit_key, 80))];
+    text(e.limit_key, 80)), limitBadges(e)];
 
 function buttons(e, done) {
     const one = (label, action, filter) => actionButton(label, action, filter, keyOf(e), done, e.error);
@@ -58,9 +59,9 @@ export function page(ctx) {
         const {errors, complete, missing} = told;
         const ago = ageNote(madeAt(told));
         age.textContent = ago && `Counted${ago}`;
-        const isPaused = await pausesOf(errors.filter(isOneKey).map((e) => e.group_name), ctx.signal);
+        const state = await statesOf(errors.filter(isOneKey).map((e) => e.group_name), ctx.signal);
         rows = errors.filter((e) => !release || e.first_release === release)
-            .map((e) => ({...e, isPaused: isPaused(e.group_name, e.limit_key)}));
+            .map((e) => ({...e, ...e.limit_key && state(e.group_name, e.limit_key)}));
         show();
         note.hidden = complete && rows.length > 0;
         const none = release ? 'No error began in this release.'

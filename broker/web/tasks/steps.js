@@ -8,9 +8,11 @@ import {Children, refParts} from './children.js';
 import {confirm} from '../widgets/dialog.js';
 import {bytes, count, duration, pretty, short, time} from '../base/format.js';
 import {ENDED, badge, button, taskLink, taskPath, text, when} from '../widgets/parts.js';
+import {download} from './large_result.js';
 import {signalOne} from './signal.js';
 import {Table} from '../widgets/table.js';
 import {lastLine} from '../widgets/traceback.js';
+import {isUndoing, owedOf} from '../widgets/undos.js';
 
 const STEPS_SHOWN = 200;     /* the last ones, until the reader asks for all */
 const VALUE_SHOWN = 80;      /* characters, likewise */
@@ -38,7 +40,10 @@ function value(step) {
     if (step.locked) return text(step.locked, 300);
     if (step.timed_out) return 'No signal came.';
     if (step.status === 'WAITING' && step.until) return ['Ends ', when(step.until)];
-    if (step.result_bytes) return bytes(step.result_bytes);
+    if (step.status === 'WAITING' && step.kind === 'step') return 'Waits for its limits.';
+    if (step.kind === 'undo') return step.result && ['Would call ', text(step.result, 60), '.'];
+    if (step.result_bytes)
+        return [`A large value of ${bytes(step.result_bytes)}. `, step.ref && download(refParts(step.ref))];
     if (step.result === null) return null;
     const json = JSON.stringify(step.result);
     const start = h('code', null, short(json, VALUE_SHOWN));
@@ -49,7 +54,7 @@ function value(step) {
 /* `place` is where the row begins and ends, in percent of the whole workflow. */
 function span({status, kind, place: [left, right], start_time: start}) {
     const filled = h('span', {class: `${/^[A-Z]+$/.test(status) ? status : ''} ${
-        kind === 'sleep' || kind === 'signal' ? 'wait' : ''}`});
+        kind === 'sleep' || kind === 'signal' || (kind === 'step' && status === 'WAITING') ? 'wait' : ''}`});
     filled.style.left = `${left}%`;
     filled.style.width = `${right - left}%`;
     return h('span', {class: 'span', role: 'img', title: `Began ${time(start, true)}`,
@@ -72,9 +77,10 @@ function childRow(step, ref, task) {
 /* Returns the steps, each followed by its children, and the times at which the first begins and
  * the last ends. Places are rounded, so that a row is seldom drawn again while the workflow waits. */
 function rowsOf(steps, children, hasEnded) {
+    const mayRetry = hasEnded && !steps.some(isUndoing); /* Undone work cannot go on from a step. */
     const rows = steps.flatMap((step) => {
         const refs = children.shown(step);
-        return [{...step, key: step.name, children: step.children.length, hasEnded,
+        return [{...step, key: step.name, children: step.children.length, mayRetry,
             hidden: step.children.length - refs.length},
         ...refs.map((ref) => childRow(step, ref, children.tasks.get(ref)))];
     });
@@ -94,6 +100,7 @@ function name(row) {
         return h('span', {class: 'child'}, row.function
             ? h('a', {href: taskPath(refParts(row.ref))}, text(row.function, 60)) : refLink(row.ref));
     }
+    if (isUndoing(row)) return name({name: row.name.replace(/#undo$/, ''), kind: 'undo'});
     return [text(row.name), row.kind !== 'step' && [' ', h('span', {class: 'kind'},
         row.children > 0 ? `${count(row.children)} ${row.children === 1 ? 'child' : 'children'}`
             : text(row.kind))]];
@@ -115,13 +122,14 @@ export class Steps {
     constructor(changed) {
         this.changed = changed;
         this.steps = [];
+        this.owed = []; /* undos */
         this.children = new Children();
         this.most = STEPS_SHOWN;
         this.restsUntil = 0;
         this.table = new Table('Steps, in the order in which they began', [
             {label: 'Step', head: true, cell: name},
             {label: 'State', cell: (row) => row.status && badge(row.status)},
-            {label: 'Timeline', class: 'lane', cell: span},
+            {label: 'Timeline', class: 'lane', cell: (row) => row.place && span(row)},
             {label: 'Duration', class: 'num', cell: (row) => duration(row.duration)},
             {label: 'Attempts', class: 'num', cell: (row) => h('span',
                 {class: row.attempts > 1 ? 'warn-text' : null}, count(row.attempts || null))},
@@ -155,16 +163,36 @@ export class Steps {
             this.restsUntil = 0;
             await this.changed();
         }, {class: 'small nowrap'});
-        if (step.hasEnded)
+        if (step.mayRetry)
             return make('Retry from here', 'admin', () => retryFrom(this.task, step));
-        return step.kind === 'signal' && step.status === 'WAITING'
+        return step.kind === 'signal' && step.status === 'WAITING' && !ENDED.includes(this.task.status)
             && make('Send signal', 'queue', () => signalOne(this.task, step));
+    }
+
+    /* Has the workflow failed, so that only a stop runs its undos? */
+    mayUndo(task) {
+        return this.owed.length > 0 && ['FAILED', 'TIMEOUT'].includes(task.status);
+    }
+
+    /* Does the workflow undo its work, or has it ended otherwise than by completing and had undos? */
+    concernUndos() {
+        return this.steps.some(isUndoing) || this.task.reason === 'undoing'
+            || (this.owed.length > 0 && ENDED.includes(this.task.status));
+    }
+
+    /* An undo has a row of its own until it has begun. */
+    owedRows() {
+        const begun = new Set(this.steps.map((step) => step.name));
+        return this.owed.filter((undo) => !begun.has(`${undo.name}#undo`)).slice(0, this.most)
+            .map(({name: step, result}) => ({key: `${step}#undo`, name: step, kind: 'undo', status: 'OWED',
+                result, error: null}));
     }
 
     draw(anew = false) {
         const {length} = this.steps;
         const {rows, first, whole} = rowsOf(this.steps.slice(-this.most), this.children,
             ENDED.includes(this.task.status));
+        rows.push(...this.owedRows());
         /* New steps come last, so they move no row that the reader points at. */
         const grows = length <= this.most && rows.length > this.table.items.length;
         this.table.show(rows, {anew: anew || grows});
@@ -172,7 +200,7 @@ export class Steps {
             time(first)}` : '';
         this.earlier.textContent = `Show all ${count(length)} steps`;
         this.pager.hidden = length <= this.most;
-        this.node.hidden = !length;
+        this.node.hidden = !rows.length;
     }
 
     /* Steps change only while the task runs, or when its `state` changes. */
@@ -180,7 +208,11 @@ export class Steps {
         this.task = task;
         const began = performance.now();
         if ((state !== this.state || task.status === 'RUNNING') && began >= this.restsUntil) {
-            this.steps = (await get(path, {group_name: task.group_name}, signal)).steps;
+            const {steps} = await get(path, {group_name: task.group_name, pending: 1}, signal);
+            /* A step that waits for its limits before a retry comes twice. */
+            this.steps = [...new Map(steps.filter((step) => step.kind !== 'undo')
+                .map((step) => [step.name, step])).values()];
+            this.owed = task.status === 'COMPLETED' ? [] : owedOf(steps);
             this.state = state;
             this.restsUntil = began + REST_FACTOR * (performance.now() - began);
         }

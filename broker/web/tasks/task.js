@@ -13,6 +13,11 @@ import {ENDED, badge, button, facts, groupLink, isSchedule, limitLinks, moment, 
 import {largeResult} from './large_result.js';
 import {signalOne} from './signal.js';
 import {Steps, refLink} from './steps.js';
+import {Stream} from './stream.js';
+import {Tail} from './tail.js';
+import {undoWork} from '../widgets/undos.js';
+import {noteHolds} from '../widgets/holds.js';
+import {liftButton} from '../widgets/remedies.js';
 import {Table} from '../widgets/table.js';
 import {lastList} from './tasks.js';
 import {apart, lastLine, traceback} from '../widgets/traceback.js';
@@ -66,7 +71,8 @@ function progressOf(task) {
 const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'output',
     'state', 'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
-    'tags', 'cut', 'locked', 'queued_time', 'error_class', 'caller', 'kind', 'limits']);
+    'tags', 'cut', 'locked', 'queued_time', 'error_class', 'caller', 'kind', 'limits', 'hold',
+    'result_bytes']);
 
 const SECONDS = new Set([
     // begin generated: seconds
@@ -182,13 +188,12 @@ class View {
         this.path = `/tasks/${seg(this.id)}`;
         this.fields = {group_name: this.group};
         this.texts = {}; /* what stands where, so that it is drawn only when it changed */
-        for (const name of ['state', 'tools', 'progress', 'why', 'facts', 'args', 'vars',
+        for (const name of ['state', 'tools', 'progress', 'why', 'hold', 'facts', 'args', 'vars',
             'result', 'saved', 'error', 'time', 'graph', 'options'])
             this[name] = h(name === 'state' || name === 'tools' ? 'span' : 'div');
         this.tools.className = 'row';
-        this.pre = h('pre', {tabindex: 0, 'aria-label': 'Output'});
-        this.output = h('section', {class: 'card', hidden: true},
-            h('h2', null, 'Output'), this.pre);
+        this.output = new Tail('Output');
+        this.stream = new Stream(ctx.signal);
         this.runs = runsTable();
         this.steps = new Steps(() => this.look());
         this.heading = ctx.head(short(this.id, 40), this.state, this.tools);
@@ -202,11 +207,12 @@ class View {
             h('h2', null, 'Runs'), this.runs.node);
         this.lineage = card('Dependencies', this.graph);
         this.lineage.hidden = true;
-        this.ctx.root.append(this.progress, this.why, this.error, this.steps.node,
+        this.ctx.root.append(this.progress, this.why, this.hold, this.error, this.steps.node,
+            this.stream.node,
             h('div', {class: 'grid two gap'}, card('Task', [this.facts,
                 h('details', null, h('summary', null, 'Options'), this.options)]),
                 card('History', this.time)),
-            this.output, this.result, this.saved,
+            this.output.node, this.result, this.saved,
             h('div', {class: 'grid two'}, this.args, this.vars), this.lineage,
             this.runsCard);
     }
@@ -225,7 +231,10 @@ class View {
         if (this.heading.textContent !== title) this.heading.textContent = title;
         document.title = `${title} · ${task.status} · Stint`;
         this.put('state', task.status, () => badge(task.status));
-        this.put('tools', [task.status, task.disabled], () => this.buttons(task));
+        this.showTools(task);
+        this.put('hold', task.hold, () => task.hold && h('p', {class: 'notice warn'}, 'The limit ',
+            text(task.hold.limit), ` is ${task.hold.words}. `,
+            liftButton(task.group_name, task.hold.limit, () => this.look())));
         this.put('progress', task.progress, () => progressOf(task));
         this.put('error', apart(task).whole, () => task.error && h('section', {class: 'card'},
             h('h2', null, 'Error'), traceback(task)));
@@ -242,18 +251,11 @@ class View {
             && block('Saved state', pretty(task.state)));
         this.runs.show(markRepeats(task));
         this.runsCard.hidden = !task.runs?.length;
-        this.follow(apart(task).output);
+        this.output.show(shownText(apart(task).output));
     }
 
-    /* Keeps to the end of the output as long as the reader is there. */
-    follow(output) {
-        const value = output ? shownText(output) : '';
-        this.output.hidden = !value;
-        if (this.pre.textContent === value) return;
-        const atEnd = this.pre.scrollHeight - this.pre.scrollTop
-            - this.pre.clientHeight < 30;
-        this.pre.textContent = value;
-        if (atEnd) this.pre.scrollTop = this.pre.scrollHeight;
+    showTools(task) {
+        this.put('tools', [task.status, task.disabled, this.steps.mayUndo(task)], () => this.buttons(task));
     }
 
     buttons(task) {
@@ -264,6 +266,9 @@ class View {
                 if (name === 'delete') location.hash = lastList;
                 else await this.look();
             }, {class: ACTIONS[name].warning ? 'danger' : ''})),
+        this.steps.mayUndo(task) && button('Undo…', 'admin', async () => {
+            if (await undoWork(task)) await this.look();
+        }, {class: 'danger'}),
         waits(task) && button('Edit…', 'admin', async () => {
             if (await edit(this.task)) await this.look();
         }),
@@ -277,17 +282,21 @@ class View {
     async look() {
         const {signal} = this.ctx;
         const task = await get(this.path, {...this.fields, output: 1, runs: 1}, signal);
+        await noteHolds([task], signal);
         this.show(task);
-        const told = waits(task) ? await get(`${this.path}/why`, this.fields, signal) : null;
+        /* It may be long: only when something happened. */
+        const runs = (task.runs ?? []).map((r) => r.run_id + r.status);
+        const state = JSON.stringify([task.status, task.next_run_time, task.reason === 'undoing', runs]);
+        this.stream.look(task, state);
+        await this.steps.look(task, state, `${this.path}/steps`, signal);
+        this.showTools(task);
+        const told = waits(task) || this.steps.concernUndos()
+            ? await get(`${this.path}/why`, this.fields, signal) : null;
         this.put('why', told && [told.reason, told.ahead], () => told && h('p',
-            {class: 'notice'}, h('b', null, 'Why it does not run: '),
+            {class: 'notice'}, waits(task) && h('b', null, 'Why it does not run: '),
             text(told.reason, 600), told.ahead > 0
                 && ` ${some(told.ahead)} ahead of it`,
             told.about_s > 0 && `, about ${duration(told.about_s)}`));
-        /* It may be long: only when something happened. */
-        const runs = (task.runs ?? []).map((r) => r.run_id + r.status);
-        const state = JSON.stringify([task.status, task.next_run_time, runs]);
-        await this.steps.look(task, state, `${this.path}/steps`, signal);
         if (state === this.state_told) return;
         const past = await get(`${this.path}/timeline`, this.fields, signal);
         if (this.put('time', [past, task.error], () => timeline(past, task)))

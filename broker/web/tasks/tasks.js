@@ -10,6 +10,7 @@ import {KINDS, address, filterForm, read} from '../widgets/filter.js';
 import {ENDED, STATES, badge, button, groupLink, limitLinks, select, taskLink, text, waits, when}
     from '../widgets/parts.js';
 import {place} from '../base/place.js';
+import {noteHolds} from '../widgets/holds.js';
 import {restUntil} from '../widgets/scan.js';
 import {notice} from '../widgets/suggestions.js';
 import {Table} from '../widgets/table.js';
@@ -263,6 +264,7 @@ class List {
             do {
                 const got = await get('/tasks', {...this.filter,
                     limit: PAGE - sum.found.length, cursor: sum.next}, signal);
+                await noteHolds(got.tasks, signal);
                 const found = [...sum.found, ...got.tasks];
                 sum = {found, scanned: sum.scanned + (got.scanned ?? 0),
                     calls: sum.calls + 1, next: got.cursor ?? null,

@@ -6,6 +6,7 @@ import {actOnOne} from '../widgets/actions.js';
 import {address, nameField} from '../widgets/filter.js';
 import {count, shortId} from '../base/format.js';
 import {badge, button, field, limitLinks, select, taskPath, text, when} from '../widgets/parts.js';
+import {noteHolds} from '../widgets/holds.js';
 import {Table} from '../widgets/table.js';
 import {lastLine} from '../widgets/traceback.js';
 
@@ -28,6 +29,8 @@ function doing({state, step, task}) {
     const error = step?.error ?? task.error;
     if (error && ['failed', 'retrying'].includes(state))
         return h('span', {class: 'sub bad-text'}, text(lastLine(error), 200));
+    if (task.hold || ['undoing', 'waiting for its limits'].includes(task.reason))
+        return h('span', {class: 'sub'}, text(task.reason));
     if (step?.status !== 'WAITING' || state === 'stopped') return null;
     return h('span', {class: 'sub'}, WAITS[step.kind], step.until
         && [step.kind === 'sleep' ? ', and wakes ' : ', and gives up ', when(step.until)]);
@@ -106,6 +109,7 @@ export function page(ctx) {
     const note = h('p', {class: 'empty'}, 'Counting…');
     const look = async () => {
         const told = await get('/workflows', filter, ctx.signal);
+        await noteHolds(told.workflows.map((w) => w.task), ctx.signal);
         counts.show(told.functions);
         countsCard.hidden = told.functions.length === 0;
         list.show(told.workflows);

@@ -7,6 +7,7 @@ import {confirm, number, progress} from './dialog.js';
 import {count, short, tasks, time} from '../base/format.js';
 import {zone} from '../base/zone.js';
 import {declaredText} from './declared.js';
+import {undosText} from './undos.js';
 import {mayRunNow} from './waits.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
@@ -133,8 +134,8 @@ export function functionList({functions}) {
 
 /* What the action needs to know: null if the reader left. `offer`: the words for
  * the dependents that a requeue can include. `note` says what else will happen, `scope` is the
- * filter in words, and `priority` the one that the tasks have now. */
-async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = ''} = {}) {
+ * filter in words, and `priority` the one that the tasks have now. `undos` replaces the warning. */
+async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = '', undos} = {}) {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -157,7 +158,7 @@ async function ask(action, what, sure, many = 1, {offer, note = '', scope, prior
     if (!warning && !sure) return {};
     const danger = Boolean(warning);
     const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
-    const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}${note}`, verb,
+    const yes = await confirm(`${verb} ${what}?`, `${undos || (warning ?? '')}${later}${note}`, verb,
         {danger, more: scope, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }
@@ -189,6 +190,8 @@ export async function actOnOne(action, task) {
     const others = FOLLOWERS[action] ? await foresee(action, task) : '';
     if (others === null) return false;
     const note = others + (action === 'delete' || action === 'priority' ? await declaredText(task) : '');
+    /* A workflow whose steps cannot be read can still be stopped. */
+    const undos = action === 'stop' && await undosText(task).catch(() => '');
     /* With too many dependents to count, the task can still be requeued alone. */
     const {dependents} = action === 'requeue'
         ? await act(action, task, {dependents: true, dry_run: true}).catch((e) => {
@@ -196,13 +199,13 @@ export async function actOnOne(action, task) {
             toast(e.message, true);
             return {};
         }) : {};
-    const extra = await ask(action, 'this task', false, 1, {note, priority: task.priority ?? 0,
+    const extra = await ask(action, 'this task', false, 1, {note, undos, priority: task.priority ?? 0,
         offer: dependents > 0 && `the ${tasks(dependents)} that failed because of it`});
     if (!extra) return false;
     const told = await act(action, task, extra);
     const {past} = ACTIONS[action];
     toast(action === 'stop' && told.running
-        ? 'Its worker was told to stop it.'
+        ? undos ? 'The workflow undoes its work.' : 'Its worker was told to stop it.'
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
             told?.runs_once ? ' Its stop_time has passed, so it does not repeat.' : ''}${
             told.warning ? ` Warning: ${told.warning}.` : ''}${undoneText(told)}${

@@ -4,10 +4,11 @@
 import {h} from '../base/dom.js';
 import {ageNote, ages, get, madeAt} from '../base/api.js';
 import {address} from './filter.js';
-import {count} from '../base/format.js';
+import {count, duration, tasks} from '../base/format.js';
 import {tile} from './parts.js';
 import {restUntil} from './scan.js';
 
+const ARCHIVE_LAG_S = 60; /* as for the problem archive_behind */
 const counted = new WeakMap(); /* a page's signal → group's name → its last count */
 
 const sum = (g, ...names) => names.reduce((n, name) => n + (g[name] ?? 0), 0);
@@ -78,6 +79,14 @@ const dueAddress = (g) => sum(g, 'waiting', 'disabled') === 0
 
 export const dueLink = (g) =>
     (dueAddress(g) ? h('a', {href: dueAddress(g)}, count(dueTotal(g))) : count(dueTotal(g)));
+
+/* Shows nothing if none of the groups has an archive. */
+export function archiveTile(groups) {
+    const some = groups.filter((g) => g.unarchived !== undefined);
+    const lag = Math.max(0, ...some.map((g) => g.archive_lag_s));
+    return some.length > 0 && tile('Archive lag', duration(lag),
+        `${tasks(some.reduce((n, g) => n + g.unarchived, 0))} not archived`, {bad: lag > ARCHIVE_LAG_S});
+}
 
 export function dueTile(g) {
     const held = dueTotal(g) - g.due;

@@ -20,6 +20,10 @@ export function badge(state) {
     return h('span', {class: `badge ${known ? state : ''}`}, visible(state || '–'));
 }
 
+/* Takes a state of widgets/holds.js. */
+export const limitBadges = ({isPaused, hold}) => [isPaused && [' ', badge('paused')],
+    hold && [' ', h('span', {class: 'badge paused'}, hold.words)]];
+
 /* Text of a task: its direction does not reach what stands around it. Only a text with a long
  * word may be broken within words to make a column narrower. */
 export function text(value, most = 200) {

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The buttons that fix a problem. Each takes done(), which brings its page up to date. */
 import {h, toast} from '../base/dom.js';
-import {get, post, seg} from '../base/api.js';
+import {call, get, post, seg} from '../base/api.js';
 import {actOnAll} from './actions.js';
 import {confirm} from './dialog.js';
 import {short} from '../base/format.js';
 import {button} from './parts.js';
-
-const GROUPS_MAX = 12; /* whose limits a page reads */
 
 /* change() returns false if it has changed nothing. `about` tells a screen reader which row it is. */
 function remedy(label, about, change, done, danger = false) {
@@ -19,16 +17,6 @@ function remedy(label, about, change, done, danger = false) {
 /* Counts the tasks of a filter, asks, and acts on them. `error` is the line of its error_digest. */
 export const actionButton = (label, action, filter, about, done, error = null) =>
     remedy(label, about, () => actOnAll(action, filter, error), done, ['stop', 'delete'].includes(action));
-
-/* Returns isPaused(group, limit) for the limits of these groups. */
-export async function pausesOf(groups, signal) {
-    const paused = new Set();
-    for (const group of [...new Set(groups)].slice(0, GROUPS_MAX)) {
-        const {limits} = await get(`/groups/${seg(group)}/limits`, null, signal);
-        for (const one of limits) if (one.paused) paused.add(`${group} ${one.limit}`);
-    }
-    return (group, limit) => paused.has(`${group} ${limit}`);
-}
 
 /* Says that a limit is resumed, and which pause still holds its tasks. */
 async function resumedText(group, limit) {
@@ -51,6 +39,17 @@ export function limitButton(group, limit, isPaused, done, isNamed = false) {
         'Pause')) return false;
         await post(`/groups/${seg(group)}/limits/${verb.toLowerCase()}`, {limit});
         toast(isPaused ? await resumedText(group, limit) : `${name} is paused in group ${group}.`);
+        return true;
+    }, done);
+}
+
+export function liftButton(group, limit, done) {
+    const name = short(limit, 40);
+    return remedy('Lift the hold', `of ${name}`, async () => {
+        if (!await confirm(`Lift the hold of ${name}?`, 'Its tasks may start at once. If a service has '
+            + 'asked for this break, it may refuse them again.', 'Lift')) return false;
+        await call('PUT', `/api/v1/groups/${seg(group)}/limits`, {body: {limit, hold: 0}});
+        toast(`The hold of ${name} is lifted.`);
         return true;
     }, done);
 }

@@ -1191,6 +1191,9 @@ struct stint_worker_status {
     int64_t run_lost_ms;
     /* 1 until the code of one of its functions has loaded. */
     int is_loading;
+    /* 1 if it is dead, and a later worker with the same groups has run for a
+     * minute and has left since. */
+    int was_replaced;
 };
 
 /* Receives one worker. Return non-zero to stop. */

@@ -40,6 +40,7 @@ enum trouble_code {
     TROUBLE_BREAKER_OPEN,
     TROUBLE_LIMIT_CLOGGED,
     TROUBLE_LIMIT_PAUSED,
+    TROUBLE_LIMIT_HELD,
     TROUBLE_PARENTS_LATE,
     TROUBLE_LIMIT_STRAY,
     TROUBLE_LIMIT_ELSEWHERE,
@@ -80,8 +81,8 @@ struct trouble_words {
 };
 extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved,
     trouble_errors_gone, trouble_flood_of_workflows, trouble_function_busy,
-    trouble_behind_limits, trouble_limit_paused, trouble_memory_of_failed,
-    trouble_runs_retried;
+    trouble_behind_limits, trouble_limit_paused, trouble_limit_held,
+    trouble_memory_of_failed, trouble_runs_retried;
 
 /* The statuses of the tasks that may count as failed. */
 #define TROUBLE_FAILED_STATUSES "FAILED,TIMEOUT,EXPIRED"
@@ -140,8 +141,8 @@ struct trouble_look {
      * known. */
     int64_t uptime_ms;
     size_t n_awaited; /* workers that may be about to connect again */
-    /* The paused limit that this group's limit_clogged has named, or "". */
-    char paused[LIMIT_TEXT_CAP];
+    /* The paused or held limit that this group's limit_clogged has named, or "". */
+    char closed[LIMIT_TEXT_CAP];
     size_t n_told[TROUBLE_CODES];
     int is_partial; /* A primary of a cluster is away. */
     int is_stopped; /* fn wants no more troubles. */

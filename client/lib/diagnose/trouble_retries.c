@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The trouble of a function whose tasks wait for the time of their retries. A
  * retry that is due waits for a worker, as any other task does. Such a retry
- * only keeps an alert from being resolved. */
+ * only keeps an alert from being resolved. Also the troubles of kept failures. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,9 @@
 enum {
     /* So many tasks of one function are a trouble. It fades at half as many. */
     MANY = 20,
-    SCAN_MAX = 1000, /* the most retries that it reads in a group */
+    SCAN_MAX =
+        1000, /* the most retries, or failed tasks, that it reads in a group */
+    KEPT_GROUPS_MAX = 10, /* whose failed tasks it reads */
     ROWS_MAX = 200,
     LINE_CAP = 301
 };
@@ -100,6 +103,53 @@ int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g)
     return l->o.with_fading ? retries_judge(l, g->name, 1) : 0;
 }
 
+/* The error that most of a group's failed tasks have. */
+struct largest {
+    char function[STINT_NAME_LEN + 1], line[LINE_CAP];
+    char key[LINE_CAP]; /* words for the key that most of them name, or "" */
+    int64_t tasks;
+};
+
+static int largest_keep(const struct stint_failure *f, void *arg)
+{
+    struct largest *e = arg;
+    if (f->count - f->runs <= e->tasks)
+        return 0;
+    e->tasks = f->count - f->runs;
+    snprintf(e->function, sizeof(e->function), "%s", f->function);
+    *e->key = '\0';
+    if (f->limit_count == f->count)
+        snprintf(e->key, sizeof(e->key), " for %.200s", f->limit_key);
+    else if (f->limit_count > f->count / 2 && f->runs == 0)
+        snprintf(e->key, sizeof(e->key), ", %" PRId64 " of them for %.200s,",
+                 f->limit_count, f->limit_key);
+    snprintf(e->line, sizeof(e->line), "%s", f->error);
+    return 0;
+}
+
+static void kept_tell(struct trouble_look *l, const char *group, int64_t n)
+{
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    struct largest e = {.tasks = 0};
+    char detail[sizeof(e)];
+    int is_complete = 0;
+    o.group = group;
+    o.status = TROUBLE_FAILED_STATUSES;
+    o.scan = SCAN_MAX;
+    if (l->n_told[TROUBLE_FAILED_KEPT] >= KEPT_GROUPS_MAX ||
+        stint_failures(l->s, &o, largest_keep, &e, &is_complete, NULL) ||
+        e.tasks == 0)
+        snprintf(detail, sizeof(detail), "task%s", n == 1 ? "" : "s");
+    else
+        snprintf(detail, sizeof(detail),
+                 "task%s; %s%" PRId64 " of %s%s ended with this error",
+                 n == 1 ? "" : "s", is_complete ? "" : "at least ", e.tasks,
+                 e.function, e.key);
+    trouble_tell(l, &(struct trouble_facts){TROUBLE_FAILED_KEPT, .group = group,
+                                            .n = n, .detail = detail,
+                                            .error = e.line});
+}
+
 int trouble_look_failed(struct trouble_look *l, const struct trouble_group *g)
 {
     int64_t n = g->stats.failed_kept;
@@ -108,8 +158,6 @@ int trouble_look_failed(struct trouble_look *l, const struct trouble_group *g)
                             TROUBLE_FAILED_PILING_UP, .group = g->name, .n = n,
                             .of = RETAINED_MAX, .value = (double)n});
     else if (n > 0 && l->o.with_reminders)
-        trouble_tell(l, &(struct trouble_facts){
-                            TROUBLE_FAILED_KEPT, .group = g->name, .n = n,
-                            .detail = n == 1 ? "task" : "tasks"});
+        kept_tell(l, g->name, n);
     return 0;
 }

@@ -29,6 +29,10 @@ enum { WARNING, FAULT };
 #define RESUME_LIMIT                                                           \
     "[`stint limit {word} --group {group} --resume` ends the pause, and ]"     \
     "`stint audit` says who began it"
+#define LIFT_HOLD                                                              \
+    "wait: a run or an operator has asked for this hold, and the tasks go on " \
+    "by themselves when it ends."                                              \
+    "[ `stint limit {word} --group {group} --hold 0` lifts it now]"
 #define FREE_MEMORY                                                            \
     "raise maxmemory.[ Or let Stint delete finished tasks early: "             \
     "`{command}`.] " FIND_TASKS
@@ -161,8 +165,12 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "`stint stop-task --matching {filter} --yes`]"},
     [TROUBLE_LIMIT_PAUSED] = {"limit_paused", WARNING, "limits",
         "a limit is paused",
-        "limit {name} of group {group} is paused[, and holds {n} tasks]",
+        "limit {name} of group {group} is paused[, and holds {n} due tasks]",
         RESUME_LIMIT},
+    [TROUBLE_LIMIT_HELD] = {"limit_held", WARNING, "limits",
+        "a limit is held",
+        "limit {name} of group {group} is held until {detail}[, and {n} due tasks wait for it]",
+        LIFT_HOLD},
     [TROUBLE_PARENTS_LATE] = {"parents_late", WARNING, "backlog",
         "tasks wait long for their parents",
         "{of} tasks of group {group} wait for their parents, for up to {time}",
@@ -281,6 +289,9 @@ const struct trouble_words trouble_behind_limits = {
 const struct trouble_words trouble_limit_paused = {
     "{of} tasks of group {group} wait for a limit, for up to {time}; {name} is paused",
     RESUME_LIMIT};
+const struct trouble_words trouble_limit_held = {
+    "{of} tasks of group {group} wait for a limit, for up to {time}; {name} is held until {detail}",
+    LIFT_HOLD};
 const struct trouble_words trouble_runs_retried = {NULL, RETRY_NOW};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors. A task drops its error when a retry succeeds, and a workflow as soon as it gets past "

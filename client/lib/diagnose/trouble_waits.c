@@ -6,10 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <jansson.h>
+
 #include "fleet/backlog.h"
 #include "groups/stray_limits.h"
 #include "look/search.h"
 #include "names/key_text.h"
+#include "text/time_text.h"
 #include "trouble.h"
 
 #define LATE_S 60.0 /* as in lua/features/schedules/schedules.lua */
@@ -164,9 +167,18 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
     return 0;
 }
 
-static int pause_keep(const struct stint_limit *t, void *arg)
+/* Writes when the limit's hold ends, to the second. */
+static const char *hold_end(const struct trouble_look *l,
+                            const struct stint_limit *t,
+                            char text[static TIME_TEXT_LEN])
 {
-    *(int *)arg = t->is_paused;
+    int64_t ms = l->now_ms + (int64_t)(t->held_s * 1000);
+    return time_text_write((ms + 999) / 1000 * 1000, text);
+}
+
+static int limit_keep(const struct stint_limit *t, void *arg)
+{
+    *(struct stint_limit *)arg = *t;
     return 0;
 }
 
@@ -176,31 +188,33 @@ static void limits_judge(struct trouble_look *l, const struct trouble_group *g,
                          const struct wait *w)
 {
     struct trouble_facts f = facts_of(TROUBLE_LIMIT_CLOGGED, g, w);
-    char name[LIMIT_TEXT_CAP];
-    int is_paused = 0;
+    char name[LIMIT_TEXT_CAP], until[TIME_TEXT_LEN];
     snprintf(name, sizeof(name), "%.*s", (int)strcspn(w->name, "/"), w->name);
     const char *const limits[] = {name, w->name};
-    for (size_t i = 0; i < 2 && *name != '\0' && !is_paused; i++)
-        if (stint_limits(l->s, g->name, limits[i], pause_keep, &is_paused,
-                         NULL) == 0 &&
-            is_paused) {
-            f.words = &trouble_limit_paused;
-            f.name = limits[i];
-        }
+    for (size_t i = 0; i < 2 && *name != '\0' && f.action == NULL; i++) {
+        struct stint_limit t = {0};
+        if (stint_limits(l->s, g->name, limits[i], limit_keep, &t, NULL) ||
+            !(t.is_paused || t.held_s > 0))
+            continue;
+        f.words = t.is_paused ? &trouble_limit_paused : &trouble_limit_held;
+        f.action = t.is_paused ? "resume-limit" : "lift-hold";
+        f.detail = hold_end(l, &t, until);
+        f.name = limits[i];
+    }
+    int is_closed = f.action != NULL;
     f.filter.waits_for = "limit";
     f.filter.limit_key = f.name;
-    if (!is_paused && behind_limits(&g->stats) > 0)
+    if (!is_closed && behind_limits(&g->stats) > 0)
         return;
-    if (is_paused) {
-        f.action = "resume-limit";
-    } else if (strchr(f.name, '/') != NULL && trouble_is_swamped(l, &f)) {
+    if (!is_closed && strchr(f.name, '/') != NULL &&
+        trouble_is_swamped(l, &f)) {
         f.action = "stop";
         f.filter.kind = "due"; /* Schedules and begun workflows are no flood. */
     }
     size_t n_before = l->n_told[f.code];
     wait_judge(l, f);
-    if (is_paused && l->n_told[f.code] > n_before)
-        snprintf(l->paused, sizeof(l->paused), "%s", f.name);
+    if (is_closed && l->n_told[f.code] > n_before)
+        snprintf(l->closed, sizeof(l->closed), "%s", f.name);
 }
 
 /* An encrypted task that workers have set aside. */
@@ -250,7 +264,7 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
 {
     const struct stint_stats *t = &g->stats;
     struct wait waits[REASONS] = {0};
-    *l->paused = '\0';
+    *l->closed = '\0';
     if (t->paused != 0)
         trouble_tell(l, &(struct trouble_facts){TROUBLE_GROUP_PAUSED,
                                                 .group = g->name,
@@ -276,7 +290,8 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
         trouble_tell(l, &f);
     struct wait held[REASONS] = {[LIMIT].late_ms = waits[LIMIT].late_ms};
     if (waits[LIMIT].tasks > 0 &&
-        backlog_held(l->s, g->name, wait_keep, held, l->err))
+        (trouble_read_clock(l) ||
+         backlog_held(l->s, g->name, wait_keep, held, l->err)))
         return -1;
     limits_judge(l, g, &held[LIMIT]);
     /* A late parent has a trouble of its own, so this one is reported only on
@@ -288,33 +303,81 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
     return 0;
 }
 
-/* ---- Limits that are paused ------------------------------------------------ */
+/* ---- Limits that are paused or held ---------------------------------------- */
 
 struct pauses {
     struct trouble_look *look;
     const char *group;
     size_t n_seen;
+    json_t
+        *due; /* The due tasks of each limit in the backlog, once it is read. */
+    json_t *is_held; /* for each NAME that it has asked about */
 };
+
+static int due_keep(const struct stint_late *row, void *due)
+{
+    if (strcmp(row->reason, "limit") == 0)
+        json_object_set_new(due, row->name, json_integer(row->tasks));
+    return 0;
+}
+
+/* Returns 0 if the backlog does not name the limit. */
+static int64_t due_at(struct pauses *p, const struct stint_limit *t)
+{
+    if (p->due == NULL && t->n_waiting > 0) {
+        struct stint_err ignored = {0};
+        p->due = json_object();
+        (void)backlog_held(p->look->s, p->group, due_keep, p->due, &ignored);
+    }
+    return json_integer_value(json_object_get(p->due, t->name));
+}
+
+/* A key is also held while its NAME is, and then only that has a reminder. */
+static int has_own_hold(const struct pauses *p, const struct stint_limit *t)
+{
+    struct stint_limit of_name = {0};
+    char name[LIMIT_TEXT_CAP];
+    snprintf(name, sizeof(name), "%.*s", (int)strcspn(t->name, "/"), t->name);
+    if (t->held_s <= 0 || strcmp(name, t->name) == 0)
+        return t->held_s > 0;
+    if (json_object_get(p->is_held, name) == NULL &&
+        stint_limits(p->look->s, p->group, name, limit_keep, &of_name, NULL) ==
+            0)
+        json_object_set_new(p->is_held, name, json_boolean(of_name.held_s > 0));
+    return !json_is_true(json_object_get(p->is_held, name));
+}
 
 static int pause_tell(const struct stint_limit *t, void *arg)
 {
     struct pauses *p = arg;
-    if (t->is_paused && strcmp(t->name, p->look->paused) != 0)
-        trouble_tell(
-            p->look,
-            &(struct trouble_facts){
-                TROUBLE_LIMIT_PAUSED, .group = p->group, .subject = t->name,
-                .name = t->name, .n = t->n_waiting, .action = "resume-limit",
-                .filter = {.waits_for = "limit", .limit_key = t->name}});
+    char until[TIME_TEXT_LEN];
+    if ((t->is_paused || has_own_hold(p, t)) &&
+        strcmp(t->name, p->look->closed) != 0) {
+        struct trouble_facts f = {
+            t->is_paused ? TROUBLE_LIMIT_PAUSED : TROUBLE_LIMIT_HELD,
+            .group = p->group,
+            .subject = t->name,
+            .name = t->name,
+            .detail = hold_end(p->look, t, until),
+            .n = due_at(p, t),
+            .action = t->is_paused ? "resume-limit" : "lift-hold",
+            .filter.limit_key = t->name};
+        f.filter.waits_for = f.n > 0 ? "limit" : NULL;
+        f.filter.status = f.n > 0 ? NULL : "QUEUED";
+        trouble_tell(p->look, &f);
+    }
     return ++p->n_seen == LIMITS_MAX;
 }
 
 int trouble_look_pauses(struct trouble_look *l, const struct trouble_group *g)
 {
-    struct pauses p = {l, g->name, 0};
-    return l->o.with_reminders
-               ? stint_limits(l->s, g->name, NULL, pause_tell, &p, l->err)
-               : 0;
+    struct pauses p = {l, g->name, 0, NULL, json_object()};
+    int failed = l->o.with_reminders &&
+                 (trouble_read_clock(l) ||
+                  stint_limits(l->s, g->name, NULL, pause_tell, &p, l->err));
+    json_decref(p.due);
+    json_decref(p.is_held);
+    return -failed;
 }
 
 /* ---- Limits that are not set ----------------------------------------------- */

@@ -111,7 +111,7 @@ static int death_judge(const struct stint_worker_status *w, void *arg)
 {
     struct fleet *fleet = arg;
     struct trouble_look *l = fleet->look;
-    if (strcmp(w->status, "DEAD") == 0 && !is_ticker(w) &&
+    if (strcmp(w->status, "DEAD") == 0 && !is_ticker(w) && !w->was_replaced &&
         youngest_of(fleet, w) > (double)w->heartbeat_age_ms)
         worker_tell(l, w,
                     (struct trouble_facts){TROUBLE_WORKER_DEAD,
@@ -125,15 +125,17 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
     struct fleet *fleet = arg;
     struct trouble_look *l = fleet->look;
     int is_active = strcmp(w->status, "ACTIVE") == 0;
-    if (strcmp(w->status, "DEAD") == 0) {
+    int is_dead = strcmp(w->status, "DEAD") == 0;
+    double age_ms = age_of(l, w);
+    double ran_ms = age_ms - (is_dead ? (double)w->heartbeat_age_ms : 0);
+    /* Without memory for this, the death stays a trouble. */
+    if (!w->is_loading && ran_ms >= START_MS && age_ms < youngest_of(fleet, w))
+        json_object_set_new(fleet->youngest, w->groups, json_real(age_ms));
+    if (is_dead) {
         fleet->n_dead++;
         l->n_awaited += (size_t)is_awaited(l, w);
         return 0;
     }
-    double age_ms = age_of(l, w);
-    /* Without memory for this, the death stays a trouble. */
-    if (!w->is_loading && age_ms >= START_MS && age_ms < youngest_of(fleet, w))
-        json_object_set_new(fleet->youngest, w->groups, json_real(age_ms));
     ++*(w->is_loading ? &fleet->n_loading
         : is_active   ? &l->n_active
                       : &l->n_resting);

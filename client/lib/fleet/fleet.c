@@ -212,6 +212,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .data_lost_ms = record_i64(o, "data_lost_ms"),
         .run_lost_ms = record_i64(o, "run_lost_ms"),
         .is_loading = !dead && json_is_true(json_object_get(o, "loading")),
+        .was_replaced = json_is_true(json_object_get(o, "replaced")),
         .troubles = troubles,
         .n_troubles = record_troubles(o, troubles)};
     int stop =

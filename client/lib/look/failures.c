@@ -46,6 +46,7 @@ struct row {
     group_name first_group;
     char first_id[STINT_ID_LEN + 1];
     json_t *limits; /* owned: how many tasks name each limit with a key */
+    json_t *ended;  /* owned: the same for the tasks that have ended */
     /* The task that has failed most often, and so may have failed first. */
     struct {
         group_name group;
@@ -109,16 +110,23 @@ static struct row *tally_row(struct tally *y, const struct stint_status *t)
     return r;
 }
 
-/* Counts one more task of this limit. Returns -1 without memory. */
-static int row_note_limit(struct row *r, const char *limit)
+/* Returns the new count, 0 if there is no room, and -1 without memory. */
+static int64_t count_raise(json_t **counts, const char *limit)
 {
-    if (r->limits == NULL)
-        r->limits = json_object();
-    json_t *before = json_object_get(r->limits, limit);
-    if (before == NULL && json_object_size(r->limits) == LIMITS_MAX)
+    if (*counts == NULL)
+        *counts = json_object();
+    json_t *before = json_object_get(*counts, limit);
+    if (before == NULL && json_object_size(*counts) == LIMITS_MAX)
         return 0;
     int64_t n = json_integer_value(before) + 1;
-    if (json_object_set_new(r->limits, limit, json_integer(n)))
+    return json_object_set_new(*counts, limit, json_integer(n)) ? -1 : n;
+}
+
+/* Counts one more task of this limit. Returns -1 without memory. */
+static int row_note_limit(struct row *r, const char *limit, bool has_ended)
+{
+    int64_t n = count_raise(&r->limits, limit);
+    if (n < 0 || (has_ended && count_raise(&r->ended, limit) < 0))
         return -1;
     if (n > r->pub.limit_count) {
         r->pub.limit_count = n;
@@ -129,7 +137,8 @@ static int row_note_limit(struct row *r, const char *limit)
 }
 
 /* Counts the limits of a task that have a key. Returns -1 without memory. */
-static int row_note_limits(struct row *r, const struct stint_status *t)
+static int row_note_limits(struct row *r, const struct stint_status *t,
+                           bool has_ended)
 {
     if (t->options == NULL || strstr(t->options, "\"limits\":") == NULL)
         return 0;
@@ -145,7 +154,7 @@ static int row_note_limits(struct row *r, const struct stint_status *t)
             first++;
         if (first == i && json_is_string(one) &&
             strchr(json_string_value(one), '/') != NULL)
-            rc = row_note_limit(r, json_string_value(one));
+            rc = row_note_limit(r, json_string_value(one), has_ended);
     }
     json_decref(options);
     return rc;
@@ -153,7 +162,7 @@ static int row_note_limits(struct row *r, const struct stint_status *t)
 
 /* Counts a failure that happened at `ms`. Returns its row, or NULL. */
 static struct row *tally_count(struct tally *y, const struct stint_status *t,
-                               int64_t ms)
+                               int64_t ms, bool has_ended)
 {
     struct row *r = tally_row(y, t);
     if (r == NULL) {
@@ -165,7 +174,7 @@ static struct row *tally_count(struct tally *y, const struct stint_status *t,
         row_set_latest(r, t);
     }
     row_set_first(r, t, ms);
-    y->lacks_memory |= row_note_limits(r, t) != 0;
+    y->lacks_memory |= row_note_limits(r, t, has_ended) != 0;
     int64_t hours = ms < y->now_ms ? (y->now_ms - ms) / HOUR_MS : 0;
     if (hours < STINT_FAILURE_HOURS)
         r->pub.hours[STINT_FAILURE_HOURS - 1 - hours]++;
@@ -197,7 +206,7 @@ static void row_note_runs(struct row *r, const struct stint_status *t,
 static int tally_add(const struct stint_status *t, void *arg)
 {
     struct tally *y = arg;
-    struct row *r = tally_count(y, t, y->q.st->stop_ms);
+    struct row *r = tally_count(y, t, y->q.st->stop_ms, true);
     if (r != NULL)
         row_note_runs(r, t, y->q.st);
     return y->lacks_memory;
@@ -216,7 +225,7 @@ static int tally_add_retried(const struct stint_status *t, void *arg)
     failed.status = st.status;
     st.stop_ms = st.stop_ms != 0 ? st.stop_ms : st.next_ms;
     int fits = run_filter_fits(&y->filter, &failed, st.stop_ms);
-    struct row *r = fits == 1 ? tally_count(y, t, st.stop_ms) : NULL;
+    struct row *r = fits == 1 ? tally_count(y, t, st.stop_ms, false) : NULL;
     if (r != NULL) {
         r->pub.retrying++;
         row_note_runs(r, t, &st);
@@ -226,7 +235,7 @@ static int tally_add_retried(const struct stint_status *t, void *arg)
 
 static void tally_add_run(const struct stint_status *t, int64_t ms, void *arg)
 {
-    struct row *r = tally_count(arg, t, ms);
+    struct row *r = tally_count(arg, t, ms, false);
     if (r != NULL) {
         r->pub.runs++;
         r->pub.failed_runs++;
@@ -388,8 +397,10 @@ static int failures_count(stint *s, const struct stint_search_options *o,
     tally_tell(&y, fn, arg);
     if (complete != NULL)
         *complete = rc == 0 && !y.is_cut;
-    for (size_t i = 0; i < y.n; i++)
+    for (size_t i = 0; i < y.n; i++) {
         json_decref(y.rows[i].limits);
+        json_decref(y.rows[i].ended);
+    }
     free(y.rows);
     return rc;
 }
@@ -399,6 +410,11 @@ int stint_failures(stint *s, const struct stint_search_options *o,
                    struct stint_err *err)
 {
     return failures_count(s, o, false, fn, arg, complete, err);
+}
+
+json_t *stint_private_failure_keys(const struct stint_failure *f)
+{
+    return ((const struct row *)f)->ended;
 }
 
 int stint_private_failures_by_group(stint *s,

@@ -3,6 +3,8 @@
  * steps of their own, called its parts. So all pages are read before the first
  * step is shown. Values are decrypted one at a time, since they may grow a
  * thousandfold. */
+#include "task_steps.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +28,7 @@ struct journal {
     json_t *children, *locked;
     struct keyring own_keys;
     const struct keyring *keys; /* NULL if the key file cannot be read */
+    int with_pending;
     stint_step_fn fn;
     void *arg;
 };
@@ -56,7 +59,7 @@ static int pages_read(stint *s, const char *part, const char *id,
             return no_memory(err);
         args_init(&a);
         args_add_str(&a, id);
-        args_add_str(&a, "-");
+        args_add_str(&a, j->with_pending ? "+" : "-");
         args_add_str(&a, from);
         struct redisReply *r = client_call(s, SCRIPT_LOAD_STEPS, part, &a, err);
         args_close(&a);
@@ -208,6 +211,29 @@ static int step_show(struct journal *j, struct row *row, struct stint_err *err)
     return rc;
 }
 
+/* Shows the part NAME#owed. It leaves out the arguments of the undo. */
+static int undo_show(struct journal *j, struct row *row, struct stint_err *err)
+{
+    struct stint_err why = {0};
+    int64_t lacked_key;
+    char *mark = strrchr(row->head.name, '#');
+    if (mark == NULL || strcmp(mark, "#owed") != 0)
+        return 0;
+    *mark = '\0';
+    json_t *value = journal_value_read(j->keys, row->value, row->value_len,
+                                       &lacked_key, &why);
+    char *function =
+        json_write(json_object_get(value, "function"), JSON_ENCODE_ANY);
+    struct stint_step step = step_of_row(row);
+    step.kind = "undo";
+    step.result = function;
+    int rc =
+        why.code == STINT_NOMEM ? no_memory(err) : j->fn(&step, j->arg) != 0;
+    free(function);
+    json_decref(value);
+    return rc;
+}
+
 static int journal_show(struct journal *j, struct stint_err *err)
 {
     char why[KEYRING_WHY];
@@ -215,21 +241,23 @@ static int journal_show(struct journal *j, struct stint_err *err)
         j->keys = &j->own_keys;
     j->children = json_object();
     j->locked = json_object();
-    int rc =
-        rows_visit(j, 1, part_note, err) || rows_visit(j, 0, step_show, err);
+    int rc = rows_visit(j, 1, part_note, err) ||
+             rows_visit(j, 0, step_show, err) ||
+             (j->with_pending && rows_visit(j, 1, undo_show, err));
     json_decref(j->children);
     json_decref(j->locked);
     keyring_close(&j->own_keys);
     return rc ? -1 : 0;
 }
 
-int stint_task_steps(stint *s, const char *group, const char *id,
-                     stint_step_fn fn, void *arg, struct stint_err *err)
+int stint_private_task_steps(stint *s, const char *group, const char *id,
+                             int with_pending, stint_step_fn fn, void *arg,
+                             struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL || id == NULL || fn == NULL)
         return err_null(err, "s, id, fn");
-    struct journal j = {.fn = fn, .arg = arg};
+    struct journal j = {.with_pending = with_pending, .fn = fn, .arg = arg};
     group_name named, part;
     task_ref_split(&group, &id, named);
     int rc = status_find(s, group, id, part, err);
@@ -241,4 +269,10 @@ int stint_task_steps(stint *s, const char *group, const char *id,
         client_reply_free(j.pages[i]);
     free(j.pages);
     return rc;
+}
+
+int stint_task_steps(stint *s, const char *group, const char *id,
+                     stint_step_fn fn, void *arg, struct stint_err *err)
+{
+    return stint_private_task_steps(s, group, id, 0, fn, arg, err);
 }

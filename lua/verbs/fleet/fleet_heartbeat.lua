@@ -32,6 +32,7 @@ local registry = require 'features.fleet.registry'
 local match = string.match
 
 local UNLOADED_MAX, UNLOADED_MS = 50, 7 * 24 * HOUR -- the size and the life of :unloaded
+local START_MS = 60000 -- as in client/lib/diagnose/trouble_workers.c
 
 -- Stores the number of parts when the caller has finished changing it. A change has a token,
 -- which raise_parts() has stored. If the stored token is not the caller's, another caller has
@@ -118,6 +119,30 @@ local function keep_load_error(base, worker, description, now)
     note_release(base, worker, now)
 end
 
+-- Called for a worker that leaves. Marks the dead workers whose place it has taken, so that their
+-- deaths do not become problems again. One that comes back overwrites its mark.
+local function mark_replaced(base, worker, now)
+    local key = base .. keys.WORKERS
+    local dead = redis.call('ZRANGEBYSCORE', base .. keys.LEASES, '-inf', num(now), 'WITHSCORES',
+                            'LIMIT', 0, bounds.STEP)
+    local own = dead[1] and redis.call('HGET', key, worker) or ''
+    local groups, bytes = registry.member(own, 'groups', '^%s*(%b[])'), 0
+    local started = (registry.number(own, 'started_ms') or now)
+        - (registry.member(own, 'skew_ms', '^%s*(%-?%d+)') or 0)
+    if now - started < START_MS or registry.member(own, 'loading', '^%s*true') then
+        return
+    end
+    for i = 1, #dead, 2 do
+        local record = bytes < bounds.ROOM and redis.call('HGET', key, dead[i]) or ''
+        bytes = bytes + #record
+        if groups and registry.member(record, 'groups', '^%s*(%b[])') == groups
+            and dead[i + 1] - (registry.number(record, 'lease_ms') or 0) <= started
+            and not match(record, '^{"replaced":') then
+            redis.call('HSET', key, dead[i], '{"replaced":true,' .. string.sub(record, 2))
+        end
+    end
+end
+
 -- Returns true if Redis has lost the heartbeat that it has answered at the time `heard`: the lease
 -- that `key` has for `member` ended before it.
 local function is_forgotten(key, member, heard, now)
@@ -151,6 +176,7 @@ local function renew(base, worker, description, lease, now, commands)
     local is_lost = note_host(base, description, lease, now)
     if lease == 0 then
         keep_load_error(base, worker, description, now)
+        mark_replaced(base, worker, now)
         forget_worker(base, worker)
         if reaper == worker then
             redis.call('DEL', key)

@@ -282,7 +282,11 @@ return function(KEYS, ARGV)
         add(rows, queue_reason, '', n_startable, wait)
         add_functions(rows, base, now, queue_reason, fronts, n_startable)
     end
-    add_limits(rows, base, now, c, n_startable, ARGV[3] == '1', ARGV[4] == '1' and may_read_tasks(base))
+    if queue_reason == 'worker' then
+        add_limits(rows, base, now, c, n_startable, ARGV[3] == '1', ARGV[4] == '1' and may_read_tasks(base))
+    elseif c.due > n_startable then -- No limit is to blame during a pause.
+        add(rows, 'paused', '', c.due - n_startable, c.wait)
+    end
     add_set(rows, 'parent', base .. keys.WAITING, now)
     local is_complete = {
         ['function'] = has_all_parked, breaker = has_all_parked,

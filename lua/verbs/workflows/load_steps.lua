@@ -6,7 +6,8 @@
 -- Arguments: <id> <ticket> <from> [<version>]
 --   ARGV[3] id       The id of a task.
 --   ARGV[4] ticket   The ticket of the run, or `-` if the caller only looks. With `=`, it looks
---                    at the steps as the next run would get them.
+--                    at the steps as the next run would get them. `+` is like `-`, but a step
+--                    that waits for its limits comes last, as WAITING.
 --   ARGV[5] from     The index of the first step to return. Empty means 0.
 --   ARGV[6] version  Stands for the steps that the caller has cached, and is empty if it has
 --                    none. While it matches the journal, the page leaves out those that cannot
@@ -28,13 +29,14 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local texts = require 'base.texts'
 local cached_steps = require 'features.workflows.cached_steps'
 local journal = require 'features.workflows.journal'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
 
 return function(KEYS, ARGV)
-    local base, id, ticket, from = KEYS[1], ARGV[3], ARGV[4], ARGV[5] or ''
+    local base, id, ticket, from = KEYS[1], ARGV[3], ARGV[4] == '+' and '-' or ARGV[4], ARGV[5] or ''
     local now, now_us = protocol.enter(ARGV, base)
     local only_looks = ticket == '-' or ticket == '='
     if #from > 9 or not string.find(from, '^%d*$') then
@@ -66,6 +68,12 @@ return function(KEYS, ARGV)
             reply[step.at + 1] = signals.with_list(step) or ''
         end
         reply[step.at] = journal.head(step)
+    end
+    if ARGV[4] == '+' and r.own_limits and reply[3] == '' then
+        local n = #reply
+        reply[n + 1] = string.format('%s step WAITING 0 %s 0 0 %s', r.step_count or '0', r.wanted_since,
+                                     texts.decode(r.wanted_by))
+        reply[n + 2], reply[n + 3] = '', ''
     end
     if version then
         reply[#reply + 1] = num(cache.count)
