@@ -79,8 +79,8 @@ class Child:
         while self.line(max(until_s - time.monotonic(), 0.001)) != "ready":
             pass
 
-    def go(self):
-        self.process.stdin.write(b"go\n")
+    def go(self, line: str = "go") -> None:
+        self.process.stdin.write(f"{line}\n".encode())
         self.process.stdin.flush()
 
     def cpu_s(self):

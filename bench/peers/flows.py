@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""bench/compare --workflows: Stint's workflows beside those of DBOS, Absurd and
-Temporal, all in Python, on stores that sync every write.
+"""bench/compare --workflows: Stint's workflows beside those of Restate, DBOS,
+Absurd and Temporal, on stores that sync every write.
 
-speed     Workflows of five empty steps, 16 at a time, from before the first is
-          queued until the last has completed. Then the time of a step in a
-          workflow that runs alone (flows_turn.py).
+speed     Workflows of five empty steps in Python, 16 at a time, and the time of
+          a step in a workflow that runs alone (flows_turn.py). Stint and
+          Restate also run calls and fan-outs, and Node.js (flows_pairs.py).
 sleepers  100,000 workflows of Stint do a step and sleep. It measures Redis's
           memory for each, and the CPU of Redis and the worker, before they come
           and while they sleep."""
@@ -14,22 +14,18 @@ import os
 import statistics
 import sys
 import time
-from collections.abc import Callable
 from typing import Any
 
+import flows_pairs
 import install
 from child import Child, Children, Failed
-from flows_servers import Postgres, SyncedRedis, Temporal
-from peers import REDIS_PY
+from flows_pairs import LANGUAGES, LIMIT_S, python_env, stint_worker, until
+from flows_servers import Postgres, Restate, Temporal
 from servers import Redis, Server
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-PACKAGE = os.path.join(HERE, "..", "..", "client", "python")
 ROWS = ("speed", "sleepers")
 AT_ONCE = 16
 SLEEPERS, WATCH_S = 100000, 5
-LIMIT_S = 600
-RATE_GOAL, STEP_GOAL = 5, 0.5  # times the best peer's
 
 
 @dataclasses.dataclass
@@ -37,16 +33,23 @@ class Engine:
     key: str  # of its program, flows_KEY.py
     title: str
     store: str
-    server: Any  # its class
-    packages: dict[str, str]
-    workflows: int  # of a turn
-    steps: int  # of the long workflow
+    server: Any = None  # its class, unless flows_pairs.py has the engine
+    packages: dict[str, str] = dataclasses.field(default_factory=dict)
+    workflows: int = 0  # of a turn
+    steps: int = 0  # of the long workflow
     processes: int = 2  # that share the workflows
+    language: str = "python"
+
+    @property
+    def name(self) -> str:
+        return f"{self.key}-{self.language}"
 
 
 PSYCOPG = {"psycopg": "3.3.11", "psycopg-binary": "3.3.11"}
 ENGINES = [
-    Engine("stint", "Stint", "Redis", SyncedRedis, REDIS_PY, 5000, 1000, 1),
+    *(Engine(*words, language=language) for language in LANGUAGES
+      for words in (("stint", "Stint", "Redis"),
+                    ("restate", f"Restate {Restate.VERSION}", "its server"))),
     Engine("dbos", "DBOS 3.9.0", "PostgreSQL", Postgres, {"dbos": "3.9.0"},
            600, 500),
     Engine("absurd", "Absurd 0.5.1", "PostgreSQL", Postgres,
@@ -62,15 +65,10 @@ class Bench:
         self.directory = os.path.join(directory, "flows")
         os.mkdir(self.directory)
 
-    def env(self, engine: Engine) -> list[str]:
-        path = install.pip_directory(f"flows-{engine.key}")
-        return ["env", f"STINT_PYTHON={sys.executable}",
-                f"PYTHONPATH={path}:{PACKAGE}:{HERE}"]
-
     def start(self, engine: Engine, server: Server, *words: object) -> Child:
         return self.children.start(
-            [*self.env(engine), sys.executable, "-m", f"flows_{engine.key}",
-             server.address, *map(str, words)],
+            [*python_env(engine.key), sys.executable, "-m",
+             f"flows_{engine.key}", server.address, *map(str, words)],
             f"flows-{len(self.children.alive)}.log")
 
     def run(self, engine: Engine, server: Server, *words: object) -> None:
@@ -78,25 +76,16 @@ class Bench:
         child.done(LIMIT_S)
         self.children.end(child)
 
-    def worker(self, server: Redis, at_once: int) -> Child:
-        """Returns a worker of Stint that has joined its group."""
-        worker = self.children.start(
-            [*self.env(ENGINES[0]), os.path.abspath(f"{self.args.build}/stint"),
-             "worker", "--url", f"unix://{server.address}", "--python",
-             "flows_stint", "--processes", "1", "--concurrency", str(at_once),
-             "--log-level", "error"], "flows-worker.log")
-        until(lambda: server.call("EXISTS", "{stint:main}:workers"), worker)
-        return worker
-
     def turn(self, engine: Engine) -> dict[str, float]:
+        if engine.server is None:
+            return flows_pairs.turn(self.children, self.directory, self.args,
+                                    engine.key, engine.language)
         share = 10 if self.args.quick else 1
         each = engine.workflows // share // engine.processes
         server, started = engine.server(self.children, self.directory), []
         try:
             server.start()
             self.run(engine, server, "setup")
-            if engine.key == "stint":
-                started.append(self.worker(server, AT_ONCE))
             numbers = each, AT_ONCE // engine.processes, engine.steps // share
             programs = [self.start(engine, server, *numbers)
                         for _ in range(engine.processes)]
@@ -125,23 +114,23 @@ class Bench:
         found: dict[str, Any] = {}
         for number in range(self.args.rounds):
             for engine in ENGINES:
-                if engine.key in found:
+                if engine.name in found:
                     continue
                 try:
                     if number == 0:
                         prepare(engine, not self.args.no_install)
                     values = self.turn(engine)
-                    turns.setdefault(engine.key, []).append(values)
-                    install.say(f"  {engine.key}: " + ", ".join(
+                    turns.setdefault(engine.name, []).append(values)
+                    install.say(f"  {engine.name}: " + ", ".join(
                         f"{k} {v:.2f}" for k, v in values.items()))
                 except Failed as why:
                     if engine.key == "stint":
                         raise
-                    install.say(f"{engine.key} is left out: {why}")
-                    found[engine.key] = str(why)
-        return {e.key: found.get(e.key) or {
-            name: statistics.median(turn[name] for turn in turns[e.key])
-            for name in turns[e.key][0]} for e in ENGINES}
+                    install.say(f"{engine.name} is left out: {why}")
+                    found[engine.name] = str(why)
+        return {e.name: found.get(e.name) or {
+            name: statistics.median(turn[name] for turn in turns[e.name])
+            for name in turns[e.name][0]} for e in ENGINES}
 
     def sleepers(self) -> dict[str, float]:
         count = SLEEPERS // 50 if self.args.quick else SLEEPERS
@@ -149,12 +138,13 @@ class Bench:
         prepare(ENGINES[0], not self.args.no_install)
         server = Redis(self.children, self.directory)
         server.start()
-        worker = self.worker(server, 64)
+        worker = stint_worker(self.children, self.args.build, server, "python",
+                              64)
 
         def put_to_sleep(more: int) -> tuple[int, float]:
             """Returns Redis's bytes, and the share of a core that is used."""
             due = asleep(server) + more
-            self.run(ENGINES[0], server, "sleep", more)
+            self.run(ENGINES[0], server, more)
             until(lambda: asleep(server) >= due, worker)
             time.sleep(1)
             cpu_s = worker.cpu_s() + server.cpu_s()
@@ -186,60 +176,14 @@ class Bench:
 
 
 def prepare(engine: Engine, may_install: bool) -> None:
-    install.pip(f"flows-{engine.key}", engine.packages, may_install)
-    if engine.key != "stint":
+    if engine.server is None:
+        flows_pairs.prepare(engine.key, may_install)
+    else:
+        install.pip(f"flows-{engine.key}", engine.packages, may_install)
         engine.server.install(may_install)
-
-
-def until(holds: Callable[[], object], worker: Child) -> None:
-    until_s = time.monotonic() + LIMIT_S
-    while not holds():
-        if worker.process.poll() is not None or time.monotonic() > until_s:
-            raise Failed(f"Stint's worker does not go on{worker.why()}")
-        time.sleep(0.1)
 
 
 def asleep(server: Redis) -> int:
     in_an_hour_ms = int(time.time() + 3600) * 1000
     return int(server.call("ZCOUNT", "{stint:main}:queued", in_an_hour_ms,
                            "+inf"))
-
-
-def speed_figures(found: dict[str, Any], sync_ms: float,
-                  with_goals: bool) -> list[str]:
-    rows = [(e, found[e.key]) for e in ENGINES
-            if isinstance(found[e.key], dict)]
-    lines = [f"This disk syncs a write in {sync_ms:.2f} ms.", "",
-             f"| five empty steps, {AT_ONCE} at a time | on | workflows a "
-             "second | CPU for a workflow, with the store's | a step of a lone "
-             "workflow |", "|---|---|--:|--:|--:|"]
-    lines += [f"| {e.title} | {e.store} | {v['rate']:,.0f} | "
-              f"{v['cpu_ms']:.2f} ms | {v['step_ms']:.2f} ms |"
-              for e, v in rows] + [""]
-    lines += [f"{e.title} is left out: {found[e.key]}\n" for e in ENGINES
-              if isinstance(found[e.key], str)]
-    own, *peers = (v for _, v in rows)
-    if peers and with_goals:
-        rate = own["rate"] / max(v["rate"] for v in peers)
-        step = own["step_ms"] / min(v["step_ms"] for v in peers)
-        lines += ["| Stint, of the best peer | times | goal | met |",
-                  "|---|--:|---|---|",
-                  f"| workflows a second | {rate:.2f} | at least {RATE_GOAL} | "
-                  f"{'yes' if rate >= RATE_GOAL else 'no'} |",
-                  f"| time of a step | {step:.2f} | at most {STEP_GOAL} | "
-                  f"{'yes' if step <= STEP_GOAL else 'no'} |", ""]
-    return lines
-
-
-def figures(results: dict[str, Any], with_goals: bool) -> str:
-    """Returns the results as Markdown."""
-    lines = []
-    if "speed" in results:
-        lines += speed_figures(results["speed"], results["sync_ms"], with_goals)
-    if "sleepers" in results:
-        v = results["sleepers"]
-        lines += [f"{v['count']:,} workflows that sleep after one step take "
-                  f"{v['bytes']:,.0f} bytes each in Redis. Meanwhile Redis and "
-                  f"a worker use {v['busy']:.1%} of a core, and "
-                  f"{v['idle']:.1%} without them.", ""]
-    return "\n".join(lines)

@@ -2,12 +2,16 @@
 """The stores of flows.py. Each starts empty, and syncs every write."""
 
 import glob
+import http.client
+import json
 import os
+import platform
 import shutil
 import socket
 import tempfile
 
 import install
+import loopback
 from child import Failed
 from servers import START_S, Redis, Server, free_port
 
@@ -101,3 +105,52 @@ class Temporal(Server):
 
     def connect(self) -> socket.socket:
         return socket.create_connection(("127.0.0.1", self.port), START_S)
+
+
+class Restate(Server):
+    """The server asks a public host for its newest version when it starts. So
+    it only ever runs confined to loopback, and is reached by unix sockets."""
+
+    name = "restate-server"
+    VERSION = "1.8.1"
+    # Also tried: 4 and 24 partitions, and the log provider "local".
+    SETTINGS = {"DEFAULT_NUM_PARTITIONS": "1",
+                "DEFAULT_JOURNAL_RETENTION": "0s",
+                "ROCKSDB_PERF_LEVEL": "disable", "DISABLE_PROMETHEUS": "true",
+                "DISABLE_TELEMETRY": "true", "LOG_FILTER": "error"}
+    folder = ""
+
+    @classmethod
+    def install(cls, may_install: bool) -> str:
+        """Returns its program."""
+        machine = "arm64" if platform.machine() == "aarch64" else "x64"
+        package = f"@restatedev/restate-server-linux-{machine}"
+        install.npm({package: cls.VERSION}, may_install)
+        return f"{install.npm_directory()}/node_modules/{package}/bin/{cls.name}"
+
+    def argv(self) -> list[str]:
+        self.folder = tempfile.mkdtemp(dir=self.directory)
+        self.address = f"{self.folder}/n/ingress.sock"
+        return loopback.confined([
+            "env", *(f"RESTATE_{k}={v}" for k, v in self.SETTINGS.items()),
+            self.install(False), "--no-logo", "--listen-mode", "unix",
+            "--base-dir", self.folder, "--node-name", "n"])
+
+    def register(self, uri: str) -> bool:
+        """Returns False while the service or the server is not ready."""
+        admin = http.client.HTTPConnection("localhost")
+        with socket.socket(socket.AF_UNIX) as admin.sock:
+            admin.sock.settimeout(60)
+            try:
+                admin.sock.connect(f"{self.folder}/n/admin.sock")
+                admin.request("POST", "/deployments", json.dumps({"uri": uri}),
+                              {"content-type": "application/json"})
+                return admin.getresponse().status < 300
+            except OSError as why:
+                if self.child.process.poll() is not None:
+                    raise Failed(f"{self.name} ended{self.child.why()}") from why
+                return False
+
+    def end(self) -> None:
+        super().end()
+        shutil.rmtree(self.folder, ignore_errors=True)
