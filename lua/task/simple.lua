@@ -28,8 +28,14 @@ local simple = {}
 -- Takes the pairs that many tasks share: those after the times, without a unique key. Returns them
 -- as the fields of a decoded record, or nil unless they are simple and in their order. The field
 -- n_before_count says how many bytes of the text stand before the count of runs, and may_save
--- whether SAVED would stand behind the text.
-local rules_of = memo.of(function(text)
+-- whether SAVED would stand behind the text. The tasks of all callers share one result, in which
+-- the caller is "x".
+local rules_of
+rules_of = memo.of(function(text)
+    local shared = string.gsub(text, ' caller=%S+', ' caller=x')
+    if shared ~= text then
+        return rules_of(shared)
+    end
     for key in string.gmatch(text, ' (%l+)=') do
         if not fields.SIMPLE[key] then
             return nil

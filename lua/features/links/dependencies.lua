@@ -135,14 +135,17 @@ function dependencies.link(w, now, id, r, ref)
 end
 
 -- Notes at a parent in this part that `child` waits for it. `record` is the parent's record as
--- text. There may be hundreds of parents, so the function does not decode the record. It appends
--- the field has_children as text, which is kids=1. With `is_told`, the parent has ended, and the
--- child only needs its result.
+-- text. There may be hundreds of parents, so the function does not decode the record. It adds
+-- the field has_children as text, which is kids=1. That stands before a caller, so that a called task
+-- stays simple (task/simple.lua). With `is_told`, the parent has ended, and the child only needs its
+-- result.
 function dependencies.add_child(w, parent, record, child, waiting_since, is_told)
     put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent,
         is_told and TOLD or dependencies.untold(waiting_since), child)
     if not find(record, ' kids=1', 1, true) then
-        put(w, 'HSET', w.base .. keys.STATE, parent, record .. ' kids=1')
+        local at = find(record, ' caller=', 1, true)
+        put(w, 'HSET', w.base .. keys.STATE, parent,
+            at and sub(record, 1, at - 1) .. ' kids=1' .. sub(record, at) or record .. ' kids=1')
     end
 end
 

@@ -277,6 +277,38 @@ class Trial:
         self.whole_lives(4, "discard=1", steps="ab")
         self.whole_lives(4, "retry=1", has_children=True, steps="ab")
 
+    def called_tasks_take_shortcuts(self):
+        """Each workflow calls two tasks, and waits for them."""
+        def assigned(function):
+            reply = self.call("assign", "w", "a1", 9, 0, function)
+            return [(task, " ".join(record.split()[1:3]))
+                    for task, record in zip(reply[3::3], reply[4::3])]
+
+        def report(tasks, ending, outcome):
+            self.call("report", "w", *[word for one in tasks
+                                       for word in (*one, ending, outcome)])
+
+        for i, rules in enumerate(["", "retry=1", "level=3", "unique=KEY"]):
+            self.call("queue_task", 0, *[word for k in "ab" for word in (
+                f"w{i}{k}", "g", "+0", "", "", "g {}")])
+            workflows = assigned("g")
+            for task, ticket in workflows:
+                caller = self.call("open_call", task, ticket, "c", "", "")[5]
+                self.call("queue_task", 0, *[word for k in "01" for word in (
+                    task + k, "f", "+0", "",
+                    f"{rules.replace('KEY', task + k)} caller={caller}".lstrip(),
+                    "f {}")])
+                self.call("await_children", task, ticket, "c", "", "",
+                          f"main/{task}0", f"main/{task}1")
+            report(workflows, "CONTINUED !flow0 @g", "0:")
+            self.redis.call("DEL", "used")
+            report(assigned("f"), "COMPLETED @f", "{}")
+            for name in "simple.read_queued", "simple.ended":
+                assert int(self.redis.call("HGET", "used", name) or 0) >= 2, rules
+            workflows = assigned("g")
+            assert len(workflows) == 2, rules
+            report(workflows, "COMPLETED @g", "{}")
+
     def inherited_and_awaited(self):
         """Tasks have each rule from their function, and a client may wait."""
         for rules in ON_FUNCTION:
@@ -304,6 +336,8 @@ def main():
     load(redis, pathlib.Path(sys.argv[2]).read_text())
     for seed in 0, 1:
         Trial(redis, seed).inherited_and_awaited()
+        redis.call("DEL", "used", *redis.call("KEYS", "{*"))
+        Trial(redis, seed).called_tasks_take_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
         Trial(redis, seed).options_take_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
