@@ -142,8 +142,8 @@ class Children {
     #count;
     /** @type {Refused | undefined} then no more children are queued */
     #refusal;
-    /** @type {import('./child_tasks.js').Rows | undefined} of a lone child, with its outcome */
-    #loneRows;
+    /** @type {import('./child_tasks.js').Rows | undefined} of all children, with their outcomes */
+    #rows;
 
     /** @param {import('../workflow.js').Workflow} flow @param {string} name
      * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap
@@ -274,9 +274,9 @@ class Children {
             await this.#waitFor(refsPlaced(groups, [`${this.#group}/${owner}`]));
         if (this.#refusal && refs.length === 0)
             throw this.#refusal;
-        const stops = [0], isLone = refs.length === 1;
-        const rows = this.#stored && await rowsRead(groups, refs, isLone ? 'outcomes' : 'there');
-        this.#loneRows = isLone ? rows : undefined;
+        const stops = [0], isLastLook = this.#stored !== undefined && this.#isLastLook(refs.length);
+        const rows = this.#stored && await rowsRead(groups, refs, isLastLook ? 'outcomes' : 'there');
+        this.#rows = isLastLook ? rows : undefined;
         const left = rows === undefined // they have just been queued
             ? [...new Set(refsPlaced(groups, refs.slice(-CHUNK_TASKS_MAX)))]
             : [...statusesOf(groups, rows, stops)].flatMap(([ref, status]) => hasEnded(status) ? [] : [ref]);
@@ -284,6 +284,13 @@ class Children {
         if (this.#stored !== undefined)
             await this.#flow.waits.follow(this.#stored, stops.reduce((a, b) => Math.max(a, b)));
         return this.#collect(groups, chunks);
+    }
+
+    /** If the workflow has waited for nothing else, its children have likely ended.
+     * @param {number} count of the children */
+    #isLastLook(count) {
+        return count === 1 || count <= CHUNK_TASKS_MAX && [...this.#journal.steps.values()].every(
+            (step) => step === this.#stored || ['COMPLETED', 'FAILED', undefined].includes(step.status));
     }
 
     get #group() {
@@ -392,7 +399,7 @@ class Children {
     /** @param {import('../../connection/routing.js').Groups} groups @param {string[]} chunk @param {number} k */
     async #outcomes(groups, chunk, k) {
         const refs = chunk.filter(Boolean);
-        const read = await outcomesOf(refs, this.#loneRows ?? await rowsRead(groups, refs, 'outcomes'));
+        const read = await outcomesOf(refs, this.#rows ?? await rowsRead(groups, refs, 'outcomes'));
         return chunk.map((ref, i) => ref ? read.shift() : failureMake(
             this.#childId(k * CHUNK_TASKS_MAX + i), this.#group, 'REFUSED',
             this.#refusal.message, 'Refused'));

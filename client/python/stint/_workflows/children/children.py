@@ -307,7 +307,7 @@ class Children:
         self._run, self._journal, self._manner = flow.run, flow.journal, manner
         self._flow, self._waits = flow, flow.waits
         self._stops = [0]  # of the children that this run has looked at
-        self._rows: Rows | None = None  # of a lone child, with its outcome
+        self._rows: Rows | None = None  # of all children, with their outcomes
         self._with_client: Callable[..., Awaitable[Any]] = partial(
             manner.with_client, flow.run)
         self._name, self._callee = name, callee
@@ -346,7 +346,8 @@ class Children:
         if step.get("status") not in ("COMPLETED", "FAILED"):
             if check_mode.is_on:  # A run finds out when the children end.
                 self._check_count(self._count)
-            self._journal.begin(self._name, "begin_call")
+            self._journal.begin(self._name, "begin_call",
+                                loop=self._manner.loop)
             try:
                 step = await self._go_on()
             except Refused as why:
@@ -558,9 +559,14 @@ class Children:
         if not self._stored:  # they have just been queued
             return list(dict.fromkeys(
                 _placed(client._link, ref) for ref in refs[-CHUNK_TASKS_MAX:]))
-        link, is_lone = client._link, len(refs) == 1
-        rows = _look(link, refs, "outcomes" if is_lone else "there")
-        self._rows = rows if is_lone else None
+        # If the workflow has waited for nothing else, they have likely ended.
+        link, is_last_look = client._link, len(refs) == 1 or (
+            len(refs) <= CHUNK_TASKS_MAX and all(
+                step.get("status") in ("COMPLETED", "FAILED", None)
+                or step is self._stored
+                for step in list(self._journal.steps.values())))
+        rows = _look(link, refs, "outcomes" if is_last_look else "there")
+        self._rows = rows if is_last_look else None
         states = {ref: _status.State(rows[ref][0])
                   for ref in refs if ref in rows}
         self._stops += [st.stop_ms for st in states.values()]
