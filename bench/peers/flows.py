@@ -121,8 +121,8 @@ class Bench:
                         prepare(engine, not self.args.no_install)
                     values = self.turn(engine)
                     turns.setdefault(engine.name, []).append(values)
-                    install.say(f"  {engine.name}: " + ", ".join(
-                        f"{k} {v:.2f}" for k, v in values.items()))
+                    install.say(f"  {engine.name}: " + "; ".join(
+                        f"{k}: {v:.2f}" for k, v in values.items()))
                 except Failed as why:
                     if engine.key == "stint":
                         raise

@@ -72,7 +72,8 @@ def stint_worker(children: Children, build: str, server: Redis, language: str,
     return worker
 
 
-def restate_service(children: Children, server: Restate, language: str) -> Child:
+def restate_service(children: Children, server: Restate,
+                    language: str) -> Child:
     """Returns a service that the server knows."""
     argv = {"python": [*python_env("restate"), sys.executable, "-m", "granian",
                        "--interface", "asgi", "--http", "2", "--loop", "uvloop",

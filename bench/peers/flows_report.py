@@ -13,9 +13,9 @@ Found = dict[str, Any]  # each engine's values, or why it is left out
 
 
 def engine_table(found: Found) -> list[str]:
-    return [f"| five empty steps in Python, {AT_ONCE} at a time | on | workflows "
-            "a second | CPU for a workflow, with the store's | a step of a lone "
-            "workflow |", "|---|---|--:|--:|--:|",
+    return [f"| five empty steps in Python, {AT_ONCE} at a time | on | "
+            "workflows a second | CPU for a workflow, with the store's | "
+            "a step of a lone workflow |", "|---|---|--:|--:|--:|",
             *(f"| {e.title} | {e.store} | {v['rate']:,.0f} | "
               f"{v['cpu_ms']:.2f} ms | {v['step_ms']:.2f} ms |"
               for e in ENGINES if e.language == "python"
@@ -23,7 +23,7 @@ def engine_table(found: Found) -> list[str]:
 
 
 def pairs(found: Found) -> dict[str, tuple[Found, Found]]:
-    """Returns the values of Stint and Restate, by the title of each language."""
+    """Returns the values of Stint and Restate for each language."""
     return {title: (found[f"stint-{key}"], found[f"restate-{key}"])
             for key, title in LANGUAGES.items()
             if isinstance(found[f"restate-{key}"], dict)}
@@ -37,9 +37,10 @@ def pair_table(found: Found) -> list[str]:
 
     both = pairs(found)
     return ["| workflows a second | at a time |" + "".join(
-                f" Stint, {title} | Restate, {title} | ratio |" for title in both),
+                f" Stint, {one} | Restate, {one} | ratio |" for one in both),
             "|---|--:|" + "--:|" * 3 * len(both),
-            *(row(title, n, cell(title, n)) for title in SHAPES for n in CALLERS),
+            *(row(title, n, cell(title, n))
+              for title in SHAPES for n in CALLERS),
             row("steps a second, in long workflows", CALLERS[-1], "steps"),
             ""] if both else []
 
@@ -54,11 +55,11 @@ def goal_table(found: Found) -> list[str]:
     own = found["stint-python"]
     peers = [found[e.name] for e in ENGINES
              if e.server and isinstance(found[e.name], dict)]
-    rows = [(f"{title}, the lowest of Restate's", min(some), "least", RESTATE_GOAL)
+    rows = [(f"{title}, of Restate at worst", min(some), "least", RESTATE_GOAL)
             for title in SHAPES if (some := ratios(found, title))]
     if peers:
-        rows += [("workflows a second, of the best other peer",
-                  own["rate"] / max(v["rate"] for v in peers), "least", RATE_GOAL),
+        rows += [("workflows a second, of the best other peer", own["rate"]
+                  / max(v["rate"] for v in peers), "least", RATE_GOAL),
                  ("time of a step, of the best other peer", own["step_ms"]
                   / min(v["step_ms"] for v in peers), "most", STEP_GOAL)]
     return ["| Stint | times | goal | met |", "|---|--:|---|---|", *(
@@ -71,8 +72,8 @@ def figures(results: dict[str, Any], with_goals: bool) -> str:
     """Returns the results as Markdown."""
     lines = []
     if found := results.get("speed"):
-        lines += [f"This disk syncs a write in {results['sync_ms']:.2f} ms.", "",
-                  *engine_table(found), *pair_table(found)]
+        lines += [f"This disk syncs a write in {results['sync_ms']:.2f} ms.",
+                  "", *engine_table(found), *pair_table(found)]
         lines += [f"{e.title} in {LANGUAGES[e.language]} is left out: "
                   f"{found[e.name]}\n" for e in ENGINES
                   if isinstance(found[e.name], str)]
@@ -86,12 +87,16 @@ def figures(results: dict[str, Any], with_goals: bool) -> str:
 
 
 def write(head: str, results: dict[str, Any]) -> None:
-    """Without Restate, the README keeps its figures."""
+    """The README keeps its figures for an engine that is left out."""
+    found = results["speed"]
     manual.replace("docs/guides/workflows.md", "bench/compare",
                    f"\n\n{head}{figures(results, False)}\n")
     spans = [f"{min(some):.1f} to {max(some):.1f} for {title}"
-             for title in SHAPES if (some := ratios(results["speed"], title))]
+             for title in SHAPES if (some := ratios(found, title))]
     if spans:
-        manual.replace("README.md", "bench/compare --workflows",
+        manual.replace("README.md", "Restate",
                        f"Stint's rate, divided by Restate's, is {spans[0]}, "
                        f"{spans[1]}, and {spans[2]}.")
+    if isinstance(found["dbos-python"], dict):
+        times = found["stint-python"]["rate"] / found["dbos-python"]["rate"]
+        manual.replace("README.md", "DBOS", f"{times:.1f}")

@@ -126,7 +126,8 @@ class Restate(Server):
         machine = "arm64" if platform.machine() == "aarch64" else "x64"
         package = f"@restatedev/restate-server-linux-{machine}"
         install.npm({package: cls.VERSION}, may_install)
-        return f"{install.npm_directory()}/node_modules/{package}/bin/{cls.name}"
+        return os.path.join(install.npm_directory(), "node_modules", package,
+                            "bin", cls.name)
 
     def argv(self) -> list[str]:
         self.folder = tempfile.mkdtemp(dir=self.directory)
@@ -146,10 +147,10 @@ class Restate(Server):
                 admin.request("POST", "/deployments", json.dumps({"uri": uri}),
                               {"content-type": "application/json"})
                 return admin.getresponse().status < 300
-            except OSError as why:
-                if self.child.process.poll() is not None:
-                    raise Failed(f"{self.name} ended{self.child.why()}") from why
-                return False
+            except OSError:
+                if self.child.process.poll() is None:
+                    return False
+        raise Failed(f"{self.name} ended{self.child.why()}")
 
     def end(self) -> None:
         super().end()

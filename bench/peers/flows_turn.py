@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What the programs of DBOS, Absurd and Temporal share. Each is called with
-ADDRESS COUNT AT_ONCE STEPS. "setup" instead of the numbers prepares its store."""
+ADDRESS COUNT AT_ONCE STEPS, and "setup" instead of the numbers prepares its
+store."""
 
 import concurrent.futures
 import json
