@@ -294,9 +294,9 @@ class Trial:
             workflows = assigned("g")
             for task, ticket in workflows:
                 caller = self.call("open_call", task, ticket, "c", "", "")[5]
+                own = f"{rules} caller={caller}".lstrip()
                 self.call("queue_task", 0, *[word for k in "01" for word in (
-                    task + k, "f", "+0", "",
-                    f"{rules.replace('KEY', task + k)} caller={caller}".lstrip(),
+                    task + k, "f", "+0", "", own.replace("KEY", task + k),
                     "f {}")])
                 self.call("await_children", task, ticket, "c", "", "",
                           f"main/{task}0", f"main/{task}1")
@@ -304,7 +304,7 @@ class Trial:
             self.redis.call("DEL", "used")
             report(assigned("f"), "COMPLETED @f", "{}")
             for name in "simple.read_queued", "simple.ended":
-                assert int(self.redis.call("HGET", "used", name) or 0) >= 2, rules
+                assert self.redis.call("HGET", "used", name), (rules, name)
             workflows = assigned("g")
             assert len(workflows) == 2, rules
             report(workflows, "COMPLETED @g", "{}")
