@@ -14,6 +14,7 @@ import {promisify} from 'node:util';
 import required from '../index.cjs';
 import {around, ChildFailed, Client, NoRetry, onQueue, Refused, Retry, StepFailed, StintError,
         task, testing} from '../index.js';
+import {Groups} from '../lib/connection/routing.js';
 import {Journal, Trouble} from '../lib/workflows/journal/journal.js';
 
 const DAY = {'~standard': {validate: (value) =>
@@ -520,6 +521,14 @@ scenario('a child is a function, a name or an object', async () => {
         await run.call('a', double.options({discard_results: true}), 3),
         await run.call('a', nested, 4)]), [2, 4, [], ['aa', 'bb'], null, 8]);
     assert.deepEqual(done, [1, 2, 'a', 'b', 3, 'first', 4]);
+});
+
+scenario('a map reads its children once', async (context) => {
+    const {mock} = context.mock.method(Groups.prototype, 'look');
+    const job = await queue((run) => run.map('m', double, [1, 2]));
+    assert.deepEqual(await job.result(), [2, 4]);
+    const [child] = await childrenOf(job), looks = mock.calls.map((call) => call.arguments);
+    assert.deepEqual(looks.flatMap(([, ids, detail]) => ids.includes(child) ? [detail] : []), ['outcomes']);
 });
 
 scenario('a map fails when all have ended, and every replay sees it', async () => {

@@ -9,6 +9,7 @@ from unittest import mock
 import stint
 import stint.aio
 from stint import ChildFailed
+from stint._connection.routing import Link
 from stint._workflows.journal.journal import Journal
 from workflow_case import Case, body, broken, done, double, flow, nested, note
 
@@ -29,6 +30,15 @@ class Children(Case):
         self.assertEqual(self.queue(calls).get(),
                          [2, 4, [], ["aa", "bb"], None, 8])
         self.assertEqual(done, [1, 2, "a", "b", 3, "first", 4])
+
+    def test_a_map_reads_its_children_once(self):
+        with mock.patch.object(Link, "look_in", autospec=True,
+                               side_effect=Link.look_in) as look:
+            job = self.queue(lambda run: run.map("m", double, [1, 2]))
+            self.assertEqual(job.get(), [2, 4])
+        self.assertEqual([one.args[2] for one in look.call_args_list
+                          if one.args[1] == {"main": self.children(job)}],
+                         ["outcomes"])
 
     def test_no_handler_hides_wrong_arguments_and_their_item_is_named(self):
         def batch(run):
