@@ -50,6 +50,10 @@ class Workflows(WithWorker):
                 self.client.signal_task(job.id, 1, name=name)
             self.assertEqual(self.result(job), [1, 1, 1])
 
+    def test_a_paused_run_is_freed_without_a_collection(self):
+        self.worker()
+        self.assertEqual(self.result(self.job("kept_runs")), 0)
+
     def every_kind(self, *functions):
         for function in functions:
             path = self.folder / function

@@ -3,11 +3,13 @@
 import asyncio
 import contextlib
 import ctypes
+import gc
 import os
 import signal
 import sys
 import threading
 import time
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
@@ -27,6 +29,19 @@ def note(path, what):
 @task
 def double(x):
     return x * 2
+
+
+paused = weakref.WeakSet()
+
+
+@task
+async def kept_runs():
+    """Returns how many of its earlier runs only a collection would free."""
+    gc.disable()
+    count, run = len(paused), current_run()
+    paused.add(run._steps._flow)
+    await run.sleep("s", 0.05)
+    return count
 
 
 @task

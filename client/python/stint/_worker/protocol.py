@@ -307,7 +307,7 @@ class Session:
                 self._alone, self._members = None, {}
             self._write(data, is_last=was_alone)
         run._hang_up()
-        if run._flow is not None and o["type"] == "done":
+        if run._flow is not None and o["type"] in ("done", "again"):
             run._drop_workflow()
 
     # ---- Cancelling ---------------------------------------------------------

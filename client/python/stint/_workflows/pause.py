@@ -75,16 +75,15 @@ class Pause:
     def _note_unwinding(self) -> None:
         """For some turns of the loop, a branch may go on because of the pause
         itself: gather hands the pause on, or a lock gets free."""
-
-        def count(turns: int) -> None:
-            if turns:
-                asyncio.get_running_loop().call_soon(count, turns - 1)
-            else:
-                self._n_unwinding -= 1
-
         if asyncio._get_running_loop() is not None:
             self._n_unwinding += 1
-            count(SETTLE_TURNS)
+            self._unwind(SETTLE_TURNS)
+
+    def _unwind(self, turns: int) -> None:
+        if turns:
+            asyncio.get_running_loop().call_soon(self._unwind, turns - 1)
+        else:
+            self._n_unwinding -= 1
 
     def _warn(self) -> None:
         if self._has_warned:
@@ -158,3 +157,4 @@ class Pause:
             raise error
         finally:
             error.__context__ = context  # the pause is not part of its story
+            del error  # With its traceback, it would keep the run in a cycle.

@@ -916,8 +916,9 @@ class Workflow:
 
     @cached_property
     def waits(self) -> Waiting:
-        return Waiting(self.run, self.journal, self._overlaps,
-                       lambda: self._has_ended or self._starts_over())
+        weak = weakref.ref(self)  # A cycle would wait for a collection.
+        return Waiting(self.run, self.journal, self._overlaps, lambda: (
+            (flow := weak()) is None or flow._has_ended or flow._starts_over()))
 
     @cached_property
     def _rounds(self) -> StepRounds:
