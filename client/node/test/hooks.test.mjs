@@ -106,7 +106,7 @@ test('retry_on makes other errors final', async () => {
 
 test('what cannot be stored fails once, and becomes no other value', async () => {
     const values = {
-        'NaN': /holds NaN/, '"x".repeat(3e5)': /300002 bytes/,
+        'NaN': /holds NaN/, '"x".repeat(7e7)': /more than 67108864 bytes/,
         'run.again({state: NaN})': /state holds NaN/, 'run.save([NaN])': /state holds NaN/};
     const d = child(`task('f', (run, code) => eval(code));`);
     await d.next();
