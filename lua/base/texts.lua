@@ -8,7 +8,7 @@ local char, find, format, gsub = string.char, string.find, string.format, string
 local match, sub = string.match, string.sub
 
 local NAME_MAX = 128 -- bytes in the name of a limit, and in a unique key that needs no encoding
-local MARK = '\127'  -- begins an encoded unique key. No other unique key has this byte
+local ENCODED = '\127'  -- begins an encoded unique key. No other unique key has this byte
 local SEQUENCES = {  -- of UTF-8, the most usual first
     '[\194-\223][\128-\191]', '[\225-\236\238\239][\128-\191][\128-\191]',
     '\240[\144-\191][\128-\191][\128-\191]', '\224[\160-\191][\128-\191]',
@@ -82,16 +82,16 @@ end
 
 -- Returns the stored form of a unique key, or nil.
 function texts.unique_stored(given)
-    return texts.is_plain_unique(given) and given or is_key(given) and MARK .. encode(given) or nil
+    return texts.is_plain_unique(given) and given or is_key(given) and ENCODED .. encode(given) or nil
 end
 
 -- Returns a true value if the text is the stored form of a unique key.
 function texts.is_unique(stored)
-    return texts.is_plain_unique(stored) or sub(stored, 1, 1) == MARK and is_encoded(sub(stored, 2))
+    return texts.is_plain_unique(stored) or sub(stored, 1, 1) == ENCODED and is_encoded(sub(stored, 2))
 end
 
 function texts.unique_shown(stored)
-    return sub(stored, 1, 1) == MARK and decode(sub(stored, 2)) or stored
+    return sub(stored, 1, 1) == ENCODED and decode(sub(stored, 2)) or stored
 end
 
 return texts

@@ -11,7 +11,7 @@ local format, match, sub = string.format, string.match, string.sub
 local quote = syntax.quote
 
 local ENTRY_MAX, VALUE_MAX = 2048, 200 -- bytes of JSON
-local MARKS_MAX = 300                  -- how far a payload is read (public/syntax.lua)
+local POINTS_MAX = 300                  -- how far a payload is read (public/syntax.lua)
 local HIDDEN = {args = true, vars = true}
 local LEFT_OUT = {id = true, context = true, traceparent = true}
 
@@ -28,7 +28,7 @@ function entries.options_of(group, r, task)
         return {}
     end
     local fn, at = match(task, '^(%S*) ?()')
-    local budget = syntax.soft_budget(MARKS_MAX)
+    local budget = syntax.soft_budget(POINTS_MAX)
     local members, all = syntax.members(sub(task, at), budget), {}
     members.args = members.sealed or members.args or syntax.is_spent(budget) and task or nil
     for _, name in ipairs({'cronline', 'timezone'}) do -- They stand behind the arguments.

@@ -96,19 +96,19 @@ local function check_totals(f, key)
     end
 end
 
-local function is_marked(r, marks)
-    for _, mark in ipairs(marks or {}) do
-        if r[mark] then
+local function has_any(r, fields)
+    for _, field in ipairs(fields or {}) do
+        if r[field] then
             return true
         end
     end
-    return not marks
+    return not fields
 end
 
 -- Checks that the task `id` exists, and that its record knows of `key`. `row` is from known_keys.
 local function check_owner(f, key, id, row)
     local r = record_of(f, id)
-    if r and is_marked(r, row.marks) then
+    if r and has_any(r, row.only_with) then
         return
     elseif r and row == known_keys.KINDS.children then -- The children still wait for the task.
         faults.report(f, id .. ': other tasks depend on it, but its record does not say so')

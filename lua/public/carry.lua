@@ -11,7 +11,7 @@ local place = require 'public.place'
 local request = require 'public.request'
 local syntax = require 'public.syntax'
 
-local MARKS, MARKS_PER_TEST, BYTES_PER_MARK = 2000, 30, 100 -- the budget of public/syntax.lua
+local POINTS, POINTS_PER_TEST, BYTES_PER_POINT = 2000, 30, 100 -- the budget of public/syntax.lua
 local STEP_US, CALL_US = 100, 1200 -- A call begins no further step after so much work.
 
 local carry = {}
@@ -19,7 +19,7 @@ local carry = {}
 local function verdict_on(run, row)
     local budget, is_first = run.budget, not run.has_tested
     run.has_tested = true
-    budget.spent = budget.spent + MARKS_PER_TEST + (#row[4] + #row[6]) / BYTES_PER_MARK
+    budget.spent = budget.spent + POINTS_PER_TEST + (#row[4] + #row[6]) / BYTES_PER_POINT
     local fits, why = false, nil
     if is_first or not syntax.is_spent(budget) then
         fits, why = filter.test(run.words, row, budget)
@@ -58,11 +58,11 @@ local function step(run, job, base)
             job.task = row
         end
     end
-    local marks = run.budget.spent -- A mark takes about 1 us.
+    local points = run.budget.spent -- A point takes about 1 us.
     for i, ask in ipairs(reply[6]) do
         job.answers[i] = answer(run, ask)
     end
-    return nil, spent + STEP_US + run.budget.spent - marks
+    return nil, spent + STEP_US + run.budget.spent - points
 end
 
 -- Writes an entry into the audit log for the first change, and one for all others at the end.
@@ -90,7 +90,7 @@ function carry.run(here, order, words)
             words[#words + 1], words[#words + 2] = name, order[name] == true and '1' or order[name]
         end
     end
-    local run = {order = order, words = words, counts = {}, budget = syntax.soft_budget(MARKS), ref = job and job.ref}
+    local run = {order = order, words = words, counts = {}, budget = syntax.soft_budget(POINTS), ref = job and job.ref}
     local spent = 0
     while not refusal and job.part and spent < CALL_US do
         local base = place.key(here, job.part, 0)

@@ -14,7 +14,7 @@ local find = string.find
 local TEXT_MAX = 65536 -- A script needs too long to search more bytes of one task.
 local DIGEST_MAX = 4096 -- the same for the digest of an error
 local WANTED_MAX = 200 -- finding/filter.lua refuses to look for more bytes.
-local BYTES_PER_MARK, BYTES_PER_DIGEST_MARK = 32, 2 -- what takes as long as one mark of a budget
+local BYTES_PER_POINT, BYTES_PER_DIGEST_POINT = 32, 2 -- what takes as long as one point of a budget
 local KNOWN = ' status kind group_name function id id_prefix task_name tag batch error text from until '
     .. 'scheduled limit_key waits_for error_digest '
 
@@ -67,7 +67,7 @@ local function json_has(json, wanted, budget)
         return json and has(syntax.text_of(json) or json, wanted)
     end
     local items, keys = syntax.split(json, budget)
-    budget.spent = budget.spent + #items + #json / BYTES_PER_MARK
+    budget.spent = budget.spent + #items + #json / BYTES_PER_POINT
     for i, value in ipairs(items) do
         if syntax.is_spent(budget) or has(keys[i], wanted) or json_has(value, wanted, budget) then
             return true
@@ -79,7 +79,7 @@ end
 local function fits_json(f, row, task, failure, budget)
     local text, unique = f.wanted_text, records.decode(row[3]).unique
     if f.error_digest then
-        budget.spent = budget.spent + (#failure > DIGEST_MAX and math.huge or #failure / BYTES_PER_DIGEST_MARK)
+        budget.spent = budget.spent + (#failure > DIGEST_MAX and math.huge or #failure / BYTES_PER_DIGEST_POINT)
     end
     return (not f.error or has(failure, f.wanted_error))
         and (not f.error_digest or syntax.is_spent(budget) or f.error_digest == error_digest.of(failure))
@@ -99,7 +99,7 @@ function filter.test(f, row, budget)
     end
     local task = syntax.members(f.text and string.sub(row[4], #payloads.function_of(row[4]) + 2) or '', budget)
     local outcome = syntax.members(row[6], budget)
-    budget.spent = budget.spent + #(outcome.error or '') / BYTES_PER_MARK
+    budget.spent = budget.spent + #(outcome.error or '') / BYTES_PER_POINT
     local fits = not syntax.is_spent(budget)
         and fits_json(f, row, task, syntax.text_of(outcome.error or '') or '', budget)
     if syntax.is_spent(budget) then

@@ -1,7 +1,7 @@
 -- Reads the options of a task, given as public JSON, into their *form*: all that follows from them, whatever the call.
 --
 -- Tasks in bulk often differ only in their ids, unique keys, tags and the keys of their limits. A *template* is the form
--- of such a text with a mark in each of these *holes*, so that the rest is read only once.
+-- of such a text with a dummy in each of these *holes*, so that the rest is read only once.
 --
 -- The rule that must not break: a hole takes only words that are valid there and are their own stored form. So a text
 -- gets the same rules and payload with a template as without one.
@@ -14,7 +14,7 @@ local values = require 'public.values'
 local find, format, gsub, match = string.find, string.format, string.gsub, string.match
 
 local ADVICE = 'pass the arguments as a body'
-local MARK, HOLES_MAX, TEXT_MAX = '_:%d:_', 9, 1024 -- MARK is both a format and a pattern.
+local DUMMY, HOLES_MAX, TEXT_MAX = '_:%d:_', 9, 1024 -- DUMMY is both a format and a pattern.
 -- Without these, a name before a colon is that of an option, and nothing later reads the lists of the task.
 local UNFIT = {'\\', '_:', '"args"', '"vars"', '"context"', '"depends_on"'}
 -- The `value` of an option has a hole wherever a `word` of at `most` so many bytes stands behind its `front`.
@@ -52,26 +52,26 @@ end
 forms.of = memo.of(read)
 
 -- Returns the text with the index of its kind in each hole, or nil if it can have no template.
-local function with_marks(text)
+local function with_dummies(text)
     for _, word in ipairs(UNFIT) do
         if #text > TEXT_MAX or find(text, word, 1, true) then
             return nil
         end
     end
-    local marked = text
+    local outline = text
     for kind, hole in ipairs(HOLES) do
-        if find(marked, format('"%s"', hole.name), 1, true) then
-            marked = gsub(marked, format('("%s"%%s*:%%s*)(%s)', hole.name, hole.value), function(name, value)
-                local mark = format(MARK, kind)
-                return format('%s%s', name, not hole.front and format('"%s"', mark)
-                              or gsub(value, format('(%s)%s"', hole.front, hole.word), format('%%1%s"', mark)))
+        if find(outline, format('"%s"', hole.name), 1, true) then
+            outline = gsub(outline, format('("%s"%%s*:%%s*)(%s)', hole.name, hole.value), function(name, value)
+                local dummy = format(DUMMY, kind)
+                return format('%s%s', name, not hole.front and format('"%s"', dummy)
+                              or gsub(value, format('(%s)%s"', hole.front, hole.word), format('%%1%s"', dummy)))
             end)
         end
     end
-    return marked ~= text and marked or nil
+    return outline ~= text and outline or nil
 end
 
--- Takes a text with numbered marks. Returns a function that writes it with the words of the holes.
+-- Takes a text with numbered dummies. Returns a function that writes it with the words of the holes.
 local function writer_of(text)
     local order = {}
     local layout = gsub(gsub(text, '%%', '%%%%'), '_:(%d):_', function(i)
@@ -84,11 +84,11 @@ local function writer_of(text)
     end
 end
 
-local template_of = memo.of(function(marked)
+local template_of = memo.of(function(outline)
     local t = {}
-    local numbered = gsub(marked, '_:(%d):_', function(kind)
+    local numbered = gsub(outline, '_:(%d):_', function(kind)
         t[#t + 1] = HOLES[kind + 0]
-        return format(MARK, #t)
+        return format(DUMMY, #t)
     end)
     t.form = #t <= HOLES_MAX and read(numbered)
     if not t.form or t.form.refusal then
@@ -129,10 +129,10 @@ local function copy(given)
     return own
 end
 
--- Like forms.of, but forms.vary may change the result. Its `given`, and the lists of its `task`, may have marks.
+-- Like forms.of, but forms.vary may change the result. Its `given`, and the lists of its `task`, may have dummies.
 function forms.variable(text)
-    local marked = with_marks(text)
-    local template = marked and template_of(marked)
+    local outline = with_dummies(text)
+    local template = outline and template_of(outline)
     local form = template and copy(template.form)
     if form then
         form.template, form.task = template, copy(form.task)

@@ -16,7 +16,7 @@ local quote = syntax.quote
 
 local LOCKED = '"it is encrypted, and only a client that has the key can read it"'
 local LONG = 2048 -- bytes of an outcome
-local HASTY_MARKS = 100 -- of a payload, if the client can as well split it
+local HASTY_POINTS = 100 -- of a payload, if the client can as well split it
 local NOT_LISTED = {result = true, result_bytes = true, output = true, error_class = true, progress = true}
 
 local status = {}
@@ -260,7 +260,7 @@ local function write(group, id, reply, budget, left_out, unsplit, payload_budget
 end
 
 function status.write(group, id, reply, is_hasty)
-    return write(group, id, reply, syntax.soft_budget(syntax.MARKS_MAX), {}, {}, is_hasty and syntax.soft_budget(HASTY_MARKS))
+    return write(group, id, reply, syntax.soft_budget(syntax.POINTS_MAX), {}, {}, is_hasty and syntax.soft_budget(HASTY_POINTS))
 end
 
 -- Writes a row of public/pages.lua as a list has it.

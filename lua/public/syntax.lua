@@ -18,7 +18,7 @@ local ESCAPED = {['"'] = '\\"', ['\\'] = '\\\\', ['\b'] = '\\b', ['\f'] = '\\f',
 local syntax = {}
 
 -- How many values check() reads, and how many strings and brackets split() passes in one call.
-syntax.VALUES_MAX, syntax.MARKS_MAX = 2000, 6000
+syntax.VALUES_MAX, syntax.POINTS_MAX = 2000, 6000
 
 -- ---- Strings ----------------------------------------------------------------------
 
@@ -163,21 +163,21 @@ end
 
 -- ---- Splitting --------------------------------------------------------------------
 
--- Returns a budget of so many marks, whose end does not fail the call. The functions below then
+-- Returns a budget of so many points, whose end does not fail the call. The functions below then
 -- stop early, so ask is_spent() before you use their results.
-function syntax.soft_budget(marks)
-    return {spent = syntax.MARKS_MAX - marks, is_soft = true}
+function syntax.soft_budget(points)
+    return {spent = syntax.POINTS_MAX - points, is_soft = true}
 end
 
 function syntax.is_spent(budget)
-    return budget.spent > syntax.MARKS_MAX
+    return budget.spent > syntax.POINTS_MAX
 end
 
 -- Counts one step against the budget, which is a table that the caller keeps for one call. Returns
 -- false at the end of a soft budget.
 local function spend(budget)
     budget.spent = (budget.spent or 0) + 1
-    if budget.spent <= syntax.MARKS_MAX then
+    if budget.spent <= syntax.POINTS_MAX then
         return true
     elseif not budget.is_soft then
         error({err = 'TOOBIG the task has too much JSON for a script: use the command line, HTTP, '

@@ -146,16 +146,16 @@ local function find_in(q, group, ids)
     end
     for _, part in ipairs(lists) do
         local list = lists[part]
-        local marks = fact(q, part_key(q, part), format('has %s %s', part, redis.sha1hex(concat(list, ' '))),
+        local digits = fact(q, part_key(q, part), format('has %s %s', part, redis.sha1hex(concat(list, ' '))),
                            function(there)
-            local reply, marks = place.call(there, task_status, 'there', unpack(list)), {}
+            local reply, digits = place.call(there, task_status, 'there', unpack(list)), {}
             for i = 1, #list do
-                marks[i] = reply[5 * i - 2] == '' and '0' or '1'
+                digits[i] = reply[5 * i - 2] == '' and '0' or '1'
             end
-            return concat(marks)
+            return concat(digits)
         end)
         for i, id in ipairs(list) do
-            found[id] = string.sub(marks or '', i, i) == '1' and part or nil
+            found[id] = string.sub(digits or '', i, i) == '1' and part or nil
         end
     end
     return found

@@ -5,8 +5,8 @@
 -- cut.
 --
 -- Fields of a record:
---   whole_errors  one mark for each of the newest entries of the task's history, newest first. The
---                 mark of a failed run that is not cut is the beginning of its error's digest
+--   whole_errors  one prefix for each of the newest entries of the task's history, newest first. The
+--                 prefix of a failed run that is not cut is the beginning of its error's digest
 --   is_cut        all failed runs of the task are cut
 local bounds = require 'base.bounds'
 local json = require 'base.json'
@@ -17,8 +17,8 @@ local FAILED = require('task.failures').STATUSES
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
-local NO_MARK = '------'
-local MARKS_MAX = 8
+local NO_PREFIX = '------'
+local PREFIXES_MAX = 8
 local TAIL_MAX = 16384  -- the error of an outcome begins within so many bytes of its end
 local OPAQUE_MAX = 2048 -- an outcome of up to so many bytes stays if its error cannot be read
 local READ_COST = 1024  -- what reading an entry of a history costs at least, in bytes
@@ -93,29 +93,29 @@ end
 -- Called when a run has failed with the error `digest`, before it goes into the history. A call
 -- reads little more than its caller has sent, which keeps its work bounded.
 function outcomes.cut_alike(w, id, r, digest, outcome)
-    local mark, marks = sub(digest, 1, #NO_MARK), r.whole_errors or ''
-    if #mark < #NO_MARK or r.copy_of or r.discard_results then
+    local prefix, prefixes = sub(digest, 1, #NO_PREFIX), r.whole_errors or ''
+    if #prefix < #NO_PREFIX or r.copy_of or r.discard_results then
         return
     end
-    r.failed_as = mark
-    if marks == '' then
+    r.failed_as = prefix
+    if prefixes == '' then
         return
     end
     w.outcomes_read = (w.outcomes_read or 0) - 2 * math.max(#outcome, READ_COST)
-    for at = 1, #marks, #NO_MARK do
-        if sub(marks, at, at + #NO_MARK - 1) == mark and w.outcomes_read <= bounds.ROOM then
-            cut_entry(w, id, (at - 1) / #NO_MARK, LIKE_LATER)
-            marks = format('%s%s%s', sub(marks, 1, at - 1), NO_MARK, sub(marks, at + #NO_MARK))
+    for at = 1, #prefixes, #NO_PREFIX do
+        if sub(prefixes, at, at + #NO_PREFIX - 1) == prefix and w.outcomes_read <= bounds.ROOM then
+            cut_entry(w, id, (at - 1) / #NO_PREFIX, LIKE_LATER)
+            prefixes = format('%s%s%s', sub(prefixes, 1, at - 1), NO_PREFIX, sub(prefixes, at + #NO_PREFIX))
         end
     end
-    r.whole_errors = match(marks, '^.*[^-]')
+    r.whole_errors = match(prefixes, '^.*[^-]')
 end
 
 -- Called when the task's history gets a new entry.
 function outcomes.note_entry(r)
     if r.failed_as or r.whole_errors or r.is_cut then
-        local marks = format('%s%s', r.failed_as or NO_MARK, r.whole_errors or '')
-        r.whole_errors = match(sub(marks, 1, MARKS_MAX * #NO_MARK), '^.*[^-]')
+        local prefixes = format('%s%s', r.failed_as or NO_PREFIX, r.whole_errors or '')
+        r.whole_errors = match(sub(prefixes, 1, PREFIXES_MAX * #NO_PREFIX), '^.*[^-]')
         r.failed_as, r.is_cut = nil, nil
     end
 end

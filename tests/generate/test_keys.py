@@ -23,7 +23,7 @@ key = ":madeup:ID"
 type = "zset"
 owner = "task"
 lifetime = "stored"
-marks = ["emitted"]
+only_with = ["emitted"]
 size = "references"
 about = "It is made up."
 '''

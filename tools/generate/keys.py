@@ -34,7 +34,7 @@ class Key:
     lifetime: str
     about: str
     has_ids: bool = False
-    marks: list[str] = dataclasses.field(default_factory=list)
+    only_with: list[str] = dataclasses.field(default_factory=list)
     size: str = ''
     is_precious: bool = False
     deleted_by: str = ''
@@ -62,7 +62,7 @@ def fault_of(k: Key, keys: list[Key], fields: set[str]) -> str | None:
         return 'key must be :kind:WORD if the name ends in _OF, and else :name'
     if any((o.name == k.name) != (o.prefix == k.prefix) for o in keys):
         return 'a name and a key must always go together'
-    if unknown := set(k.marks) - fields:
+    if unknown := set(k.only_with) - fields:
         return f'schema/record.toml has no field {min(unknown)}'
     if k.goes_with_task != bool(k.size):
         return 'exactly those keys have a size that are deleted with a task'
@@ -96,11 +96,11 @@ def names(source: Source) -> str:
                    + '\n' for k in by_name.values())
 
 
-def if_marked(k: Key, statement: str) -> str:
+def if_present(k: Key, statement: str) -> str:
     """Plain statements cost a task less than a loop over a table would."""
-    if not k.marks:
+    if not k.only_with:
         return f'    {statement}\n'
-    condition = ' or '.join(f'r.{mark}' for mark in k.marks)
+    condition = ' or '.join(f'r.{field}' for field in k.only_with)
     return f'    if {condition} then\n        {statement}\n    end\n'
 
 
@@ -110,14 +110,14 @@ def lua_key(k: Key) -> str:
 
 def deletion(source: Source) -> str:
     return ''.join(
-        if_marked(k, f"put(w, 'UNLINK', {lua_key(k)})" if k.has_word
+        if_present(k, f"put(w, 'UNLINK', {lua_key(k)})" if k.has_word
                   else f"put(w, '{REMOVALS[k.type]}', {lua_key(k)}, id)")
         for k in load(source) if k.goes_with_task and not k.deleted_by)
 
 
 def size(source: Source) -> str:
     return ''.join(
-        if_marked(k, f'bytes = bytes + sizes.{k.size}({lua_key(k)}, id, r, w)')
+        if_present(k, f'bytes = bytes + sizes.{k.size}({lua_key(k)}, id, r, w)')
         for k in load(source) if k.goes_with_task)
 
 
@@ -127,8 +127,8 @@ def fsck_row(k: Key) -> str:
                 if getattr(k, flag)]
     if k.lifetime != 'expires' and k.owner in ('task', 'worker'):
         members.append(f"owner = '{k.owner}'")
-    if k.marks:
-        members.append('marks = {%s}' % ', '.join(map(repr, k.marks)))
+    if k.only_with:
+        members.append('only_with = {%s}' % ', '.join(map(repr, k.only_with)))
     return f"    {k.prefix.strip(':')} = {{{', '.join(members)}}},\n"
 
 

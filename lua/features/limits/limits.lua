@@ -80,9 +80,9 @@ limits.parse_line = memo.of(function(name)
     if not (find(name, '+', 1, true) or find(name, '^', 1, true) or find(name, '!', 1, true)) then
         return {name ~= '' and name or nil, name = name, band = 0}
     end
-    local names, priority, pool, marks = match(name, '^([^^!]*)%^?([^~!]*)([^!]*)(.*)$')
+    local names, priority, pool, suffix = match(name, '^([^^!]*)%^?([^~!]*)([^!]*)(.*)$')
     local line = {name = name, band = rounds.band_for(tonumber(priority) or 0),
-                  keeps_place = marks ~= '' or nil, is_waking = marks == '!!' or nil,
+                  keeps_place = suffix ~= '' or nil, is_waking = suffix == '!!' or nil,
                   has_keys = find(names, '/.*%+.*/') and true}
     if pool ~= '' then
         line.fn, line.pool = string.sub(pool, 2), pool

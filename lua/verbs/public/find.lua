@@ -25,8 +25,8 @@ local syntax = require 'public.syntax'
 local SCAN = '100' -- how many tasks a call looks at
 local STEP = '25' -- Few more fit on a page, and the next call would read the others again.
 local FIRST = '=' -- the cursor of a search that has not begun
-local MARKS, MARKS_PER_TASK, BYTES_PER_MARK = 3000, 150, 100 -- the budget of public/syntax.lua
-local MARKS_PER_LINE = 75 -- a task in the short form
+local POINTS, POINTS_PER_TASK, BYTES_PER_POINT = 3000, 150, 100 -- the budget of public/syntax.lua
+local POINTS_PER_LINE = 75 -- a task in the short form
 
 local function write(page, here, row)
     if page.is_short then
@@ -41,10 +41,10 @@ local function add(page, here, f, row)
     if #page.tasks == page.limit then
         return false
     end
-    budget.spent, page.is_empty = budget.spent + (#row[4] + #row[6]) / BYTES_PER_MARK, false
+    budget.spent, page.is_empty = budget.spent + (#row[4] + #row[6]) / BYTES_PER_POINT, false
     local fits, why = filter.test(f, row, budget)
     if fits then
-        budget.spent = budget.spent + (page.is_short and MARKS_PER_LINE or MARKS_PER_TASK)
+        budget.spent = budget.spent + (page.is_short and POINTS_PER_LINE or POINTS_PER_TASK)
         local json = not syntax.is_spent(budget) and write(
             page, here, {id = row[2], record = row[3], task = row[4], due = row[5], outcome = row[6]})
         why = syntax.is_spent(budget) and 'too large'
@@ -102,7 +102,7 @@ return function(KEYS, ARGV)
         return refusal
     end
     local page = {tasks = {}, skipped = {}, limit = tonumber(limit or ''), is_empty = true,
-                  is_short = given.short == 'true', budget = syntax.soft_budget(MARKS)}
+                  is_short = given.short == 'true', budget = syntax.soft_budget(POINTS)}
     local scanned, part = 0, here.name
     while part == here.name and scanned < tonumber(SCAN) and not page.is_full do
         local step = {base = here.base, part = here.name, now = here.now, now_us = here.now_us, state = {},
