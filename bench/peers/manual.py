@@ -38,9 +38,9 @@ def headline(run: goals.Run) -> str:
 
     return "\n  ".join(textwrap.wrap(
         "On two shared cores, a task that arrives alone from Node.js costs "
-        f"Redis {figure('stint-node', DAY_CPU)} µs, and one of BullMQ "
-        f"{figure('bullmq', DAY_CPU)} µs. One worker process works off a mixed "
-        f"backlog at {figure('stint-python', BACKLOG)} tasks a second in "
+        f"Redis {figure('stint-node', DAY_CPU)} µs of CPU (BullMQ: "
+        f"{figure('bullmq', DAY_CPU)} µs). One worker process works off a "
+        f"mixed backlog at {figure('stint-python', BACKLOG)} tasks a second in "
         f"Python (Celery: {figure('celery', BACKLOG)}), and at "
         f"{figure('stint-node', BACKLOG)} in Node.js (BullMQ: "
         f"{figure('bullmq', BACKLOG)}). With clients and a worker in C, one "
