@@ -115,7 +115,8 @@ function declaration.with_defaults(rules, named, has_owner)
     return names(named, 'on_failure') and rules or rules .. ' onward=1'
 end
 
--- Calls queue_task, and notes its answer in the job. Returns false if that ends the job.
+-- Calls queue_task, and notes its answer in the job. Returns false if that ends the job, and else
+-- true and the payload that was stored before, if any.
 local function queue(p, job, words, more, is_dry)
     local s = p.state
     local rules = declaration.with_defaults(words[RULES], words[NAMED], s.owner)
@@ -144,7 +145,7 @@ local function queue(p, job, words, more, is_dry)
     job.is_stopped = note == 'stopped'
     job.declared = not code and 'created' or note == 'restarted' and note
         or code == 'KEPT' and 'unchanged' or 'changed'
-    return true
+    return true, reply.stored
 end
 
 -- ---- Steps ------------------------------------------------------------------------
@@ -178,10 +179,11 @@ end
 -- Begins a declaration in the part of its task. `job` has the id and the group, the `index` by which
 -- the client knows the task, and `old`, the groups from which it may move.
 function declaration.try(p, job, words)
-    if not queue(p, job, words, '', true) then
+    local goes_on, task = queue(p, job, words, '', true)
+    if not goes_on then
         return nil
     end
-    local r, task = reads.look_up(p.base, job.id)
+    local r = task and reads.read_record(p.base, job.id, task)
     local from = #words[FUNCTION] + 2
     -- To store a payload with a newer encryption key, queue_task needs the times of the cronline.
     if job.declared == 'unchanged' and not job.old[1]

@@ -53,7 +53,9 @@ function duplicates.apply_declaration(q)
     if new.owner and owners.is_superseded(q.base, new.owner, new.token_of_sync) then
         return {q.reply[1], '0', 'KEPT', 'superseded', id}
     elseif stored and stored ~= '-' then
-        return declarations.replace(hooks.writer(q.base, 'queue_task'), id, stored, new, q.now, q.now_us)
+        local reply = declarations.replace(hooks.writer(q.base, 'queue_task'), id, stored, new, q.now, q.now_us)
+        reply.stored = stored -- for declaring/declaration.lua. Redis sends no named field.
+        return reply
     end
     local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, id)
     if ending and declared.has_digest(new, digest)

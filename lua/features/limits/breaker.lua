@@ -214,8 +214,8 @@ local function ring_of(w, fn, digest, now)
     if not w.rings[name] then
         local l = writer.list(w, 'ZADD', w.base .. keys.FAILURES)
         local kind = name .. ' ' .. num(w.failures_max)
-        w.rings[name] = {name = kind, position = turns.turn_in(l.key, kind), times = {},
-                         list = l, at = #l + 1}
+        w.rings[name] = {prefix = kind .. ' ', position = turns.turn_in(l.key, kind), times = {},
+                         list = l, at = #l + 1, now_text = num(now)}
         l[#l + 1], l[#l + 2] = '0', kind
     end
     return w.rings[name]
@@ -230,19 +230,19 @@ end
 -- which of them was written last: its score is the time of the last failure, and the fraction of
 -- that score is the position in the buffer.
 local function count_failure(w, fn, digest, now)
-    local ring, most, now_text = ring_of(w, fn, digest, now), w.failures_max, num(now)
+    local ring, most = ring_of(w, fn, digest, now), w.failures_max
     local l, times, position = ring.list, ring.times, (ring.position + 1) % most
     ring.position, times[position], l[ring.at] = position, now, turns.score_of(now, position)
-    l[#l + 1], l[#l + 2] = now_text, ring.name .. ' ' .. num(position)
+    l[#l + 1], l[#l + 2] = ring.now_text, ring.prefix .. num(position)
     position = (position + 1) % most
     local oldest = times[position]
-        or tonumber(redis.call('ZSCORE', l.key, ring.name .. ' ' .. num(position)) or 0)
+        or tonumber(redis.call('ZSCORE', l.key, ring.prefix .. num(position)) or 0)
     if oldest <= now - w.window or oldest > now then
         return false
     end
     for i = 0, most - 1 do
         -- Clear the buffer, so that these same failures cannot open the breaker a second time.
-        times[i], l[#l + 1], l[#l + 2] = 0, '0', ring.name .. ' ' .. num(i)
+        times[i], l[#l + 1], l[#l + 2] = 0, '0', ring.prefix .. num(i)
     end
     return true
 end
