@@ -224,17 +224,27 @@ static void memory_read(enum kind kind, const struct str *key,
     memory_call(both.m, n[kind], reads[kind], &out);
 }
 
-/* The field `walk` of :ended tells how far a scan has come
- * (features/observing/indexes.lua).
- * Each server has its own cursors, and pages of its own size. */
-static void walk_hide(const char *key, const redisReply *hash)
+/* The fields `walk` and `keyed` of :ended tell how far two scans have come
+ * (features/observing/indexes.lua). Each server has its own cursors, and pages of
+ * its own size. So the second scan may have begun on only one of them: its
+ * field goes behind the end of the reply. */
+static void walk_hide(const char *key, redisReply *hash)
 {
     const char *kind = strrchr(key, '}');
     if (kind == NULL || strcmp(kind, "}:ended") != 0)
         return;
-    for (size_t i = 0; i + 1 < hash->elements; i += 2)
-        if (strcmp(hash->element[i]->str, "walk") == 0)
-            hash->element[i + 1]->len = strcspn(hash->element[i + 1]->str, " ");
+    for (size_t i = hash->elements; i > 0; i -= 2) {
+        redisReply *name = hash->element[i - 2], *value = hash->element[i - 1];
+        if (strcmp(name->str, "walk") == 0)
+            value->len = strcspn(value->str, " ");
+        if (strcmp(name->str, "keyed") == 0) {
+            hash->elements -= 2;
+            hash->element[i - 2] = hash->element[hash->elements];
+            hash->element[i - 1] = hash->element[hash->elements + 1];
+            hash->element[hash->elements] = name;
+            hash->element[hash->elements + 1] = value;
+        }
+    }
 }
 
 static void data_compare(void)
@@ -255,6 +265,7 @@ static void data_compare(void)
             fail_msg("%s: Redis has a %s, the memory server a %s",
                      e->key->bytes, type->str, kind_words[o->kind]);
         redisReply *r = redis_ask(kind_reads[o->kind], e->key->bytes);
+        const size_t n_elements = r->elements;
         memory_read(o->kind, e->key, &reply);
         if (o->kind == KIND_HASH) {
             walk_hide(e->key->bytes, r);
@@ -266,6 +277,7 @@ static void data_compare(void)
             replies_compare(e->key->bytes, r, reply.root,
                             o->kind == KIND_HASH || o->kind == KIND_SET);
         reply_free(&reply);
+        r->elements = n_elements;
         freeReplyObject(r);
         freeReplyObject(type);
     }
