@@ -204,8 +204,9 @@ export const consequences = withWorker(async () => {
     await press(dialog(page), 'Cancel');
     await go(page, '#/tasks?group_name=acts', 'Tasks');
     await use(page.getByLabel('Select this page'));
-    await press(await asks(page, 'Stop', 'Stop 100 tasks?', 'Dependent tasks fail'), 'Cancel');
+    await press(await asks(page, 'Stop', 'Stop 100 tasks?', 'undos that they owe. Dependent tasks fail'), 'Cancel');
     await choose(page.locator('select[name=scope]'), 'all');
+    await press(await asks(page, 'Stop', 'Stop all', 'Workflows run the undos'), 'Cancel');
     await press(await asks(page, 'Run now', 'Run now all', 'skips the rest of its sleep'), 'Cancel');
     await page.getByLabel('Search for tasks').fill('spam');
     const flood = await asks(page, 'Delete', 'Delete all 602 tasks', 'By function: 600 mail, 2 sms.');

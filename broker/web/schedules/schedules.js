@@ -9,6 +9,7 @@ import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, wai
     from '../widgets/parts.js';
 import {Table} from '../widgets/table.js';
 import {lastLine} from '../widgets/traceback.js';
+import {UNDOS_RUN, undosText} from '../widgets/undos.js';
 import {mayRunNow, waitingSteps} from '../widgets/waits.js';
 import {zone as shownZone} from '../base/zone.js';
 
@@ -116,8 +117,10 @@ function lastRun(one) {
 
 async function mayStop(task) {
     const others = await foresee('stop', task);
+    const undos = await undosText(task).catch(() => UNDOS_RUN);
     return others !== null && confirm(`Stop the schedule ${short(task.id, 60)}?`, 'A run that is under way '
-        + `is ended. No run follows until you resume it, and none is made up for.${others}`, 'Stop', {danger: true});
+        + `is ended. No run follows until you resume it, and none is made up for.${undos && ` ${undos}`}${others}`,
+    'Stop', {danger: true});
 }
 
 function buttons(task, look) {

@@ -7,6 +7,7 @@ import {address} from '../widgets/filter.js';
 import {count, duration, rate} from '../base/format.js';
 import {Table} from '../widgets/table.js';
 import {bar, button} from '../widgets/parts.js';
+import {UNDOS_RUN} from '../widgets/undos.js';
 
 const failures = (b) => b.failed + b.timeout;
 
@@ -16,9 +17,9 @@ const CHANGES = [
     {label: 'Requeue', past: 'requeued', fits: (b) => failures(b) > 0,
         told: 'Its FAILED and TIMEOUT tasks run again.'},
     {label: 'Stop', past: 'stopped', danger: true, fits: (b) => b.pending > 0,
-        told: 'Its tasks are stopped, and nobody can add more. Tasks that depend on them fail.'},
+        told: `Its tasks are stopped, and nobody can add more. ${UNDOS_RUN} Tasks that depend on them fail.`},
     {label: 'Delete', past: 'deleted', danger: true, fits: () => true,
-        told: 'Its tasks are stopped and removed, with their results. Tasks that wait for them fail.'},
+        told: `Its tasks are stopped and removed, with their results. ${UNDOS_RUN} Tasks that wait for them fail.`},
 ];
 
 function changeButton(name, {label, past, role = 'admin', danger, told}, done) {

@@ -7,7 +7,7 @@ import {confirm, number, progress} from './dialog.js';
 import {count, short, tasks, time} from '../base/format.js';
 import {zone} from '../base/zone.js';
 import {declaredText} from './declared.js';
-import {undosText} from './undos.js';
+import {UNDOS_RUN, undosText} from './undos.js';
 import {mayRunNow} from './waits.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
@@ -134,7 +134,8 @@ export function functionList({functions}) {
 
 /* What the action needs to know: null if the reader left. `offer`: the words for
  * the dependents that a requeue can include. `note` says what else will happen, `scope` is the
- * filter in words, and `priority` the one that the tasks have now. `undos` replaces the warning. */
+ * filter in words, and `priority` the one that the tasks have now. `undos` replaces the warning,
+ * and is undefined if nobody has read the steps. */
 async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = '', undos} = {}) {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
@@ -158,7 +159,8 @@ async function ask(action, what, sure, many = 1, {offer, note = '', scope, prior
     if (!warning && !sure) return {};
     const danger = Boolean(warning);
     const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
-    const yes = await confirm(`${verb} ${what}?`, `${undos || (warning ?? '')}${later}${note}`, verb,
+    const owed = action === 'stop' && undos === undefined ? ` ${UNDOS_RUN}` : '';
+    const yes = await confirm(`${verb} ${what}?`, `${undos || (warning ?? '')}${owed}${later}${note}`, verb,
         {danger, more: scope, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }
@@ -191,7 +193,7 @@ export async function actOnOne(action, task) {
     if (others === null) return false;
     const note = others + (action === 'delete' || action === 'priority' ? await declaredText(task) : '');
     /* A workflow whose steps cannot be read can still be stopped. */
-    const undos = action === 'stop' && await undosText(task).catch(() => '');
+    const undos = action === 'stop' && await undosText(task).catch(() => undefined);
     /* With too many dependents to count, the task can still be requeued alone. */
     const {dependents} = action === 'requeue'
         ? await act(action, task, {dependents: true, dry_run: true}).catch((e) => {

@@ -10,5 +10,5 @@ export async function declaredText(task) {
     const {schedules} = await get('/schedules', {group_name: task.group_name});
     const owner = schedules.find((one) => one.id === task.id)?.owner;
     return ` ${owner ? `The code of ${short(owner)} declares this schedule, so` : 'If your code declares this schedule,'
-    } the next start of a worker undoes this change. To make it last, change the code.`;
+    } a worker undoes this change as soon as it starts a process. To make it last, change the code.`;
 }

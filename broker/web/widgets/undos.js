@@ -7,6 +7,9 @@ import {confirm} from './dialog.js';
 
 const NAMED = 5;
 
+/* What a dialog says if it stops tasks whose steps it has not read. */
+export const UNDOS_RUN = 'Workflows run the undos that they owe.';
+
 /* The step in which the undo of the step NAME runs is NAME#undo. */
 export const isUndoing = (step) => step.name?.endsWith('#undo');
 
