@@ -6,7 +6,7 @@ import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {failedChild, floodByClicks, oneCustomer} from './clicks.mjs';
 import {errors} from './errors.mjs';
 import {limitForm, lostAnswers, typed} from './forms.mjs';
-import {overviewTruths, taskPages} from './insights.mjs';
+import {deaths, overviewTruths, taskPages} from './insights.mjs';
 import {kinds} from './kinds.mjs';
 import {emptied, flood, fullRedis, retries} from './incidents.mjs';
 import {onCall} from './on_call.mjs';
@@ -36,7 +36,7 @@ const all = [
         workflow, typed, nextTimes, missingShard}],
     [WIDE, {overviewTruths, taskPages}],
     [NARROW, {lostAnswers, limitForm, absences}],
-    [WIDE, {colleagues, consequences, smallThings}],
+    [WIDE, {colleagues, consequences, smallThings, deaths}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));
 
 const wanted = process.argv.slice(2);

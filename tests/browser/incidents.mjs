@@ -64,7 +64,7 @@ stint.sync_schedules("shop")
 
 // Waits until the worker has declared its schedule, and queues the tasks that a remedy must
 // leave alone.
-async function fleetStart(receiver, moreTasks) {
+async function fleetStart(receiver, moreTasks, needsHistory) {
     const dir = mkdtempSync(join(tmpdir(), 'i')), socket = join(dir, 's');
     const at = ['--url', `unix://${socket}`];
     const run = (program, ...words) => spawnSync(program, words,
@@ -95,7 +95,8 @@ async function fleetStart(receiver, moreTasks) {
     ({child: f.broker, url: f.url} = await broker('--config', join(dir, 'broker.json'), ...at));
     f.get = async (path) => (await fetch(f.url + path)).text();
     // What happens before the first stored sample is in no point of the history.
-    await until('the history has begun', () => Number(f.redis('LLEN', '{stint:main}:history:hour')) > 0);
+    if (needsHistory)
+        await until('the history has begun', () => Number(f.redis('LLEN', '{stint:main}:history:hour')) > 0);
     await f.get('/api/v1/functions'); // The recent runs count from the broker's first reading.
     await until('all is well', async () =>
         JSON.parse(await f.get('/api/v1/troubles')).troubles.length === 0);
@@ -156,10 +157,10 @@ async function isOver(f, notice, code) {
 export const count = (f, ...filter) =>
     f.stint('list', '--limit', '0', '--json', ...filter).split('\n').filter(Boolean).length;
 
-export const incident = (play, moreTasks = '') => async () => {
+export const incident = (play, moreTasks = '', {needsHistory = true} = {}) => async () => {
     const receiver = createServer();
     try {
-        const f = await fleetStart(receiver, moreTasks);
+        const f = await fleetStart(receiver, moreTasks, needsHistory);
         await play(f);
         await unload();
         await stop(f.worker, 'SIGTERM');

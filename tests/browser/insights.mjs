@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // What the dashboard says of holds, pauses, kept failures and dead workers, and what the page of a
 // task shows of streams, undos, limits of steps and large values.
+import {execFileSync} from 'node:child_process';
 import {rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 
 import {check} from './a11y.mjs';
 import {contains, equal, go, open, press, rows, toast, until, use} from './browser.mjs';
 import {count, incident} from './incidents.mjs';
-import {queue} from './servers.mjs';
+import {broker, queue} from './servers.mjs';
 
 const TASKS = `
 def is_there(name):
@@ -143,18 +144,25 @@ async function keptFailures(f) {
     await problem(page, 'failed_kept').getByText('4 of invoice for customer/hooli').waitFor();
 }
 
-async function deaths(f) {
+// No death counts in the first minute of Redis. So this uses the Redis that all tests share,
+// with a namespace of its own.
+export async function deaths() {
+    const redis = (...words) => execFileSync('redis-cli',
+        ['-s', join(process.env.STINT_HOME, 'redis/redis.sock'), ...words], {encoding: 'utf8', timeout: 120000});
+    const {url} = await broker('--namespace', 'deaths');
     // A worker that started so many seconds ago. Its last heartbeat came `silent` s ago; null lets it leave.
-    const pretend = (name, started, silent) => f.redis('FCALL', 'stint_fleet_heartbeat', '1', '{stint}', '1', '0', name,
-        JSON.stringify({name, groups: ['ferry'], status: 'ACTIVE', started_ms: Date.now() - 1000 * started,
-            lease_ms: silent ? 1000 * silent : 600000}), silent === null ? '0' : silent ? '1' : '600000');
-    const dead = async () => JSON.parse(await f.get('/api/v1/troubles?reminders=1')).troubles
+    const pretend = (name, started, silent, group = 'ferry') => redis('FCALL', 'stint_fleet_heartbeat', '1',
+        '{deaths}', '1', '0', name, JSON.stringify({name, groups: [group], status: 'ACTIVE',
+            started_ms: Date.now() - 1000 * started, lease_ms: silent ? 1000 * silent : 600000}),
+        silent === null ? '0' : silent ? '1' : '600000');
+    const dead = async () => (await (await fetch(`${url}/api/v1/troubles?reminders=1`)).json()).troubles
         .filter((t) => t.code === 'worker_dead').map((t) => t.name).sort().join();
-    await until('Redis has run for a minute', () => /uptime_in_seconds:(\d+)/.exec(f.redis('INFO'))[1] > 60);
+    await until('Redis has run for a minute', () => /uptime_in_seconds:(\d+)/.exec(redis('INFO'))[1] > 60);
+    pretend('bystander', 7200, 0, 'main');
     for (const name of ['a', 'b', 'c']) pretend(name, 7200, 1800);
     pretend('brief', 10, 0);
     pretend('brief', 10, null);
-    const page = await open('#/', f.url);
+    const page = await open('#/', url);
     await page.getByText('3 workers have died').waitFor();
     equal('deaths share a line', 1, await page.locator('[aria-label=Problems] > [data-code=worker_dead]').count());
     await check(page, 'insight-deaths');
@@ -215,6 +223,15 @@ async function undos(f) {
     for (const name of ['flight undo', 'hotel undo']) await step(page, name).getByText('COMPLETED').waitFor();
     equal('undone work offers no retry and no undo', 0, await page.getByRole('button', {name: /Retry from|Undo/}).count());
     await check(page, 'insight-undone');
+
+    queue({function: 'travel', id: 'yearly', args: ['well'], period: 31536000, repeats: 0}, 1, ...f.at);
+    await until('a schedule owes undos', () => f.stint('why', 'yearly').includes('summary'));
+    await go(page, '#/schedules', 'Schedules');
+    await press(page, 'Stop yearly');
+    await dialog(page).getByText('undoes these steps: flight, hotel.').waitFor();
+    await check(page, 'insight-stop-schedule');
+    await press(dialog(page), 'Cancel');
+    f.stint('delete-task', 'yearly', '--now');
 }
 
 async function largeValues(f) {
@@ -241,8 +258,7 @@ const inOneFleet = (...plays) => incident(async (f) => {
         rmSync(join(f.dir, 'mended'), {force: true});
         await play(f);
     }
-}, TASKS);
+}, TASKS, {needsHistory: false});
 
-// Deaths come last, because none counts in the first minute of Redis.
-export const overviewTruths = inOneFleet(keptFailures, holds, deaths);
+export const overviewTruths = inOneFleet(keptFailures, holds);
 export const taskPages = inOneFleet(streams, undos, largeValues);
