@@ -180,4 +180,7 @@ def trials(
     for pair in itertools.combinations(names, 2):
         options = completed({name: pick(values_of(name)) for name in pair})
         case = Case(options, pick(WORKS), pick([*DEEDS]))
+        if {"broadcast", "retry_failed"} <= options.keys():
+            # No command can shorten the delay before a worker's own retry.
+            case = case._replace(work="return")
         yield case, [drawn(case) for _ in range(4 if is_long else 2)]

@@ -23,13 +23,19 @@ def possible(case: Case, s: Setting) -> Setting:
     if s.interface == "redis" and s.link == "encrypted":
         s = s._replace(link="plain")
     # guides/clients.md: a worker finds the first match, which may be too late.
-    if s.interface == "go" and {"cronline", "stop_time"} <= options.keys():
+    if (
+        s.interface in ("go", "redis")
+        and {"cronline", "stop_time"} <= options.keys()
+    ):
         s = s._replace(interface="python")
     # guides/outgrowing.md: an own id must lie in the part of its unique key.
     if "id" in options and UNIQUENESS & options.keys():
         s = s._replace(parts=1)
     # reference/tasks.md: a broadcast inherits no limits.
     if "broadcast" in options and "limits" in options:
+        s = s._replace(on_function=())
+    # reference/tasks.md: a function may have a cost at a limit that it lacks.
+    if "costs" in options and "paced/acme" not in options["limits"]:
         s = s._replace(on_function=())
     return s._replace(
         waits=s.interface == "workflow"

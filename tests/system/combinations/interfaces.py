@@ -182,6 +182,7 @@ class Http:
             stdout=subprocess.PIPE,
         )
         self.address = broker.stdout.readline().split("/")[2].strip()
+        self.queueing = threading.Lock()
 
     def send(self, method: str, path: str, body: Json | None = None) -> Json:
         connection = http.client.HTTPConnection(
@@ -205,7 +206,8 @@ class Http:
         return json.loads(text or "{}")
 
     def queue(self, task: Json, waits: bool) -> str:
-        id = self.send("POST", "", task)["id"]
+        with self.queueing:
+            id = self.send("POST", "", task)["id"]
         return (
             id
             if not waits

@@ -269,6 +269,9 @@ class Trial:
         if not self.s.waits:
             answer.result()
         until("the task is not queued", is_there)
+        if not differences.may_repeat_queueing(self.case, self.s):
+            with self.interface.queueing:  # No reply to it may get lost.
+                pass
         if not self.id or not self.s.waits:
             assert answer.result() == self.id, "the client has another id"
         return answer
