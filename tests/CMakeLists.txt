@@ -4,7 +4,7 @@
 
 pkg_check_modules(cmocka REQUIRED IMPORTED_TARGET cmocka)
 set(tests_dir ${CMAKE_CURRENT_SOURCE_DIR})
-set(python /usr/bin/python3) # the system's, for which Debian has redis-py
+set(python python3) # that of tests/pins/runtimes
 
 # Some hundred programs link all objects. That is several times faster with gold, and
 # without the data for a debugger, which only a Debug build and the sanitizers keep.

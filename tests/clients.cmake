@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # The tests of the packages for Python and Node.js, which stand in client/. Each file
-# is a test that needs only Debian's packages, unless a line below says otherwise.
+# is a test that needs only tests/pins/runtimes, unless a line below says otherwise.
 
 set(library STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua)
 set(databases ${tests_dir}/system/databases.sh)
@@ -75,7 +75,7 @@ foreach(version 6.0 6.1)
     MODULES test_django)
 endforeach()
 # test_agents also tests the adapter for Node.js.
-set(of_agents PYTHON ${python} ENV NODE_PATH=/usr/share/nodejs
+set(of_agents PYTHON ${python}
   WITH pydantic-ai-new pydantic-ai-needs)
 python_test(test_agents ${of_agents} ai-sdk-old)
 python_test(agents-new ${of_agents} ai-sdk-new runtimes-new MODULES test_agents)
@@ -91,7 +91,7 @@ python_test(test_workflow_worker_many ENV MANY=1
 function(node_test name file)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "UNDER" "WITH;ENV")
   stint_add_test(node/${name} WITH ${arg_WITH}
-    ENV ${library} NODE_PATH=/usr/share/nodejs ${arg_ENV} # Debian's modules
+    ENV ${library} ${arg_ENV}
     COMMAND ${arg_UNDER} node --test --test-reporter=tap
             ${PROJECT_SOURCE_DIR}/client/node/test/${file}.test.mjs)
 endfunction()

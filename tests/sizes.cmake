@@ -3,8 +3,8 @@
 
 # ---- Sizes: each test has one, as its label ---------------------------------------
 
-# "quick" is for tests/run. These tests use only what `deploy/packages test` installs,
-# and together they must fit into eight minutes on two cores, with their build.
+# "quick" is for tests/run. These tests use only what `deploy/packages test` installs
+# and tests/pins/runtimes. Together they must fit into eight minutes on two cores, with their build.
 set(quick_system
   attach audit batch breaker broadcast broker_auth broker_life broker_limits changes
   children cli control cron declare doctor durability corner_cases embedded errors

@@ -61,7 +61,7 @@ const withWorker = (play) => async () => {
     const dir = mkdtempSync(join(tmpdir(), 'acts-'));
     writeFileSync(join(dir, 'tasks.py'), TASKS);
     writeFileSync(join(dir, 'worker.json'), JSON.stringify({groups: ['acts'], concurrency: 1, tasks: {
-        '*': {child: ['/usr/bin/python3', '-B', '-m', 'stint', 'tasks'], setenv: {
+        '*': {child: ['python3', '-B', '-m', 'stint', 'tasks'], setenv: {
             PYTHONPATH: `${fileURLToPath(new URL('../../client/python', import.meta.url))}:${dir}`,
             STINT_LIBRARY: join(dirname(process.env.STINT), 'lua/library.lua')}}}}));
     const worker = start(process.env.STINT, 'worker', '--config', join(dir, 'worker.json'),

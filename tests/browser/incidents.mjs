@@ -80,7 +80,7 @@ async function fleetStart(receiver, moreTasks, needsHistory) {
     await until('Redis answers', () => f.redis('PING') === 'PONG');
     writeFileSync(join(dir, 'tasks.py'), TASKS + moreTasks);
     writeFileSync(join(dir, 'worker.json'), JSON.stringify({concurrency: 1, tasks: {
-        '*': {child: ['/usr/bin/python3', '-B', '-m', 'stint', 'tasks'],
+        '*': {child: ['python3', '-B', '-m', 'stint', 'tasks'],
             setenv: {PYTHONPATH: `${PYTHONPATH}:${dir}`, STINT_LIBRARY}}}}));
     receiver.on('request', async (request, reply) => {
         f.alerts.push(await json(request).catch(() => ({})));

@@ -16,8 +16,8 @@ mkdir "$tmp/node_modules"
 cp -r "$golden"/apps/* "$packages/python/stint" "$tmp"
 cp -r "$packages/node" "$tmp/node_modules/stint"
 cd "$tmp" || fail "no directory"
-export STINT_LIBRARY=${STINT%/*}/lua/library.lua STINT_PYTHON=/usr/bin/python3 \
-    PYTHONPATH=$tmp:${PYTHONPATH:-} NODE_PATH=/usr/share/nodejs C_FORCE_ROOT=1
+export STINT_LIBRARY=${STINT%/*}/lua/library.lua STINT_PYTHON=$PYTHON \
+    PYTHONPATH=$tmp:${PYTHONPATH:-} NODE_PATH=$NODE_MODULES C_FORCE_ROOT=1
 
 # The applications put this word into their results: "then" while the data are made,
 # and "now" in the tests.

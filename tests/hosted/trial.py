@@ -21,7 +21,7 @@ NODE_APP = ["node", os.path.join(HERE, "app.mjs")]
 ENV = {**{k: v for k, v in os.environ.items() if not k.startswith("STINT_")},
        "STINT_LIBRARY": os.path.join(BUILD, "lua", "library.lua"),
        "PYTHONPATH": os.path.join(TOP, "client", "python"),
-       "NODE_PATH": "/usr/share/nodejs", "PATIENCE_S": str(PATIENCE_S)}
+       "NODE_PATH": os.environ["NODE_MODULES"], "PATIENCE_S": str(PATIENCE_S)}
 # Debian's libraries, and sets of tests/pins.
 LIBRARIES = {"python3-redis": PYTHON_APP, "node-redis": [*NODE_APP, "redis"],
              "redis-py-new": PYTHON_APP,

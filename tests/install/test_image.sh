@@ -58,7 +58,7 @@ clone_enter() {
 image_build() {
     local command
     bin=$1 user=${2:-$(sed -n 's/^ARG STINT_USER=//p' $dockerfile)}
-    quietly /usr/bin/python3 "$root/tests/install/image_context.py" $dockerfile "$image"
+    quietly python3 "$root/tests/install/image_context.py" $dockerfile "$image"
     equal "$name: the image has no secret" "" \
         "$(find "$image" -name '*.pem' -o -name .env -o -name secrets -o -name .git)"
     echo root:x:0:0::/root:/bin/sh >"$image/.etc/passwd"
@@ -92,7 +92,7 @@ user_check() {
 # ---- Python --------------------------------------------------------------------------
 
 python_build() {
-    quietly /usr/bin/python3 -m venv "$tmp/$name/venv"
+    quietly python3 -m venv "$tmp/$name/venv"
     image_build "$tmp/$name/venv/bin" "$@"
 }
 
@@ -140,7 +140,7 @@ case_django() {
 case_uv() {
     project_enter uv "$wheel"
     pyproject_write "$(sed -nE 's/^django(-tasks)?==.*/"&",/p' "$root/tests/pins/django-5.2.pip")"
-    quietly "$python_tools/bin/uv" add --python /usr/bin/python3 --no-sync \
+    quietly "$python_tools/bin/uv" add --python python3 --no-sync \
         ${npm_config_before:+--exclude-newer "$npm_config_before"} ./vendor-stint/*.whl
     django_check
 }

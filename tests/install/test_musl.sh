@@ -29,7 +29,7 @@ inside=(unshare -m sh -c 'mount --rbind /proc "$0/proc" && mount --rbind /dev "$
 
 # ---- The packages --------------------------------------------------------------------
 
-quietly /usr/bin/python3 -m pip install --no-index --no-deps --no-compile --only-binary :all: \
+quietly python3 -m pip install --no-index --no-deps --no-compile --only-binary :all: \
     --platform "musllinux_1_1_$(uname -m)" --target "$bare/app" "$dist"/*musllinux*.whl
 stint=/app/stint_program/bin/stint
 tar xf "$archive" -C "$bare/app/node_modules/stint" --strip-components=1

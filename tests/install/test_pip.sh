@@ -8,7 +8,7 @@
 ways=${1:-}
 checkout_make
 
-python=/usr/bin/python3
+python=$PYTHON
 venv="$tmp/a venv"
 main=(env "PYTHONPATH=$tmp/lupa" "$venv/bin/python" main.py)
 serve=(env VIRTUAL_ENV=/another "$venv/bin/stint" worker --python tasks)

@@ -330,7 +330,7 @@ case_pip() {
     glibc_check "the wheel" "$program"
     # The Python of conda-forge brings certificates of its own.
     trust_check "the wheel" "$venv/bin/stint" \
-        env "PYTHONPATH=${program%/*}" /usr/bin/python3 -B main.py queue
+        env "PYTHONPATH=${program%/*}" python3 -B main.py queue
     launcher_check "pip's stint" "$venv/bin/stint"
     hosted_check "the wheel" "$venv/bin/python" stream.py
 }
@@ -350,11 +350,11 @@ case_uv() {
 }
 
 case_poetry() {
-    local poetry=(env "PYTHONPATH=$python_tools" /usr/bin/python3 -m poetry) pins
+    local poetry=(env "PYTHONPATH=$python_tools" python3 -m poetry) pins
     local serve=(.venv/bin/dotenv run -- .venv/bin/stint worker --python patched)
     project_enter poetry "$new"
     export POETRY_KEYRING_ENABLED=false
-    quietly /usr/bin/python3 -m venv --without-pip .venv
+    quietly python3 -m venv --without-pip .venv
     printf '[project]\nname = "app"\nversion = "1"\nrequires-python = "~=3.11"\n%s\n' \
         $'[tool.poetry]\npackage-mode = false' >pyproject.toml
     mapfile -t pins < <(grep -hE '^(click|gevent|greenlet|lupa|python-dotenv|redis|zope.*)==[^;]*$' \

@@ -18,10 +18,9 @@ doc_clients() {
     mkdir -p "$tmp/site" "$tmp/node_modules"
     cp -r "$client"/python/stint{,_program} "$tmp/site" # a copy, where Python may cache code
     ln -s "$client/node" "$tmp/node_modules/stint"
-    ln -s "${PYTHON:-/usr/bin/python3}" "$tmp/bin/python3"
     STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
-    export STINT_LIBRARY STINT_PYTHON=$tmp/bin/python3
-    export PYTHONPATH=$tmp/site:${PYTHONPATH:-} NODE_PATH=/usr/share/nodejs:${NODE_PATH:-}
+    export STINT_LIBRARY STINT_PYTHON=$PYTHON
+    export PYTHONPATH=$tmp/site:${PYTHONPATH:-} NODE_PATH
 }
 
 # Ends what the page has started in the background, the last one first.

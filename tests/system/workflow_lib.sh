@@ -37,11 +37,11 @@ did() {
 with_python_workflows() {
     s stats # starts the embedded Redis
     export STINT_URL=${STINT_URL:-unix://$STINT_HOME/redis/redis.sock}
-    export PYTHONPATH=$here/../../client/python:$here NODE_PATH=/usr/share/nodejs
+    export PYTHONPATH=$here/../../client/python:$here NODE_PATH=$NODE_MODULES
     STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
     export STINT_LIBRARY
     cat >worker.json <<END
 {"concurrency": 1, "tasks": {"*": {"setenv": {"PYTHONPATH": "$PYTHONPATH"},
- "child": ["/usr/bin/python3", "-B", "-m", "stint", "workflow_tasks"]}}}
+ "child": ["python3", "-B", "-m", "stint", "workflow_tasks"]}}}
 END
 }

@@ -104,7 +104,7 @@ stint_add_test(torture/large_values ENV ${python_env} COMMAND ${python}
 # The outbox on PostgreSQL, while senders, workers and Redis are killed.
 function(outbox_test name)
   stint_add_test(torture/${name} WITH outbox-python outbox-node
-    ENV ${python_env} PYTHONDONTWRITEBYTECODE= NODE_PATH=/usr/share/nodejs
+    ENV ${python_env} PYTHONDONTWRITEBYTECODE=
     COMMAND ${databases} ${python} ${CMAKE_CURRENT_SOURCE_DIR}/outbox.py
             $<TARGET_FILE:stint-cli> ${ARGN})
 endfunction()

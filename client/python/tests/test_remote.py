@@ -58,7 +58,7 @@ class Services(WithWorker):
         self.assertEqual(
             [job.status()[key] for key in ("status", "priority", "args")],
             ["QUEUED", 3, ["2030-01-02", {"day": "2030-01-02", "n": 1}]])
-        with mock.patch.dict(os.environ, NODE_PATH="/usr/share/nodejs"):
+        with mock.patch.dict(os.environ, NODE_PATH=os.environ["NODE_MODULES"]):
             self.worker(serves=("--node", module))
         self.assertEqual(self.result(job), Stamp(DAY, 2))
         self.assertEqual(self.result(remote_flow.delay()), [DAY, [4, 10]])

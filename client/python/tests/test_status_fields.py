@@ -37,7 +37,7 @@ class Fields(unittest.TestCase):
         self.addCleanup(self.server.close)
         self.client = stint.Client(self.server.url)
         self.addCleanup(self.client.close)
-        self.env = dict(os.environ, NODE_PATH="/usr/share/nodejs")
+        self.env = dict(os.environ, NODE_PATH=os.environ["NODE_MODULES"])
 
     def shown(self, field, ids):
         """Returns the field of each task, if the three clients agree."""

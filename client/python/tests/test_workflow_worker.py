@@ -248,7 +248,7 @@ class Workflows(WithWorker):
     def test_children_in_the_other_language(self):
         (self.folder / "tasks.mjs").write_text(NODE_TASKS)
         self.worker()
-        with mock.patch.dict(os.environ, NODE_PATH="/usr/share/nodejs"):
+        with mock.patch.dict(os.environ, NODE_PATH=os.environ["NODE_MODULES"]):
             self.worker("--group", "node",
                         serves=("--node", str(self.folder / "tasks.mjs")))
         for name, wanted in (("half", 1.5), ("back", 6), ("refuses", [

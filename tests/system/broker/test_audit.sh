@@ -160,9 +160,9 @@ for (const [name, ...args] of [
 await c.close();
 END
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
-export STINT_LIBRARY PYTHONPATH=$here/../../client/python NODE_PATH=/usr/share/nodejs
+export STINT_LIBRARY PYTHONPATH=$here/../../client/python NODE_PATH=$NODE_MODULES
 entries=$(R ZCARD '{stint}:audit')
-exits "Python" 0 /usr/bin/python3 -B "$tmp/changes.py"
+exits "Python" 0 python3 -B "$tmp/changes.py"
 equal "has one entry for each change" "Python ${expected//$'\n'/$'\n'Python }" "$(newest 13)"
 exits "Node.js" 0 node "$tmp/changes.mjs"
 equal "has the same" "Node.js ${expected//$'\n'/$'\n'Node.js }" "$(newest 13)"
@@ -195,7 +195,7 @@ for way in command http python node; do
     case $way in
     command) "$STINT" delete-task --matching --tag long --yes ;;
     http) python3 "$tmp/long.py" "$url/api/v1/tasks/actions" ;;
-    python) /usr/bin/python3 -B -c "import stint; stint.Client().act('delete', tag='long')" ;;
+    python) python3 -B -c "import stint; stint.Client().act('delete', tag='long')" ;;
     node) node -e "const c = new (require('$here/../../client/node').Client)();
         c.act('delete', {tag: 'long'}).then(() => c.close());" ;;
     esac
@@ -205,7 +205,7 @@ a, b = map(json.loads, sys.stdin)
 print(a["tasks"] + b["tasks"], a["continues"], b["continues"])')"
 done
 queue 2 n noop
-/usr/bin/python3 -B -c "import stint; stint.Client().act('delete', ids=['n1', 'n2'])"
+python3 -B -c "import stint; stint.Client().act('delete', ids=['n1', 'n2'])"
 equal "named tasks" "Python delete /tasks ids=['main/n1', 'main/n2']" "$(newest 1)"
 equal "HTTP refuses a filter that is false" 400 "$(curl -s "$url/api/v1/tasks?scheduled=false" | json_field status)"
 

@@ -8,7 +8,7 @@
 . "$here/broker.sh"
 cd "$tmp" || exit 1
 command -v prometheus >/dev/null || skip_all "Prometheus is not installed"
-export PATH=/usr/bin:$PATH PYTHONPATH=$here/../../client/python PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH=$here/../../client/python PYTHONDONTWRITEBYTECODE=1
 
 cat >shop.py <<'END'
 import os, time, stint

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 . "$here/broker.sh"
 
-PYTHON=${PYTHON:-/usr/bin/python3}
 "$PYTHON" -c 'import jsonschema' 2>/dev/null ||
     fail "it takes python3-jsonschema (deploy/packages test)"
 cat >"$tmp/worker.json" <<END

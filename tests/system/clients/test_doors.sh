@@ -7,9 +7,9 @@
 exits "the library is loaded" 0 "$STINT" stats
 STINT_URL=$("$STINT" embedded url)
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
-export STINT_URL STINT_LIBRARY NODE_PATH=/usr/share/nodejs:${NODE_PATH:-}
+export STINT_URL STINT_LIBRARY NODE_PATH
 broker b
-python() { PYTHONPATH=$here/../../client/python "${PYTHON:-/usr/bin/python3}" -B "$@"; }
+python() { PYTHONPATH=$here/../../client/python "$PYTHON" -B "$@"; }
 python "$here/clients/doors_declared.py" || fail "the doors and the schema"
 ok "the doors have the arguments of the schema"
 python "$here/clients/doors.py" "$url" || fail "the calls"

@@ -3,13 +3,12 @@
 # What is written on a function in Python, Node.js or worker.json holds for tasks
 # that are queued by its name, before and after a worker has started.
 . "$(dirname "$0")/../lib.sh"
-{ have /usr/bin/python3 && have node; } || skip_all "it needs Python and Node.js"
 root=$here/../..
 cd "$tmp" || exit 1
 exits "Redis" 0 "$STINT" embedded start
 STINT_URL=$("$STINT" embedded url)
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
-export STINT_URL STINT_LIBRARY NODE_PATH=/usr/share/nodejs:${NODE_PATH:-}
+export STINT_URL STINT_LIBRARY NODE_PATH
 export PYTHONPATH=$root/client/python PYTHONDONTWRITEBYTECODE=1
 
 # Each function fails once, and fails for good if it overlaps with another run.
@@ -50,7 +49,7 @@ serve() { # NAME GROUP CHILD
     until_true 30 "worker $1 has declared its functions" declared "$2" program
 }
 declared() { [ "$(test_redis HEXISTS "{stint:$1}:functions" "$2")" = 1 ]; }
-by_python() { /usr/bin/python3 -c "import stint; print(stint.Client().queue_task($1))"; }
+by_python() { python3 -c "import stint; print(stint.Client().queue_task($1))"; }
 by_node() {
     node --input-type=module -e "import {defaultClient} from '$root/client/node/index.js';
         console.log(await defaultClient().queueTask($1)); process.exit();"
@@ -61,7 +60,7 @@ exits "parts" 0 "$STINT" group parted --parts 4
 early=("$("$STINT" queue-task python)" "$(by_python "'python'")" "$(by_node "'python'")"
     "$(test_redis FCALL stint_add 1 '{stint:main}' '{"function": "python"}')")
 early_node=$("$STINT" queue-task node --group js)
-serve w1 main '["/usr/bin/python3", "-m", "stint", "tasks"]'
+serve w1 main '["python3", "-m", "stint", "tasks"]'
 serve w2 js '["node", "tasks.mjs"]'
 late=("$("$STINT" queue-task python)" "$(by_python "'python'")" "$(by_node "'python'")")
 for id in "${early[@]}" "${late[@]}" "$early_node"; do
@@ -92,7 +91,7 @@ exits "a key" 0 "$STINT" key add
 equal "also encrypted, in parts" 3 "$(unique_ids parted once | uniq -c | awk '{print $1}')"
 unset STINT_KEY_FILE
 
-exits "the schedules of unique functions in Python" 0 /usr/bin/python3 -c 'import stint, tasks
+exits "the schedules of unique functions in Python" 0 python3 -c 'import stint, tasks
 stint.task(name="nightly", cronline="0 0 29 2 *", unique=True)(lambda: None)
 stint.sync_schedules("python")
 tasks.once.schedule("weekly", "0 0 29 2 *")'

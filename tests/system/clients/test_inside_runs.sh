@@ -102,7 +102,7 @@ for wrong in '{arg.0}' '{vars}'; do
     exits "$wrong is refused" 2 "$STINT" worker --config "$tmp/wrong.json"
     contains "with the way out" "as text: {$wrong}" "$errout"
 done
-if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
+if python3 -c 'import redis' 2>/dev/null; then
     client queue-task child --id j >/dev/null
     client wait j || fail "a child: $(client task-status j --output)"
     client wait by-child >/dev/null || fail "its task"

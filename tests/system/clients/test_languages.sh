@@ -30,12 +30,12 @@ task('node_stays', async () => {
 });
 serve();
 END_OF_FILE
-python='"child": ["/usr/bin/python3", "-m", "stint", "tasks"], "processes": 2,
+python='"child": ["python3", "-m", "stint", "tasks"], "processes": 2,
   "cwd": "'$tmp'", "setenv": {"PYTHONPATH": "'$root/client/python'",
   "PYTHONDONTWRITEBYTECODE": "1"}'
 node='"child": ["node", "'$tmp'/tasks.mjs"], "processes": 2'
 tasks=
-if have /usr/bin/python3; then
+if have python3; then
     functions+=(python)
     tasks+=", \"python\": {$python}, \"python_stays\": {$python}"
 fi

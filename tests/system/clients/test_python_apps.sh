@@ -15,11 +15,11 @@ unset DJANGO_SETTINGS_MODULE PYTHONDONTWRITEBYTECODE
 
 # Without compiling: Python does that for the modules that are imported.
 pip_install() {
-    /usr/bin/python3 -m pip --python "$tmp/venv/bin/python" install --no-compile "$@"
+    python3 -m pip --python "$tmp/venv/bin/python" install --no-compile "$@"
 }
 built_find 'stint_queue-*-manylinux*.whl'
 {
-    /usr/bin/python3 -m venv --without-pip "$tmp/venv" &&
+    python3 -m venv --without-pip "$tmp/venv" &&
         pip_install "${built}[types]" psycopg-pool numpy sqlmodel httpx requests cryptography \
             -r "$examples/django/requirements.txt"
 } >"$tmp/install.log" 2>&1 || fail "installing the wheel"

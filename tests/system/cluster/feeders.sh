@@ -5,9 +5,9 @@
 # PYTHON, PYTHONPATH and NODE_PATH say which are taken.
 : "${tmp:?lib.sh goes first}" "${STINT_LIBRARY:=$(dirname "$STINT")/lua/library.lua}"
 export STINT_LIBRARY
-python=${PYTHON:-/usr/bin/python3}
+python=$PYTHON
 export PYTHONPATH=$here/../../client/python${PYTHONPATH:+:$PYTHONPATH}
-export PYTHONDONTWRITEBYTECODE=1 NODE_PATH=${NODE_PATH:+$NODE_PATH:}/usr/share/nodejs
+export PYTHONDONTWRITEBYTECODE=1 NODE_PATH
 node_program=$(type -P node || type -P nodejs || echo false)
 feeder_names=() feeder_pids=()
 

@@ -286,7 +286,7 @@ ended "$worker_pid" 20
 # ---- A workflow whose children are at other primaries -------------------------
 
 cat >"$tmp/flows.json" <<END
-{"tasks": {"*": {"child": ["/usr/bin/python3", "-B", "-m", "stint", "workflow_tasks"],
+{"tasks": {"*": {"child": ["python3", "-B", "-m", "stint", "workflow_tasks"],
  "setenv": {"PYTHONPATH": "$here/../../client/python:$here"}}}}
 END
 flows_drain() {

@@ -3,10 +3,9 @@
 # Each option of schema/options.toml, alone and with each other one, means the same through
 # every interface and in every setting. README.md explains the test and its variables.
 . "$(dirname "$0")/../lib.sh"
-{ have /usr/bin/python3 && have node; } || skip_all "it needs Python and Node.js"
 
-export STINT_LIBRARY=${STINT%/*}/lua/library.lua STINT_PYTHON=/usr/bin/python3 \
-    NODE_PATH=/usr/share/nodejs:${NODE_PATH:-} PYTHONPYCACHEPREFIX=$tmp/bytecode \
+export STINT_LIBRARY=${STINT%/*}/lua/library.lua STINT_PYTHON=$PYTHON \
+    NODE_PATH PYTHONPYCACHEPREFIX=$tmp/bytecode \
     PYTHONPATH=$here/../../client/python:$here/../../tools/generate:$here/combinations \
     SEED=${SEED:-1} LANES=${LANES:-4}
 unset PYTHONDONTWRITEBYTECODE # Many processes import the package.

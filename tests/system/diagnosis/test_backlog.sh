@@ -9,7 +9,7 @@ cd "$tmp" || exit 1
 
 cat >worker.json <<'END'
 {"concurrency": 4, "tasks": {"stay": {"exec": ["sleep", "3600"]}, "broken": {"exec": ["false"]},
- "asks": {"child": ["/usr/bin/python3", "-B", "-m", "stint", "tasks"]}}}
+ "asks": {"child": ["python3", "-B", "-m", "stint", "tasks"]}}}
 END
 cat >tasks.py <<'END'
 import stint
@@ -18,7 +18,7 @@ import stint
 def asks():
     raise stint.Again(signal=True)
 END
-export PYTHONPATH=$here/../../client/python NODE_PATH=/usr/share/nodejs
+export PYTHONPATH=$here/../../client/python NODE_PATH=$NODE_MODULES
 sed -i "s|\"tasks\"\]|&, \"setenv\": {\"PYTHONPATH\": \"$PYTHONPATH\"}|" worker.json
 
 R() { redis-cli -s "$STINT_HOME/redis/redis.sock" "$@"; }
@@ -136,7 +136,7 @@ contains "a longer way" \
 equal "the graph marks it" idle/root "$("$STINT" graph last | awk '/\(first cause\)/ { print $2 }')"
 
 STINT_URL=unix://$STINT_HOME/redis/redis.sock STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua \
-    /usr/bin/python3 -B "$here/diagnosis/backlog_clients.py" || fail "Python or Node.js differs"
+    python3 -B "$here/diagnosis/backlog_clients.py" || fail "Python or Node.js differs"
 ok "Python and Node.js give the same answers"
 
 # ---- Metrics and alerts --------------------------------------------------------------

@@ -41,7 +41,7 @@ import {syncSchedules, task} from 'stint';
 task('digest', {cronline: '0 3 29 2 *', group_name: 'node'}, () => {});
 await syncSchedules('news');
 END
-export PATH=/usr/bin:$PATH PYTHONPATH=$root/client/python NODE_PATH=/usr/share/nodejs PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH=$root/client/python NODE_PATH=$NODE_MODULES PYTHONDONTWRITEBYTECODE=1
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
 export STINT_LIBRARY
 mkdir node_modules

@@ -80,22 +80,22 @@ stop "the module's worker"
 # The client of the other languages want a URL.
 STINT_URL=$("$STINT" embedded status --json | json_field url)
 export STINT_URL
-if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
+if python3 -c 'import redis' 2>/dev/null; then
     cd "$tmp/examples/python" || fail "python"
     export PYTHONPATH=$prefix/share/stint/python
-    tasks python env PATH="/usr/bin:$PATH" "$prefix/bin/stint" worker \
+    tasks python "$prefix/bin/stint" worker \
         --config worker.json
     works "Python" "COMPLETED [['two', 2], ['one', 1]]" \
-        /usr/bin/python3 queue_one.py "$tmp/text"
+        python3 queue_one.py "$tmp/text"
     stop "Python's worker"
 else
     skip "python3-redis is not installed"
 fi
-if command -v node >/dev/null && [ -d /usr/share/nodejs/redis ]; then
+if command -v node >/dev/null && [ -d $NODE_MODULES/redis ]; then
     cd "$tmp/examples/node" || fail "node"
     mkdir node_modules
     ln -s "$prefix/share/stint/node" node_modules/stint
-    export NODE_PATH=/usr/share/nodejs # where Debian has it
+    export NODE_PATH=$NODE_MODULES
     tasks node "$prefix/bin/stint" worker --config worker.json
     works "Node.js" 'COMPLETED "three"' node queue_one.mjs "$tmp/text"
     stop "Node.js's worker"

@@ -11,7 +11,7 @@ cat >worker.json <<END
  "call": {"exec": ["sh", "-c", "echo request \$\$ refused >&2; test -e $tmp/up"]}}}
 END
 python() {
-    PYTHONPATH=$here/../../client/python /usr/bin/python3 -B -c \
+    PYTHONPATH=$here/../../client/python python3 -B -c \
         "import stint; c = stint.Client('$redis'); $1"
 }
 shows() { "$STINT" group main | grep -qE "$1"; }

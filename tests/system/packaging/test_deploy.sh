@@ -10,7 +10,7 @@ docs=$here/../../docs
 
 # ---- Syntax, and what names what ---------------------------------------------
 python=
-for python in /usr/bin/python3 python3 ''; do
+for python in python3 python3 ''; do
     [ -n "$python" ] && "$python" -c 'import yaml' 2>/dev/null && break
 done
 if [ -n "$python" ]; then

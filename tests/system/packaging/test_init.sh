@@ -8,9 +8,9 @@
 root=$(cd "$here/../.." && pwd)
 PATH=$(dirname "$STINT"):$PATH
 export PYTHONPATH=$root/client/python${PYTHONPATH:+:$PYTHONPATH} STINT_EMBEDDED=no \
-    STINT_PYTHON=/usr/bin/python3 STINT_HEARTBEAT=$heartbeat \
+    STINT_PYTHON=$PYTHON STINT_HEARTBEAT=$heartbeat \
     STINT_LIBRARY=${STINT%/*}/lua/library.lua
-check=(/usr/bin/python3 "$here/packaging/init_check.py")
+check=(python3 "$here/packaging/init_check.py")
 
 # project_make LANGUAGE OPTION...: enters a new application with the files of all kinds
 project_make() {
@@ -38,7 +38,7 @@ steps() {
 # task_check WHAT URL: a client of that Redis has a task run. It ends the worker $pid.
 task_check() {
     if [ "$language" = celery ]; then
-        exits "$1: Celery queues a task" 0 env "CELERY_BROKER_URL=$2" /usr/bin/python3 -c \
+        exits "$1: Celery queues a task" 0 env "CELERY_BROKER_URL=$2" python3 -c \
             'import shop; shop.app.send_task("sleep", [0])'
         until_true 60 "$1: it runs" test -e ran
         rm ran

@@ -41,7 +41,7 @@ queues() {
 
 # ---- Python -------------------------------------------------------------------
 
-python=/usr/bin/python3
+python=$PYTHON
 P() {
     "$python" -m pip --disable-pip-version-check --no-cache-dir --quiet "$@" \
         >>"$tmp/pip.log" 2>&1
@@ -80,7 +80,7 @@ fi
 
 mkdir "$tmp/app"
 cd "$tmp/app" || fail "no directory"
-export NODE_PATH=/usr/share/nodejs # where Debian has redis
+export NODE_PATH=$NODE_MODULES
 export npm_config_cache=$tmp/npm npm_config_update_notifier=false
 echo '{"private": true}' >package.json
 cat >new.mjs <<'END'
@@ -110,7 +110,7 @@ by_npm() {
     queues "import of $1" node new.mjs
     queues "require of $1" node old.cjs
 }
-if command -v npm >/dev/null && [ -d /usr/share/nodejs/redis ]; then
+if command -v npm >/dev/null && [ -d $NODE_MODULES/redis ]; then
     by_npm "a checkout" "$tmp/checkout/client/node"
     by_npm "git" "git+file://$tmp/checkout"
     by_npm "an installed folder" "$tmp/prefix/share/stint/node"

@@ -159,18 +159,18 @@ fi
 # The clients, where their languages look.
 STINT_URL=$("$STINT" embedded url)
 export STINT_URL
-if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
+if python3 -c 'import redis' 2>/dev/null; then
     exits "Python finds python3-stint" 0 \
-        env PYTHONPATH="$usr/lib/python3/dist-packages" /usr/bin/python3 -B -c '
+        env PYTHONPATH="$usr/lib/python3/dist-packages" python3 -B -c '
 import importlib.metadata, stint
 stint.Client().queue_task("f", id=importlib.metadata.version("stint-queue"))'
     equal "and queues" QUEUED "$(field status "$version")"
 else
     skip "python3-redis is not installed"
 fi
-if command -v node >/dev/null && [ -d /usr/share/nodejs/redis ]; then
+if command -v node >/dev/null && [ -d $NODE_MODULES/redis ]; then
     exits "Node.js finds node-stint" 0 \
-        env NODE_PATH="$usr/share/nodejs:/usr/share/nodejs" node -e '
+        env NODE_PATH="$usr/share/nodejs:$NODE_MODULES" node -e '
 const client = new (require("stint").Client)();
 client.queueTask("f", [], {id: "node"}).then(() => client.close());'
     equal "and queues, too" QUEUED "$(field status node)"

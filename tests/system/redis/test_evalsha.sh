@@ -50,8 +50,8 @@ cli CONFIG RESETSTAT >/dev/null
 contains "the command lists it" '"hourly"' "$("$STINT" schedules --group new --json)"
 library=$(dirname "$STINT")/lua/library.lua
 equal "Python lists it" hourly "$(STINT_LIBRARY=$library PYTHONPATH=$here/../../client/python \
-    /usr/bin/python3 -B -c 'import stint; print(stint.Client().schedules()[0]["id"])')"
-equal "Node.js lists it" hourly "$(STINT_LIBRARY=$library NODE_PATH=/usr/share/nodejs node --input-type=module -e "
+    python3 -B -c 'import stint; print(stint.Client().schedules()[0]["id"])')"
+equal "Node.js lists it" hourly "$(STINT_LIBRARY=$library NODE_PATH=$NODE_MODULES node --input-type=module -e "
     import {Client} from '$here/../../client/node/index.js';
     const client = new Client();
     console.log((await client.schedules())[0].id);

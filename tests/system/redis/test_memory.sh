@@ -104,13 +104,13 @@ equal "asks the other group, and deletes the parent" "1 task deleted" "$out"
 
 # The packages do the same. Each prints the counts of a dry run, and of the deletion.
 delete_in_python() {
-    PYTHONPATH=$here/../../client/python /usr/bin/python3 -B -c 'import stint
+    PYTHONPATH=$here/../../client/python python3 -B -c 'import stint
 for is_dry in True, False:
     n = stint.Client().act("delete", group="main", status="STOPPED", dry_run=is_dry)
     print(n["matched"], n["done"], n.get("needed", 0))' | xargs
 }
 delete_in_node() {
-    NODE_PATH=/usr/share/nodejs timeout 120 node --input-type=module -e "
+    NODE_PATH=$NODE_MODULES timeout 120 node --input-type=module -e "
 import {Client} from '$here/../../client/node/index.js';
 const client = new Client();
 for (const dry_run of [true, false]) {

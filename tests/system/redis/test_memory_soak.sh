@@ -10,7 +10,7 @@ mb=${SOAK_MB:-32}
 start_redis "$tmp/redis/socket" --maxmemory "${mb}mb"
 export STINT_URL=unix://$tmp/redis/socket
 export PYTHONPATH=$here/../../client/python:$here/redis PYTHONDONTWRITEBYTECODE=1
-export PATH=/usr/bin:$PATH # Debian's Python has redis-py
+
 exits "a group of two parts" 0 "$STINT" group main --parts 2
 
 # The heartbeat is the default one, as it decides how often the reaper looks.

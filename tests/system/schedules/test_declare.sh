@@ -23,7 +23,7 @@ equal "one of many creates it" "1 job created 5 job unchanged" "$(
         TRACEPARENT=$(printf '00-%032d-%016d-01' "$i" "$i") declare_as '0 3 29 2 *' &
     done | sort | uniq -c | xargs)"
 equal "Python declares the same" unchanged "$(
-    PYTHONPATH=$here/../../client/python /usr/bin/python3 -B -c "import asyncio, stint.aio
+    PYTHONPATH=$here/../../client/python python3 -B -c "import asyncio, stint.aio
 c = stint.aio.Client('unix://$STINT_HOME/redis/redis.sock')
 print(asyncio.run(c.schedule('job', 'f', ['secret'], cronline='0 3 29 2 *')))")"
 

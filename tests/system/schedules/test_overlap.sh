@@ -7,7 +7,7 @@
 cd "$tmp" || exit 1
 
 start_redis "$tmp/s"
-export STINT_URL=unix://$tmp/s PATH=/usr/bin:$PATH PYTHONPATH=$here/../../client/python
+export STINT_URL=unix://$tmp/s PYTHONPATH=$here/../../client/python
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
 export STINT_LIBRARY
 RANDOM=${SEED:=$$}

@@ -9,7 +9,7 @@ root=$here/../..
 
 start_redis "$tmp/s"
 export STINT_URL=unix://$tmp/s
-export PATH=/usr/bin:$PATH PYTHONPATH=$root/client/python NODE_PATH=/usr/share/nodejs
+export PYTHONPATH=$root/client/python NODE_PATH=$NODE_MODULES
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
 export STINT_LIBRARY
 mkdir node_modules

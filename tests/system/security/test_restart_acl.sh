@@ -33,7 +33,7 @@ until_true 30 "the broker is ready" answers 200 /readyz
 kill_hard "$redis"
 start_redis "$tmp/s" --aclfile "$tmp/users/users.acl"
 
-export PATH=/usr/bin:$PATH PYTHONPATH=$root/client/python NODE_PATH=/usr/share/nodejs PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH=$root/client/python NODE_PATH=$NODE_MODULES PYTHONDONTWRITEBYTECODE=1
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
 STINT_URL=$(url_of stint-client)
 export STINT_LIBRARY STINT_URL

@@ -176,8 +176,8 @@ within() { # ID SCRIPT
     ok "a task queues another: $1"
 }
 within program "cd / && $STINT queue-task sh --args '[\\\"true\\\"]'"
-if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
-    within python-client "/usr/bin/python3 $tmp/client.py"
+if python3 -c 'import redis' 2>/dev/null; then
+    within python-client "python3 $tmp/client.py"
 else
     skip "python3-redis is not installed"
 fi

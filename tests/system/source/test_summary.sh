@@ -23,7 +23,7 @@ add_test(whole sh -c "echo skipped: of all; exit 77")
 add_test(mute sh -c "exit 77")
 add_test(part echo "skipped: of a part")
 add_test(cmocka echo "[  SKIPPED ] test_few")
-add_test(python /usr/bin/python3 -B -m unittest -v one)
+add_test(python python3 -B -m unittest -v one)
 add_test(node node --test --test-reporter=tap one.cjs)
 set_tests_properties(whole mute PROPERTIES SKIP_RETURN_CODE 77)
 END
@@ -32,7 +32,7 @@ END
 summary() {
     rm -f report.xml
     ctest -R "^($3)\$" --output-junit report.xml >/dev/null 2>&1
-    exits "$3 with CI=$1" "$2" env CI="$1" /usr/bin/python3 -B summary.py 7 report.xml
+    exits "$3 with CI=$1" "$2" env CI="$1" python3 -B summary.py 7 report.xml
     last=${out##*$'\n'}
 }
 

@@ -23,7 +23,7 @@ s stats
 broker b
 worker w
 STINT_URL=unix://$STINT_HOME/redis/redis.sock
-export STINT_URL NODE_PATH=${NODE_PATH:-/usr/share/nodejs} PYTHONPATH=$root/client/python
+export STINT_URL NODE_PATH PYTHONPATH=$root/client/python
 
 # Each of these takes ACTION FUNCTION, or ACTION - ID..., and prints "DONE FAILED".
 counts() { # JSON
@@ -45,7 +45,7 @@ by_http() {
     counts "$(post "{\"action\":\"$1\",$which}")"
 }
 by_python() {
-    /usr/bin/python3 -B - "$@" <<'END'
+    python3 -B - "$@" <<'END'
 import sys, stint
 action, function, *ids = sys.argv[1:]
 counts = stint.Client().act(action, **{"ids": ids} if ids else {"function": function})
@@ -63,7 +63,7 @@ by_node() {
     node act.mjs "$@"
 }
 ways=(cli http)
-have /usr/bin/python3 && ways+=(python)
+have python3 && ways+=(python)
 have node && ways+=(node)
 
 # ---- Tasks that run just then ----------------------------------------------------

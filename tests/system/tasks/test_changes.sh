@@ -129,7 +129,7 @@ equal "only the bad one fails" "COMPLETED COMPLETED FAILED COMPLETED COMPLETED" 
 # ---- The packages ------------------------------------------------------------------
 
 STINT_URL=unix://$STINT_HOME/redis/redis.sock
-export STINT_URL NODE_PATH=${NODE_PATH:-/usr/share/nodejs}
+export STINT_URL NODE_PATH
 cat >changes.py <<'END'
 import stint
 c = stint.Client()
@@ -187,8 +187,8 @@ a cycle: it would wait for its own batch $2
     equal "a key in its order, and then the callback" \
         "t0 t7 t2 t9 t4 t11 t6 t1 t8 t3 t10 t5 then kid" "$(grep -v '^c' ran | xargs)"
 }
-if have /usr/bin/python3; then
-    PYTHONPATH=$root/client/python try_package python py /usr/bin/python3 -B changes.py
+if have python3; then
+    PYTHONPATH=$root/client/python try_package python py python3 -B changes.py
 fi
 if have node; then
     try_package node js node changes.mjs

@@ -66,7 +66,7 @@ END
 declare -A how=([exec]='"exec": ["bash", "tasks.sh"]'
     [thread]='"module": "'$NOOP_MODULE'"'
     [process]='"module": "'$NOOP_MODULE'", "isolation": "process"')
-have /usr/bin/python3 && how[python]='"child": ["/usr/bin/python3", "-Bm",
+have python3 && how[python]='"child": ["python3", "-Bm",
     "stint", "tasks"], "setenv": {"PYTHONPATH": "'$root/client/python'"}'
 have node && how[node]='"child": ["node", "tasks.mjs"]'
 

@@ -8,7 +8,7 @@
 . "$here/broker.sh"
 cd "$tmp" || exit 1
 
-export PYTHONPATH=$here/../../client/python NODE_PATH=/usr/share/nodejs
+export PYTHONPATH=$here/../../client/python NODE_PATH=$NODE_MODULES
 cat >tasks.py <<'END'
 import stint
 
@@ -39,7 +39,7 @@ S queue-task notify --id retry-2 --args '["hooks.globex.de"]' "${retried[@]}"
 S queue-task notify --id retry-1 --args '["acme.com"]' "${retried[@]}"
 S queue-task notify --id schedule --args '["initech.io"]' "${retried[@]}" --repeats 0
 S queue-task asks --id paused
-child='["/usr/bin/python3", "-B", "-m", "stint", "tasks"]'
+child='["python3", "-B", "-m", "stint", "tasks"]'
 cat >worker.json <<END
 {"tasks": {"notify": {"child": $child, "setenv": {"PYTHONPATH": "$PYTHONPATH"}},
  "asks": {"child": $child, "setenv": {"PYTHONPATH": "$PYTHONPATH"}}}}
@@ -74,7 +74,7 @@ equal "also in a change" "1 task would be stopped" \
 equal "tasks at a limit are due" 4 "$("$STINT" groups | awk '$1 == "main" { print $3 }')"
 
 STINT_URL=unix://$STINT_HOME/redis/redis.sock STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua \
-    /usr/bin/python3 -B "$here/tasks/kinds_clients.py" || fail "Python or Node.js differs"
+    python3 -B "$here/tasks/kinds_clients.py" || fail "Python or Node.js differs"
 ok "Python and Node.js give the same answers"
 
 # ---- Failed runs ---------------------------------------------------------------------
@@ -131,7 +131,7 @@ equal "deleted and requeued ones leave" "2 queued 1 failed 998 stopped True comp
 equal "HTTP agrees" "$("$STINT" stats --kept --group kept --json | of j)" \
     "$(get '/counts?group_name=kept' | of 'j["counts"][0]')"
 STINT_URL=unix://$STINT_HOME/redis/redis.sock STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua \
-    /usr/bin/python3 -B "$here/tasks/kinds_clients.py" kept || fail "Python or Node.js counts otherwise"
+    python3 -B "$here/tasks/kinds_clients.py" kept || fail "Python or Node.js counts otherwise"
 equal "beyond the depth, a count guesses" "10 989" \
     "$(redis-cli -s "$STINT_HOME/redis/redis.sock" FCALL stint_kinds 1 '{stint:kept}' 1 0 '' 10 status |
         sed -n '3p; 4p' | xargs)"
@@ -165,7 +165,7 @@ by_command() {
         "$([ "$2" = 1 ] && echo --dry-run || echo --yes)" | numbers
 }
 by_python() {
-    /usr/bin/python3 -B -c "import json, stint
+    python3 -B -c "import json, stint
 print(json.dumps(stint.Client().act('delete', group='$1', kind='due', dry_run=bool($2))))" | numbers
 }
 by_node() {

@@ -110,7 +110,7 @@ keyless exits "a search without the key" 1 "$STINT" list --text ann
 contains "says so" "need the key" "$errout"
 exits "an action without the key" 1 "$STINT" delete-task --matching --text ann --yes
 equal "counts the task" "0 tasks deleted, 1 could not be" "$out"
-exits "Python" 1 /usr/bin/python3 -B -c "import stint
+exits "Python" 1 python3 -B -c "import stint
 c = stint.Client()
 print(c.act('delete', text='ann')['failed'])
 list(c.search(text='ann'))"

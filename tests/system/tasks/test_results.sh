@@ -8,7 +8,7 @@
 root=$here/../..
 adding=() # children that add their parents' results
 tasks=
-if have /usr/bin/python3; then
+if have python3; then
     cat >"$tmp/tasks.py" <<'PYTHON'
 from stint import current_run, task
 
@@ -20,7 +20,7 @@ def python():
 def python_order():
     return 1
 PYTHON
-    child='"child": ["/usr/bin/python3", "-m", "stint", "tasks"],
+    child='"child": ["python3", "-m", "stint", "tasks"],
       "processes": 1, "cwd": "'$tmp'", "setenv": {
       "PYTHONPATH": "'$root/client/python'", "PYTHONDONTWRITEBYTECODE": "1"}'
     adding+=(python)

@@ -4,7 +4,7 @@
 # worker runs each of them once, with the right result.
 # It needs Celery: run it by `tests/fetch --with celery-5.7`.
 . "$(dirname "$0")/../lib.sh"
-/usr/bin/python3 -c 'import celery' 2>/dev/null || skip_all "Celery is not installed"
+python3 -c 'import celery' 2>/dev/null || skip_all "Celery is not installed"
 # shellcheck source=tests/golden/lib.sh
 . "$here/../golden/lib.sh"
 

@@ -17,8 +17,8 @@ options=()
 [ "${FUNCTIONS:-yes}" = yes ] ||
     options=(--rename-command FCALL '' --rename-command FCALL_RO '' --rename-command FUNCTION '')
 start_redis "$tmp/redis.sock" --appendonly yes "${options[@]}"
-export STINT_URL=unix://$tmp/redis.sock STINT_PYTHON=/usr/bin/python3 \
-    NODE_PATH=/usr/share/nodejs
+export STINT_URL=unix://$tmp/redis.sock STINT_PYTHON=$PYTHON \
+    NODE_PATH=$NODE_MODULES
 
 declare -A program=([old]=$previous/build/stint [new]=$STINT)
 declare -A source=([old]=$previous [new]=$here/../..)

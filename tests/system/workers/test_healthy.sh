@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../lib.sh"
 . "$here/broker.sh"
 cd "$tmp" || exit 1
-export PATH=/usr/bin:$PATH PYTHONPATH=$here/../../client/python PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH=$here/../../client/python PYTHONDONTWRITEBYTECODE=1
 
 cat >shop.py <<'END'
 import os, time, stint

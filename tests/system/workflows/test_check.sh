@@ -7,7 +7,7 @@
 cd "$tmp" || exit 1
 root=$here/../..
 
-export PATH=/usr/bin:$PATH PYTHONPATH=$root/client/python NODE_PATH=/usr/share/nodejs
+export PYTHONPATH=$root/client/python NODE_PATH=$NODE_MODULES
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
 export STINT_LIBRARY STINT_KEY_FILE=$tmp/keys
 install -m 600 "$here/../vectors/seal.keys" keys

@@ -10,7 +10,7 @@ with_python_workflows
 shown_by() {
     case $1 in
     c) of "$2" 'json.dumps([s["result"] for s in t["steps"]], separators=(",", ":"))' ;;
-    python) /usr/bin/python3 -B -c 'import json, stint, sys
+    python) python3 -B -c 'import json, stint, sys
 print(json.dumps([s["result"] for s in stint.Client().task_steps(sys.argv[1])],
                  separators=(",", ":")))' "$2" ;;
     node) node -e 'const client = new (require(process.argv[1]).Client)();

@@ -47,9 +47,9 @@ serve();
 END
 functions=(program steps_thread steps_process)
 tasks=
-if have /usr/bin/python3; then
+if have python3; then
     functions+=(python)
-    tasks+='"python": {"child": ["/usr/bin/python3", "-m", "stint", "tasks"],
+    tasks+='"python": {"child": ["python3", "-m", "stint", "tasks"],
                        "processes": 1},'
 fi
 if have node; then

@@ -34,7 +34,7 @@ requeue() {
     ids) mapfile -t command < <("$STINT" list --status FAILED --function sends --limit 1000 --json | cut -d'"' -f4)
         command=("$STINT" requeue-task mails "${command[@]}") ;;
     terminal) command=(python3 answer.py "${command[@]}") ;;
-    python) command=(/usr/bin/python3 -B requeue.py) ;;
+    python) command=(python3 -B requeue.py) ;;
     node) command=(node requeue.mjs) ;;
     route) command=(curl -s -X POST -H 'Content-Type: application/json' "$url/api/v1/tasks/actions"
         -d '{"action": "requeue", "filter": {"status": "FAILED"}}') ;;
@@ -108,7 +108,7 @@ touch broken-flight
 for kind in lone COMPLETED; do
     contains "the command warns" "a $kind child" "$("$STINT" requeue-task "$child" 2>&1 && drain)"
     contains "Python warns" "a $kind child" \
-        "$(/usr/bin/python3 -Bc "import stint; stint.Client().requeue_task('$child')" 2>&1 && drain)"
+        "$(python3 -Bc "import stint; stint.Client().requeue_task('$child')" 2>&1 && drain)"
     contains "Node.js warns" "a $kind child" "$(node requeue.mjs "$child" 2>&1 && drain)"
     rm -f broken-flight
     contains "the route warns" "a $kind child" "$(curl -s -X POST -d '{}' \

@@ -72,14 +72,14 @@ ids=(failing locked off unknown paused unserved circle member owner)
 reasons=$(for id in "${ids[@]}"; do "$STINT" why "$id" --json; done | python3 -c '
 import json, sys
 print(json.dumps([json.loads(line)["reason"] for line in sys.stdin], separators=(",", ":")))')
-equal "Python says the same" "$reasons" "$(/usr/bin/python3 -B why.py "${ids[@]}")"
+equal "Python says the same" "$reasons" "$(python3 -B why.py "${ids[@]}")"
 equal "and Node.js" "$reasons" "$(node why.mjs "${ids[@]}")"
 
 strand nightly '{"function": "echo"}' --repeats 0 --period 3600 --on-failure next
 s queue-task echo --id retried --retry-failed 1 --retry-delay 3600
 for id in nightly retried; do
     until_true 20 "why has the error of $id" eval '"$STINT" why $id | grep -q "error of its last run: .*word"'
-    contains "in Python" "The error of its last run: " "$(/usr/bin/python3 -B why.py $id)"
+    contains "in Python" "The error of its last run: " "$(python3 -B why.py $id)"
     contains "and in Node.js" "The error of its last run: " "$(node why.mjs $id)"
 done
 contains "it names the step" "last run: step call failed" "$("$STINT" why nightly)"
