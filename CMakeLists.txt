@@ -11,7 +11,7 @@
 # A project that takes this one in, by add_subdirectory or FetchContent, gets the
 # library as stint::stint. Whatever concerns a whole build is that project's: so
 # programs, tests and installing are for a build of Stint alone.
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 
 # The version lives in the public header.
 file(STRINGS client/include/stint/base.h version_lines
@@ -52,7 +52,7 @@ pkg_search_module(lua51 IMPORTED_TARGET lua5.1 lua-5.1 lua51)
 # ---- What holds for every target of ours ------------------------------------
 
 add_library(stint_build INTERFACE)
-target_compile_features(stint_build INTERFACE c_std_11)
+target_compile_features(stint_build INTERFACE c_std_23)
 # POSIX 2008 with XSI (nftw), and what the BSDs have besides (timegm);
 # _GNU_SOURCE is for the files that say why.
 target_compile_definitions(stint_build INTERFACE
@@ -77,7 +77,7 @@ if(STINT_SANITIZE)
 endif()
 include(cmake/harden.cmake)
 stint_harden(stint_build)
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_C_VISIBILITY_PRESET hidden)

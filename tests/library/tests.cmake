@@ -35,7 +35,7 @@ add_library(scarce MODULE library/scarce.c library/scarce_calls.c
 target_link_libraries(scarce PRIVATE PkgConfig::hiredis ${CMAKE_DL_LIBS}
                       Threads::Threads)
 set_target_properties(scarce PROPERTIES OUTPUT_NAME stint-scarce)
-target_compile_features(scarce PRIVATE c_std_11)
+target_compile_features(scarce PRIVATE c_std_23)
 target_compile_options(scarce PRIVATE
   -fno-builtin -U_FORTIFY_SOURCE -Wall -Wextra)
 if(NOT STINT_SANITIZE)

@@ -18,7 +18,7 @@ endfunction()
 add_library(torture_shim MODULE shim.c shim_clock.c)
 target_include_directories(torture_shim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_options(torture_shim PRIVATE -Wall -Wextra)
-target_compile_features(torture_shim PRIVATE c_std_11)
+target_compile_features(torture_shim PRIVATE c_std_23)
 target_link_libraries(torture_shim PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(torture_shim PROPERTIES PREFIX "")
 

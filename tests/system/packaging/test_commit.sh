@@ -38,7 +38,7 @@ cp "$root"/cmake/commit*.cmake source/cmake
 cp "$root"/{.gitattributes,client/cli/version.h} source
 printf '$%s$\n' Format:%H >source/cmake/commit.txt
 cat >source/CMakeLists.txt <<'END'
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(small C)
 add_executable(stint-cli main.c)
 include_directories(.)

@@ -11,7 +11,7 @@ mkdir "$tmp/parent"
 cd "$tmp/parent" || fail "no directory"
 cp "$root/docs/examples/cmake-project/queue.c" queue.cc # C++, so no C here
 cat >CMakeLists.txt <<END
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(parent CXX)
 include(FetchContent)
 FetchContent_Declare(stint SOURCE_DIR $root)
