@@ -12,7 +12,7 @@ python=$PYTHON
 venv="$tmp/a venv"
 main=(env "PYTHONPATH=$tmp/lupa" "$venv/bin/python" main.py)
 serve=(env VIRTUAL_ENV=/another "$venv/bin/stint" worker --python tasks)
-quietly "$python" -m pip install --no-compile --target "$tmp/lupa" lupa==2.8
+quietly "$python" -m pip install --no-compile --target "$tmp/lupa" lupa
 cp -r "$app" "$tmp/python-app"
 cd "$tmp/python-app" || fail "no folder"
 
