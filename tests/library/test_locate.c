@@ -186,7 +186,8 @@ static void hear_result(size_t i, const char *status, const char *result,
                         const char *error, void *arg)
 {
     (void)error;
-    snprintf(((char(*)[32])arg)[i], 32, "%s %s", status, result ? result : "-");
+    snprintf(((char (*)[32])arg)[i], 32, "%s %s", status,
+             result ? result : "-");
 }
 
 TEST(results_of_several_groups)

@@ -216,9 +216,9 @@ static void memory_read(enum kind kind, const struct str *key,
         [KIND_ZSET] =
             {{"ZRANGE", 6}, name, {"0", 1}, {"-1", 2}, {"WITHSCORES", 10}},
         [KIND_STREAM] = {{"XRANGE", 6}, name, {"-", 1}, {"+", 1}}};
-    static const int n[] = {
-        [KIND_STRING] = 2, [KIND_LIST] = 4, [KIND_HASH] = 2,
-        [KIND_SET] = 3,    [KIND_ZSET] = 5, [KIND_STREAM] = 4};
+    static const int n[] = {[KIND_STRING] = 2, [KIND_LIST] = 4,
+                            [KIND_HASH] = 2,   [KIND_SET] = 3,
+                            [KIND_ZSET] = 5,   [KIND_STREAM] = 4};
     struct out out;
     out_to_reply(&out, reply);
     memory_call(both.m, n[kind], reads[kind], &out);

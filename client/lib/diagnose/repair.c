@@ -45,12 +45,12 @@ static int ref_complete(struct fsck *f, const char *group, const char *named,
 
 /* The refs of all that `task` names, n * REF_LEN bytes; free() them. */
 static char (*refs_read(struct fsck *f, const char *group, const char *task,
-                        size_t len, size_t *n, struct stint_err *err))[REF_LEN]
-{
+                        size_t len, size_t *n,
+                        struct stint_err *err)) [REF_LEN] {
     json_t *o = task_text_load(task, len);
     const json_t *named = json_object_get(o, "depends_on"), *one;
     size_t i, most = json_array_size(named);
-    char(*refs)[REF_LEN] = calloc(most + 1, sizeof(*refs));
+    char (*refs)[REF_LEN] = calloc(most + 1, sizeof(*refs));
     if (refs == NULL)
         err_set(err, STINT_NOMEM, "out of memory");
     *n = 0;
@@ -79,7 +79,7 @@ int repair_parents(struct fsck *f, const char *base, const char *id,
     if (r == NULL)
         return -1;
     const char *task = reply_str(r, 2, &len);
-    char(*refs)[REF_LEN] = refs_read(f, group, task, len, &n, err);
+    char (*refs)[REF_LEN] = refs_read(f, group, task, len, &n, err);
     client_reply_free(r);
     if (refs == NULL)
         return -1;

@@ -17,10 +17,10 @@
 
 struct buf;
 
-#define CONF_NODES_MAX        16 /* that a URL names: one that answers is enough */
-#define CONF_PATH_CAP         256  /* of files it names */
-#define CONF_PASSWORD_CAP     8192 /* services use long tokens as passwords */
-#define CONF_FINGERPRINT_LEN  64   /* SHA-256 in hex */
+#define CONF_NODES_MAX    16  /* that a URL names: one that answers is enough */
+#define CONF_PATH_CAP     256 /* of files it names */
+#define CONF_PASSWORD_CAP 8192   /* services use long tokens as passwords */
+#define CONF_FINGERPRINT_LEN  64 /* SHA-256 in hex */
 #define CONF_FINGERPRINTS_MAX 8
 
 struct conf_node {
