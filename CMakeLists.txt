@@ -27,8 +27,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 
 set(STINT_SANITIZE "" CACHE STRING
     "Sanitizers, e.g. address,undefined or thread; empty: none")
-string(COMPARE EQUAL "${CMAKE_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}" stint_alone)
-if(stint_alone)
+if(PROJECT_IS_TOP_LEVEL)
   if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
     set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
   endif()
@@ -57,7 +56,7 @@ target_compile_features(stint_build INTERFACE c_std_23)
 # _GNU_SOURCE is for the files that say why.
 target_compile_definitions(stint_build INTERFACE
   _XOPEN_SOURCE=700 _DEFAULT_SOURCE=)
-if(stint_alone)
+if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(stint_build INTERFACE
     -Wall -Wextra -Wshadow -Wstrict-prototypes -Wwrite-strings -Wvla
     -Wconversion -Wno-sign-conversion)
@@ -186,7 +185,7 @@ else()
 endif()
 add_subdirectory(testing)
 
-if(NOT stint_alone)
+if(NOT PROJECT_IS_TOP_LEVEL)
   if(TARGET stint-memory)
     add_dependencies(stint stint-memory) # it lies beside the library
   endif()

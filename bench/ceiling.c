@@ -225,7 +225,7 @@ static long number(const char *text, long least, long most)
     return n;
 }
 
-static _Noreturn void usage(void)
+[[noreturn]] static void usage(void)
 {
     fputs("usage: stint-bench-ceiling [-n NAMESPACE] URL drain|queue [TASKS "
           "[PAYLOAD\n                           [BATCH [DEPTH]]]]\n"

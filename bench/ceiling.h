@@ -22,7 +22,7 @@ struct ceiling {
     int64_t gap_us; /* latency: from one send to the next */
 };
 
-_Noreturn void fail(const char *format, ...)
+[[noreturn]] void fail(const char *format, ...)
     __attribute__((format(printf, 1, 2)));
 
 /* Connects and sees that the scripts are there. url "-": STINT_URL, or the

@@ -56,7 +56,7 @@ static const char usage[] =
     "                         [-m NAME] [-n RUNS] [-k SKIP] [-h]\n"
     "       stint-bench-fleet ping URL\n";
 
-static _Noreturn void fail(const char *format, ...)
+[[noreturn]] static void fail(const char *format, ...)
     __attribute__((format(printf, 1, 2)));
 
 static void fail(const char *format, ...)

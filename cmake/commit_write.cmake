@@ -5,7 +5,7 @@
 #   2. The one that `git archive` has written into cmake/commit.txt.
 #   3. The HEAD of IN/.git. Git must not search for a repository, because it would
 #      find that of a project that holds a copy of this source.
-cmake_policy(VERSION 3.18)
+cmake_policy(VERSION 4.4)
 
 set(commit_form "^[0-9a-f]+$")
 set(commit "${GIVEN}")

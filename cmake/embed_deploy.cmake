@@ -2,7 +2,7 @@
 # Turns files of deploy/ into C, for client/cli/init/carried.h. It adds the file
 # prometheusrule.yaml, which holds the groups of all files with alerts.
 #   cmake -D FILES=users,docker/compose.yaml,... -D IN=deploy -D OUT=carried.c -P this
-cmake_policy(VERSION 3.18)
+cmake_policy(VERSION 4.4)
 string(REPLACE "," ";" files "${FILES}")
 
 set(c "/* Made by cmake/embed_deploy.cmake. */\n#include \"init/carried.h\"\n\n")

@@ -41,25 +41,12 @@ function(write_if_changed path text)
   file(WRITE "${path}" "${text}")
 endfunction()
 
-# c_string(out text): the text as a C string. Compilers read one thousand
-# times faster than an array of bytes. "?": two begin a trigraph.
-function(c_string out text)
-  string(REPLACE "\\" "\\\\" text "${text}")
-  string(REPLACE "\"" "\\\"" text "${text}")
-  string(REPLACE "?" "\\?" text "${text}")
-  string(REPLACE "\n" "\\n\"\n\"" text "${text}")
-  set(${out} "\"${text}\"" PARENT_SCOPE)
-endfunction()
-
+write_if_changed("${OUT}/testing.lua" "${testing}")
+write_if_changed("${OUT}/library.lua" "${library}")
 string(CONCAT c
   "/* Made by cmake/embed_lua.cmake. */\n"
   "#include \"redis/lua_scripts.h\"\n\n"
-  "#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n\n")
-write_if_changed("${OUT}/testing.lua" "${testing}")
-write_if_changed("${OUT}/library.lua" "${library}")
-c_string(string "${library}")
-string(APPEND c
-  "const char lua_library[] =\n${string};\n"
+  "const char lua_library[] = {\n#embed \"library.lua\"\n, 0};\n"
   "const size_t lua_library_len = sizeof(lua_library) - 1;\n"
   "const char lua_library_sha1[] = \"${library_sha1}\";\n\n")
 

@@ -18,16 +18,11 @@ function(stint_harden target)
                       -fcf-protection)
     target_link_options(${target} INTERFACE
       -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack)
-    # It needs an optimizer; 3 is for gcc 12 and clang 9, older ones take 2.
-    set(fortify 2)
-    if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND
-       CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
-      set(fortify 3)
-    endif()
+    # It needs an optimizer.
     set(optimized $<NOT:$<OR:$<CONFIG:Debug>,$<STREQUAL:$<CONFIG>,>>>)
     target_compile_options(${target} INTERFACE
       $<${optimized}:-U_FORTIFY_SOURCE>
-      $<${optimized}:-D_FORTIFY_SOURCE=${fortify}>)
+      $<${optimized}:-D_FORTIFY_SOURCE=3>)
   endif()
   foreach(flag IN LISTS flags)
     string(REGEX REPLACE "=.*" "" name "${flag}")

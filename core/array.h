@@ -11,7 +11,7 @@
     array_reserve(array, cap, n, sizeof(**(array)))
 
 /* `array` is the address of a pointer to elements of `size` bytes. */
-int array_reserve(void *array, size_t *cap, size_t n, size_t size)
-    __attribute__((warn_unused_result));
+[[nodiscard]] int array_reserve(void *array, size_t *cap, size_t n,
+                                size_t size);
 
 #endif

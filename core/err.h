@@ -51,7 +51,7 @@ void errors_add(struct stint_errors *errors, const char *field, const char *fmt,
 /* Aborts with the file, line and condition if that is false. It is never
  * compiled out. */
 #define check(x) ((x) ? (void)0 : check_failed(__FILE__, __LINE__, #x))
-_Noreturn void check_failed(const char *file, int line, const char *what);
+[[noreturn]] void check_failed(const char *file, int line, const char *what);
 
 /* This text follows the message that a task does not exist, if the caller wants
  * its result. */

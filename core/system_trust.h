@@ -6,7 +6,6 @@
 #define STINT_SYSTEM_TRUST_H
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 
 /* Makes `ctx` trust them, or what SSL_CERT_FILE and SSL_CERT_DIR name. Returns
  * 0, or -1 with the reason in OpenSSL's queue of errors. */

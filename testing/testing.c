@@ -36,7 +36,7 @@ struct bed {
 
 /* The worker that this thread drives, during one call. Clock functions have no
  * argument, and here each server has its own clock. */
-static _Thread_local struct bed *driven;
+static thread_local struct bed *driven;
 
 /* ---- The clock ----------------------------------------------------------- */
 

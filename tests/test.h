@@ -54,11 +54,11 @@ static inline int tests_run(struct test_fixtures f)
     __attribute__((constructor)) static void name##_register(void)             \
     {                                                                          \
         enum { PLACE = __COUNTER__ };                                          \
-        _Static_assert(PLACE < (int)TESTS_MAX, "too many tests in a file");    \
+        static_assert(PLACE < (int)TESTS_MAX, "too many tests in a file");     \
         tests_of_file()[PLACE] =                                               \
             (struct CMUnitTest){#name, name, before, after, NULL};             \
     }                                                                          \
-    static void name(__attribute__((unused)) void **state)
+    static void name([[maybe_unused]] void **state)
 #define TEST(name) TEST_WITH(name, NULL, NULL)
 
 /* Both take members of struct test_fixtures, or NO_FIXTURES. */

@@ -9,7 +9,6 @@
 #ifndef STINT_BROKER_CALL_H
 #define STINT_BROKER_CALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

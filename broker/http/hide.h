@@ -7,7 +7,6 @@
 #define STINT_BROKER_HIDE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The names of --hide. They are borrowed. */

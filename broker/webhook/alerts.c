@@ -28,9 +28,9 @@ enum {
     HASH_LEN = 12,
     KEY_CAP = STINT_NAME_LEN + 32
 };
-_Static_assert(KNOWN_MAX *(HASH_LEN + 17) + FIRING_BYTES_MAX + 100 <
-                   STINT_NOTES_LEN,
-               "the notes must fit");
+static_assert(KNOWN_MAX * (HASH_LEN + 17) + FIRING_BYTES_MAX + 100 <
+                  STINT_NOTES_LEN,
+              "the notes must fit");
 
 struct look {
     struct webhook_page *page;

@@ -4,8 +4,6 @@
 #ifndef STINT_BROKER_ALERTS_AWAY_H
 #define STINT_BROKER_ALERTS_AWAY_H
 
-#include <stdbool.h>
-
 #include "webhook_send.h"
 
 /* The state of one hook. It begins as all zero. */

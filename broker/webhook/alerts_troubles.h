@@ -5,8 +5,6 @@
 #ifndef STINT_BROKER_ALERTS_TROUBLES_H
 #define STINT_BROKER_ALERTS_TROUBLES_H
 
-#include <stdbool.h>
-
 #include "webhook_config.h"
 
 /* The most bytes that the firing alerts take in the notes of a hook. Further

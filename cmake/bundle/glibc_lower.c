@@ -10,7 +10,6 @@
 #define _GNU_SOURCE /* ElfW */
 #include <fcntl.h>
 #include <link.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Runs when the component of cmake/bundle.cmake is installed. Copies the libraries
 # that `program` needs, and their licences.
-cmake_policy(VERSION 3.18)
+cmake_policy(VERSION 4.4)
 include(${CMAKE_CURRENT_LIST_DIR}/licences.cmake)
 
 # library_copy(PATH): under the name that the loader asks for, and not as a

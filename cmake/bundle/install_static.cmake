@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Runs when the component `static` of cmake/bundle.cmake is installed. Copies the
 # licence of each archive of which the linker's `map` lists a member.
-cmake_policy(VERSION 3.18)
+cmake_policy(VERSION 4.4)
 include(${CMAKE_CURRENT_LIST_DIR}/licences.cmake)
 
 file(STRINGS "${map}" libraries REGEX "^/[^ ]*\\.a\\(")

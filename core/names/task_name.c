@@ -9,9 +9,9 @@
 #include "err.h"
 #include "time/clock.h"
 
-_Static_assert(WORD_BYTES_MAX == STINT_NAME_LEN &&
-                   WORD_BYTES_MAX == STINT_ID_LEN,
-               "what the manual says");
+static_assert(WORD_BYTES_MAX == STINT_NAME_LEN &&
+                  WORD_BYTES_MAX == STINT_ID_LEN,
+              "what the manual says");
 
 static int name_is_of(const char *s, size_t len, size_t most, const char *more)
 {

@@ -15,7 +15,7 @@
 #define URL_CAP    600
 
 /* Set on threads that run C functions of a worker. */
-static _Thread_local const struct conf *inherited;
+static thread_local const struct conf *inherited;
 
 void conf_inherit(const struct conf *c)
 {

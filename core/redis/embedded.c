@@ -259,7 +259,7 @@ static void signals_reset(void)
 }
 
 /* In the grandchild: nothing but async-signal-safe calls. alive lands on 3. */
-static _Noreturn void server_exec(char *const argv[], int dir, int alive)
+[[noreturn]] static void server_exec(char *const argv[], int dir, int alive)
 {
     int null = open("/dev/null", O_RDWR);
 

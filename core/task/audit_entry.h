@@ -4,7 +4,6 @@
 #define STINT_CORE_AUDIT_ENTRY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Returns a new entry about a change that this process has made, with the login
  * name and the host, or NULL. `group` may be NULL. */

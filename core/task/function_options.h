@@ -5,7 +5,6 @@
 #define STINT_CORE_FUNCTION_OPTIONS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stint/base.h>
 
 bool function_option_is_known(const char *name);

@@ -5,7 +5,6 @@
 #define STINT_CORE_OPTION_TABLE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #define STINT_CORE_PUBLIC_JSON_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stint/stint.h>
 

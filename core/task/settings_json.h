@@ -6,7 +6,6 @@
 #define STINT_CORE_SETTINGS_JSON_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stint/stint.h>
 
 /* Returns the settings of a thing as a new object. It is empty if the thing does

@@ -114,8 +114,8 @@ int task_cron_start(struct stint_task *t, int64_t now_ms,
  * if there is no cronline or no match. `task` is the task as Redis keeps it.
  * Errors: NOMEM, SYSTEM (tz database), INVALID (this host does not know the
  * zone). */
-int task_cron_next_ms(const char *task, size_t len, int64_t after_ms,
-                      int64_t *next_ms, struct stint_err *err)
-    __attribute__((warn_unused_result));
+[[nodiscard]] int task_cron_next_ms(const char *task, size_t len,
+                                    int64_t after_ms, int64_t *next_ms,
+                                    struct stint_err *err);
 
 #endif

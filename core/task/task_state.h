@@ -4,7 +4,6 @@
 #define STINT_CORE_TASK_STATE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stint/stint.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "error_digest.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

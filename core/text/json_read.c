@@ -7,7 +7,6 @@
  * trees of them. tests/unit/test_json_text.c compares the two. */
 #include <errno.h>
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

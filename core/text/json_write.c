@@ -5,7 +5,6 @@
  *
  * The rule that must not break: apart from the digits of reals, the bytes are
  * jansson's. Stored unique keys are digests of them. */
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

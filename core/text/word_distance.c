@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "word_distance.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "calendar.h"
 
-#include <stdbool.h>
-
 /* Counted in years that begin in March, so that the leap day is the last. */
 int64_t day_number(struct day d)
 {

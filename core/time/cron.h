@@ -23,7 +23,6 @@
 #ifndef STINT_CORE_CRON_H
 #define STINT_CORE_CRON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <stint/stint.h>
@@ -45,8 +44,8 @@ struct cron {
 
 /* Errors: INVALID; the text names the field and what is wrong with it. What
  * could never run (`0 0 30 2 *`) is refused too. */
-int cron_parse(struct cron *c, const char *text, struct stint_err *err)
-    __attribute__((warn_unused_result));
+[[nodiscard]] int cron_parse(struct cron *c, const char *text,
+                             struct stint_err *err);
 
 /* The first run strictly after that instant, in ms since the epoch; what is
  * before the year 1 counts as that. -1: none before the year 10000. Otherwise

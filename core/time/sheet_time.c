@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "sheet_time.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "err.h"

@@ -25,8 +25,7 @@ struct zone;
  * "UTC" and "Etc/UTC" need no database. Free with zone_close. Errors: INVALID
  * (no such zone, or no name of one), SYSTEM (no database, or its file is not
  * readable or corrupt), NOMEM. */
-struct zone *zone_open(const char *name, struct stint_err *err)
-    __attribute__((warn_unused_result));
+[[nodiscard]] struct zone *zone_open(const char *name, struct stint_err *err);
 /* NULL is fine. */
 void zone_close(struct zone *z);
 

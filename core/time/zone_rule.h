@@ -4,7 +4,6 @@
 #ifndef STINT_CORE_ZONE_RULE_H
 #define STINT_CORE_ZONE_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "zone.h" /* struct zone_span, and no function */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -133,7 +134,7 @@ void cmd_hdel(struct command *c)
 void cmd_hincrby(struct command *c)
 {
     struct object *o;
-    int64_t by, old = 0;
+    int64_t by, sum, old = 0;
     char text[24];
     if (command_integer(c, 3, &by) || command_look(c, 1, KIND_HASH, &o))
         return;
@@ -142,13 +143,13 @@ void cmd_hincrby(struct command *c)
         out_error_text(c->out, "ERR hash value is not an integer");
         return;
     }
-    if ((by > 0 && old > INT64_MAX - by) || (by < 0 && old < INT64_MIN - by)) {
+    if (ckd_add(&sum, old, by)) {
         out_error_text(c->out, "ERR increment or decrement would overflow");
         return;
     }
     if (o == NULL)
         o = keyspace_put(&c->m->keys, KIND_HASH, c->argv[1].at, c->argv[1].len);
-    int len = snprintf(text, sizeof(text), "%" PRId64, old + by);
+    int len = snprintf(text, sizeof(text), "%" PRId64, sum);
     hash_put(o, &c->argv[2], text, (size_t)len);
-    out_integer(c->out, old + by);
+    out_integer(c->out, sum);
 }

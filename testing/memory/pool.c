@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "pool.h"
 
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #include <hiredis/hiredis.h>
 #include <lua.h>
 #include <math.h>
-#include <stdalign.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -17,8 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* What has to hold whatever the input is. */
 #define must(x) ((x) ? (void)0 : must_failed(__FILE__, __LINE__, #x))
 
-static inline _Noreturn void must_failed(const char *file, int line,
-                                         const char *what)
+[[noreturn]] static inline void must_failed(const char *file, int line,
+                                            const char *what)
 {
     fprintf(stderr, "%s:%d: must hold: %s\n", file, line, what);
     abort();

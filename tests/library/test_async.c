@@ -142,14 +142,8 @@ static long long tasks_there(void)
     return redis_number("HLEN {stint:main}:task", NULL);
 }
 
-#if defined(__has_feature)
 #define IS_SANITIZED                                                           \
     (__has_feature(address_sanitizer) || __has_feature(thread_sanitizer))
-#elif defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define IS_SANITIZED 1
-#else
-#define IS_SANITIZED 0
-#endif
 
 static int up(void **state)
 {

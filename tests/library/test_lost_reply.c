@@ -141,7 +141,7 @@ static void serve(int guest, int home)
     }
 }
 
-static _Noreturn void proxy_run(int door)
+[[noreturn]] static void proxy_run(int door)
 {
     signal(SIGPIPE, SIG_IGN);
     for (;;) {

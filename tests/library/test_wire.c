@@ -93,7 +93,7 @@ static void say(int fd, const char *text, int pace_us)
     }
 }
 
-static _Noreturn void say_for_ever(int fd, const char *text, int pace_us)
+[[noreturn]] static void say_for_ever(int fd, const char *text, int pace_us)
 {
     size_t len = strlen(text), n = pace_us ? 1 : 256 * 1024 / len;
     char *many = malloc(n * len + 1);

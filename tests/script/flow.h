@@ -49,7 +49,7 @@ static inline const char *flow_plain(const char *reply)
                  "CONTINUED !flow0 @f", "0:")
 #define FIELD_IS(name, text) assert_string_equal(rules_field("a", name), text)
 #define STATUS_IS(id, text)  assert_string_equal(rules_status(id), text)
-#define DUE_IN(ms)           assert_int_equal(rules_number("a", "next"), rules_now + (ms))
+#define DUE_IN(ms) assert_int_equal(rules_number("a", "next"), rules_now + (ms))
 
 /* The first page of a's steps, as a client sees it. */
 #define JOURNAL_IS(text)                                                       \

@@ -21,7 +21,7 @@
 
 #define MUST(x) ((x) ? (void)0 : must_failed(__LINE__, #x))
 
-static _Noreturn void must_failed(int line, const char *what)
+[[noreturn]] static void must_failed(int line, const char *what)
 {
     fprintf(stderr, "server.c:%d: %s\n", line, what);
     abort();

@@ -599,7 +599,7 @@ int64_t dice_between(uint64_t *dice, int64_t least, int64_t most);
 void sim_trace(struct sim *s, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Says what does not hold, and ends the program. */
-_Noreturn void sim_fail(struct sim *s, const char *format, ...)
+[[noreturn]] void sim_fail(struct sim *s, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* sim_redis.c */
@@ -768,7 +768,7 @@ void sim_rollback(struct sim *s, int to_newest);
 void sim_rollback_end(struct sim *s);
 
 /* sim_shrink.c: begins the program again, to shrink the seed that failed. */
-_Noreturn void sim_shrink_begin(const struct sim *s);
+[[noreturn]] void sim_shrink_begin(const struct sim *s);
 /* Runs the seed with these; ends the process with 1 if it fails. */
 typedef void (*sim_try_fn)(void *arg, int faults, int features);
 /* Leaves out what a failure does not need. */

@@ -230,7 +230,7 @@ static void fail_say(const struct sim *s)
             list + 1);
 }
 
-_Noreturn void sim_fail(struct sim *s, const char *format, ...)
+[[noreturn]] void sim_fail(struct sim *s, const char *format, ...)
 {
     va_list ap;
     fflush(stdout);

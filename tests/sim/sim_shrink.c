@@ -13,7 +13,7 @@
 #include "err.h"
 #include "sim.h"
 
-_Noreturn void sim_shrink_begin(const struct sim *s)
+[[noreturn]] void sim_shrink_begin(const struct sim *s)
 {
     char seed[24], probes[24];
     const char *argv[21] = {"sim_fleet", "--shrink", "--seed", seed};

@@ -9,7 +9,6 @@
 #ifndef STINT_TORTURE_CHECK_H
 #define STINT_TORTURE_CHECK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

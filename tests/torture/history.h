@@ -146,6 +146,6 @@ struct history_record {
     uint64_t token; /* FNV-1a, 64 bits, of its text */
     int64_t value[4];
 };
-_Static_assert(sizeof(struct history_record) == 96, "the file format");
+static_assert(sizeof(struct history_record) == 96, "the file format");
 
 #endif

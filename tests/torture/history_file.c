@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-static _Noreturn void history_fail(const char *what)
+[[noreturn]] static void history_fail(const char *what)
 {
     fprintf(stderr, "history: %s: %s\n", what, strerror(errno));
     _exit(70);

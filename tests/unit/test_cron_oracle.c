@@ -4,7 +4,6 @@
  * by minute over what the C library's localtime_r shows. A failure prints the
  * zone, the seed and the expression. STINT_CRON_SEEDS=N: so many expressions a
  * zone (25). */
-#include <stdbool.h>
 #include <time.h>
 #include <unistd.h>
 

@@ -82,7 +82,7 @@ def type_check(option: Option) -> str:
     name = public_member(option)
     types = PUBLIC_TYPES.get(option.type.form, ['const char *'])
     holds = ' || '.join(f'PUBLIC_IS({name}, {one})' for one in types)
-    return f'_Static_assert({holds}, "{name} must be {types[0]}");\n'
+    return f'static_assert({holds}, "{name} must be {types[0]}");\n'
 
 
 def order(name: str, names: list[str], every: list[Option]) -> str:
@@ -115,7 +115,7 @@ def tables(source: Source) -> str:
         '/* struct stint_task_options is written by hand. */\n'
         + ''.join(map(type_check, every)),
         '/* schema/limits.toml must agree with core/bounds.h. */\n'
-        + ''.join(f'_Static_assert((int64_t){name} == {value}, "{name}");\n'
+        + ''.join(f'static_assert((int64_t){name} == {value}, "{name}");\n'
                   for name, value in source.toml('limits').items())])
 
 

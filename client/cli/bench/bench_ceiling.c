@@ -56,8 +56,8 @@ struct request {
     int64_t numbers[4];
 };
 
-static _Noreturn void ceiling_exec(const struct bench *b, const char *path,
-                                   const struct request *r, int out)
+[[noreturn]] static void ceiling_exec(const struct bench *b, const char *path,
+                                      const struct request *r, int out)
 {
     char name_space[2 * STINT_NAME_LEN], numbers[4][24];
     const char *words[4] = {0};

@@ -15,7 +15,7 @@ static int bit_high(uint64_t v)
 
 /* Parts of a doubling as a shift: 2^7 = 128. */
 enum { PART_BITS = 7 };
-_Static_assert(HISTOGRAM_PARTS == 1 << PART_BITS, "");
+static_assert(HISTOGRAM_PARTS == 1 << PART_BITS);
 
 static size_t bucket_of(uint64_t us)
 {

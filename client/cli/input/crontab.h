@@ -3,8 +3,6 @@
 #ifndef STINT_CLI_CRONTAB_H
 #define STINT_CLI_CRONTAB_H
 
-#include <stdbool.h>
-
 #include "lines.h"
 
 /* Texts that do not apply are "". */

@@ -17,7 +17,7 @@
 /* cron sets no timeout. This is 3,650 days. */
 enum { NO_TIMEOUT_S = 315360000 };
 
-_Static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");
+static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");
 
 enum { SLUG_BYTES = 48, DIGEST_BYTES = 8, ID_BYTES = 80 };
 enum { VARIABLES_MAX = 256, NOTES_MAX = 1000 };

@@ -4,7 +4,6 @@
 #ifndef STINT_CLI_CSV_H
 #define STINT_CLI_CSV_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct csv {

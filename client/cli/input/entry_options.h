@@ -8,7 +8,6 @@
 #define STINT_CLI_ENTRY_OPTIONS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include <stint/stint.h>
 

@@ -4,7 +4,6 @@
 #ifndef STINT_CLI_SOURCE_H
 #define STINT_CLI_SOURCE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "text/text_file.h"

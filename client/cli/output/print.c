@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,7 +29,8 @@ void *memory_new(size_t n, size_t size)
 
 void *memory_grow(void *old, size_t n, size_t size)
 {
-    void *p = size && n > SIZE_MAX / size ? NULL : realloc(old, n * size);
+    size_t bytes;
+    void *p = ckd_mul(&bytes, n, size) ? NULL : realloc(old, bytes);
     if (!p)
         memory_lack();
     return p;

@@ -47,9 +47,9 @@ struct rows {
     size_t n, selected; /* `selected` is an index into `at`. */
 };
 
-_Static_assert(TOP_GROUPS_MAX >= TOP_WORKERS_MAX &&
-                   TOP_GROUPS_MAX >= TOP_TASKS_MAX,
-               "room for the rows of each pane");
+static_assert(TOP_GROUPS_MAX >= TOP_WORKERS_MAX &&
+                  TOP_GROUPS_MAX >= TOP_TASKS_MAX,
+              "room for the rows of each pane");
 
 static void rows_find(const struct top_view *v, const struct top_model *m,
                       enum top_pane pane, struct rows *rows)

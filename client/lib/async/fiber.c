@@ -16,27 +16,15 @@
 #include "bounds.h"
 #include "err.h"
 
-#if defined(__has_feature)
 #if __has_feature(address_sanitizer)
-#define FIBER_ASAN 1
-#elif __has_feature(thread_sanitizer)
-#define FIBER_TSAN 1
-#endif
-#elif defined(__SANITIZE_ADDRESS__)
-#define FIBER_ASAN 1
-#elif defined(__SANITIZE_THREAD__)
-#define FIBER_TSAN 1
-#endif
-
-#ifdef FIBER_ASAN
 #include <sanitizer/asan_interface.h>
 #include <sanitizer/common_interface_defs.h>
 #endif
-#ifdef FIBER_TSAN
+#if __has_feature(thread_sanitizer)
 #include <sanitizer/tsan_interface.h>
 #endif
 
-#if defined(FIBER_ASAN) || defined(FIBER_TSAN)
+#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
 #define STACK_BYTES (4 * (size_t)FIBER_STACK_BYTES) /* frames are larger */
 #else
 #define STACK_BYTES ((size_t)FIBER_STACK_BYTES)
@@ -48,19 +36,19 @@ struct fiber {
     size_t map_bytes;
     fiber_fn fn; /* NULL: at rest */
     void *arg;
-#ifdef FIBER_ASAN
+#if __has_feature(address_sanitizer)
     void *own_fake, *resumer_fake; /* of detect_stack_use_after_return */
     const void *resumer_stack;     /* where it is, and how large */
     size_t resumer_bytes;
 #endif
-#ifdef FIBER_TSAN
+#if __has_feature(thread_sanitizer)
     void *own_tsan, *resumer_tsan;
 #endif
 };
 
 /* ---- What sanitizers are told ------------------------------------------- */
 
-#ifdef FIBER_ASAN
+#if __has_feature(address_sanitizer)
 static void switch_begin(struct fiber *f, int inward)
 {
     if (inward)
@@ -84,14 +72,14 @@ static void switch_end(struct fiber *f, int inward)
 #define switch_end(f, inward) ((void)0)
 #endif
 
-#ifdef FIBER_TSAN
+#if __has_feature(thread_sanitizer)
 static void switch_begin(struct fiber *f, int inward)
 {
     if (inward)
         f->resumer_tsan = __tsan_get_current_fiber();
     __tsan_switch_to_fiber(inward ? f->own_tsan : f->resumer_tsan, 0);
 }
-#elif !defined(FIBER_ASAN)
+#elif !__has_feature(address_sanitizer)
 #define switch_begin(f, inward) ((void)0)
 #endif
 
@@ -170,7 +158,7 @@ struct fiber *fiber_new(void)
         return NULL;
     }
     stack_enter(f);
-#ifdef FIBER_TSAN
+#if __has_feature(thread_sanitizer)
     f->own_tsan = __tsan_create_fiber(0);
 #endif
     return f;
@@ -180,11 +168,11 @@ void fiber_free(struct fiber *f)
 {
     if (f == NULL)
         return;
-#ifdef FIBER_TSAN
+#if __has_feature(thread_sanitizer)
     if (f->own_tsan != NULL)
         __tsan_destroy_fiber(f->own_tsan);
 #endif
-#ifdef FIBER_ASAN
+#if __has_feature(address_sanitizer)
     if (f->map != NULL) /* its frames are left behind, others may come there */
         __asan_unpoison_memory_region(f->map, f->map_bytes);
 #endif

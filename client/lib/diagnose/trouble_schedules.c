@@ -14,8 +14,8 @@
 #include "text/last_line.h"
 #include "trouble.h"
 
-_Static_assert(OWNED_SCHEDULES_MAX == STINT_SYNC_MAX,
-               "the manual has the former");
+static_assert(OWNED_SCHEDULES_MAX == STINT_SYNC_MAX,
+              "the manual has the former");
 
 struct watched {
     struct trouble_look *look;

@@ -4,7 +4,6 @@
 #ifndef STINT_LIB_ARCHIVE_H
 #define STINT_LIB_ARCHIVE_H
 
-#include <stdbool.h>
 #include <stint/stint.h>
 
 /* One end of a task. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Limits by key: lua/features/limits/limits.lua has the rules. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>

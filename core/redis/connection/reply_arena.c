@@ -4,7 +4,6 @@
 #include "reply_arena.h"
 
 #include <hiredis/hiredis.h>
-#include <stdalign.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>

@@ -96,8 +96,8 @@ static void env_arrange(const struct confine *confine)
 
 /* life_tie comes again after the change of the user, which clears
  * PR_SET_PDEATHSIG. Errors go to stderr, which is the child's own by then. */
-static _Noreturn void nest_child(const struct nest *nest, struct request *req,
-                                 const int *got)
+[[noreturn]] static void nest_child(const struct nest *nest,
+                                    struct request *req, const int *got)
 {
     int fds[] = {0, got[0], got[1], got[2]};
     char *equals = strchr(req->entry, '=');
@@ -169,7 +169,7 @@ static void streams_reset(void)
     setvbuf(stdout, NULL, _IOLBF, BUFSIZ);
 }
 
-static _Noreturn void nest_run(struct nest *nest, int fd)
+[[noreturn]] static void nest_run(struct nest *nest, int fd)
 {
     struct request req;
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);

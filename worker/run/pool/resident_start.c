@@ -213,7 +213,7 @@ static int fork_send(const struct resident *r, int to,
                      const int theirs[N_PIPES])
 {
     const int fds[] = {theirs[PIPE_RESULT], theirs[PIPE_OUT], theirs[PIPE_ERR]};
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fds))] = {0};
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fds))] = {0};
     struct buf frame;
     buf_init(&frame, FRAME_HEAD + FRAME_BYTES_MAX);
     check(frame_write(&frame, json_pack("{s:s, s:{s:s}}", "type", "fork", "env",

@@ -42,7 +42,7 @@ struct served {
 
 /* Exits, as the handler may have used all memory: a new process starts
  * afresh. */
-static _Noreturn void memory_end(void)
+[[noreturn]] static void memory_end(void)
 {
     static const char text[] = "out of memory\n";
     ssize_t n = write(2, text, sizeof(text) - 1);

@@ -32,15 +32,10 @@
 
 #define STACK_BYTES 16384 /* the child uses some hundred bytes */
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define MEMORY_SHARED 0
-#elif defined(__has_feature)
 #if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer) ||     \
     __has_feature(memory_sanitizer)
 #define MEMORY_SHARED 0
-#endif
-#endif
-#ifndef MEMORY_SHARED
+#else
 #define MEMORY_SHARED CLONE_VM
 #endif
 
@@ -122,7 +117,7 @@ static int child_main(void *arg)
 /* CLONE_VFORK: we wait until the program runs, even without CLONE_VM. */
 static pid_t child_clone(struct start *s, int flags)
 {
-    _Alignas(64) char stack[STACK_BYTES];
+    alignas(64) char stack[STACK_BYTES];
     sigset_t all, old;
     pid_t pid = -1;
     int code;
@@ -201,7 +196,7 @@ static int probe_main(void *arg)
 
 int child_gets_pid_fd(void)
 {
-    _Alignas(64) char stack[STACK_BYTES];
+    alignas(64) char stack[STACK_BYTES];
     sigset_t all, old;
     int fd = -1;
 

@@ -129,7 +129,7 @@ static void group_leave(void)
     sigprocmask(SIG_UNBLOCK, &hangup, NULL);
 }
 
-static _Noreturn void guard_run(const char *worker, int stays, int fd)
+[[noreturn]] static void guard_run(const char *worker, int stays, int fd)
 {
     const pid_t parent = getppid();
 

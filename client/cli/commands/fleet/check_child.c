@@ -25,7 +25,7 @@ const char *check_text(const json_t *o, const char *key)
 }
 
 /* Runs in the new process. What it prints must not mix with the report. */
-static _Noreturn void program_exec(const json_t *entry, int fd)
+[[noreturn]] static void program_exec(const json_t *entry, int fd)
 {
     struct words argv = {0};
     const json_t *command = json_object_get(entry, "child");

@@ -69,7 +69,7 @@ static void result_print(bool json, const char *id, const char *word,
 static int refusal_print(bool json, const char *id, const struct stint_err *err)
 {
     const char *text = err->code == STINT_NOT_FOUND ? "no such task"
-                       : err->text[0]               ? err->text
+                       : err->text[0] ? err->text
                                       : stint_code_text(err->code);
     int status = error_status(err->code);
     message("%s: %s", id, text);
