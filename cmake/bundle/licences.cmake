@@ -15,7 +15,8 @@ function(lines variable)
 endfunction()
 
 # origin_find(PATH): sets `origin` to the source package of a library, and
-# `licences` to the files of its licence. It asks dpkg, then rpm.
+# `licences` to the files of its licence. It asks dpkg, then rpm. The compiler
+# often comes from neither.
 function(origin_find path)
   get_filename_component(real "${path}" REALPATH)
   string(REGEX REPLACE "^/usr/" "/" unmerged "${real}")
@@ -34,6 +35,9 @@ function(origin_find path)
     if(text MATCHES "Lesser General Public") # libcrypt's names no file
       list(APPEND licences /usr/share/common-licenses/LGPL-2.1)
     endif()
+  elseif(real MATCHES "/([^/]+)/libgcc(_eh)?\\.a$")
+    set(origin "gcc ${CMAKE_MATCH_1}")
+    set(licences "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/libgcc/copyright")
   else()
     lines(origin rpm -qf --queryformat "%{SOURCERPM}" "${real}")
     lines(licences rpm -qfL "${real}")
