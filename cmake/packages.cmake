@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Debian packages, made by `cmake --build build --target package` in
-# build/packages: one for each component of the install rules. To add one, give
+# build/packages: the program, the library and its headers. To add one, give
 # its files a COMPONENT and call stint_package for it.
 
 set(STINT_MAINTAINER "The Stint authors <stint@localhost>" CACHE STRING
@@ -34,11 +34,11 @@ set(stint_revision ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})
 set(stint_library_same "${stint_library_package} (= ${stint_revision})")
 
 # stint_package(COMPONENT NAME name SECTION section SUMMARY line
-#   DESCRIPTION text [ARCHITECTURE all] [DEPENDS …] [RECOMMENDS …]
+#   DESCRIPTION text [DEPENDS …] [RECOMMENDS …]
 #   [PROVIDES …])
 # The libraries that its programs are linked to need not be named, but for ours.
 function(stint_package component)
-  cmake_parse_arguments(arg "" "NAME;SECTION;SUMMARY;DESCRIPTION;ARCHITECTURE"
+  cmake_parse_arguments(arg "" "NAME;SECTION;SUMMARY;DESCRIPTION"
     "DEPENDS;RECOMMENDS;PROVIDES" ${ARGN})
   string(TOUPPER ${component} id)
   set(CPACK_COMPONENTS_ALL ${CPACK_COMPONENTS_ALL} ${component} PARENT_SCOPE)
@@ -46,10 +46,6 @@ function(stint_package component)
   set(CPACK_DEBIAN_${id}_PACKAGE_SECTION ${arg_SECTION} PARENT_SCOPE)
   set(CPACK_DEBIAN_${id}_DESCRIPTION "${arg_SUMMARY}\n${arg_DESCRIPTION}"
       PARENT_SCOPE)
-  if(arg_ARCHITECTURE)
-    set(CPACK_DEBIAN_${id}_PACKAGE_ARCHITECTURE ${arg_ARCHITECTURE}
-        PARENT_SCOPE)
-  endif()
   foreach(field DEPENDS RECOMMENDS PROVIDES)
     list(JOIN arg_${field} ", " names)
     set(CPACK_DEBIAN_${id}_PACKAGE_${field} "${names}" PARENT_SCOPE)
@@ -109,44 +105,5 @@ fi
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA
     ${PROJECT_BINARY_DIR}/control/program/postinst
     ${PROJECT_BINARY_DIR}/control/program/postrm)
-
-# Where the Python and the Node.js of Debian find them.
-stint_package(python3 NAME python3-stint SECTION python ARCHITECTURE all
-  SUMMARY "distributed task queue on Redis: Python 3"
-  DESCRIPTION "${stint_what}
-This is the package for Python 3: tasks in Python, and a client."
-  DEPENDS "python3 (>= 3.9)"
-  RECOMMENDS python3-redis python3-cryptography python3-zstandard)
-file(WRITE ${PROJECT_BINARY_DIR}/control/python3/postinst "#!/bin/sh
-set -e
-if command -v py3compile >/dev/null; then py3compile -p python3-stint; fi
-")
-file(WRITE ${PROJECT_BINARY_DIR}/control/python3/prerm "#!/bin/sh
-set -e
-if command -v py3clean >/dev/null; then py3clean -p python3-stint; fi
-")
-set(CPACK_DEBIAN_PYTHON3_PACKAGE_CONTROL_EXTRA
-    ${PROJECT_BINARY_DIR}/control/python3/postinst ${PROJECT_BINARY_DIR}/control/python3/prerm)
-stint_package(nodejs NAME node-stint SECTION javascript ARCHITECTURE all
-  SUMMARY "distributed task queue on Redis: Node.js"
-  DESCRIPTION "${stint_what}
-This is the package for Node.js: tasks in JavaScript, and a client."
-  DEPENDS "nodejs (>= 18)"
-  RECOMMENDS node-redis)
-
-# The same for virtual environments and for node_modules: each has a README that
-# says how it is used from where it is.
-stint_package(python NAME stint-python SECTION python
-  SUMMARY "distributed task queue on Redis: Python, for pip"
-  DESCRIPTION "${stint_what}
-This is the folder /usr/share/stint/python, for pip install in virtual
-environments. For Debian's own Python there is python3-stint."
-  RECOMMENDS "python3 (>= 3.9)" python3-redis)
-stint_package(node NAME stint-node SECTION javascript
-  SUMMARY "distributed task queue on Redis: Node.js, for npm"
-  DESCRIPTION "${stint_what}
-This is the folder /usr/share/stint/node, for npm install. For all programs of
-Debian's own Node.js there is node-stint."
-  RECOMMENDS "nodejs (>= 18)" node-redis)
 
 include(CPack)

@@ -21,17 +21,13 @@ soversion=$(readelf -dW "$build/libstint.so" |
     sed -n 's/.*SONAME.*libstint\.so\.\([0-9.]*\).*/\1/p')
 library=libstint$soversion
 arch=$(dpkg --print-architecture)
-names="libstint-dev $library node-stint python3-stint stint stint-node
-stint-python"
+names="libstint-dev $library stint"
 equal "the packages" "$(printf '%s\n' $names)" \
     "$(cd "$tmp/packages" && ls ./*.deb | sed 's|^\./||; s/_.*//' | LC_ALL=C sort)"
 
 # deb NAME: its file
 deb() {
-    case $1 in
-    node-* | python3-*) echo "$tmp/packages/$1_$version-1_all.deb" ;;
-    *) echo "$tmp/packages/$1_$version-1_$arch.deb" ;;
-    esac
+    echo "$tmp/packages/$1_$version-1_$arch.deb"
 }
 # has_field NAME FIELD PART
 has_field() {
@@ -69,15 +65,10 @@ equal "a trigger" "activate-noawait ldconfig" \
 
 # What an installation has is in one package, and only licences and logs of
 # changes are added. Manual pages are compressed, and zsh has another folder.
-# Debian's folders for Python and Node.js are for the packages only.
+# The folders for pip and npm are in no package.
 cmake --install "$build" --prefix "$tmp/prefix" >"$tmp/install.log" 2>&1 ||
     fail "cmake --install"
-equal "an installation keeps out of others' folders" "" \
-    "$(ls -d "$tmp"/prefix/lib/python3 "$tmp"/prefix/share/nodejs 2>/dev/null)"
-for component in python3 nodejs; do
-    cmake --install "$build" --prefix "$tmp/prefix" --component $component \
-        >>"$tmp/install.log" 2>&1 || fail "cmake --install $component"
-done
+rm -r "$tmp"/prefix/share/stint/{python,node} || fail "no folders for pip and npm"
 (cd "$tmp/prefix" && find . ! -type d) |
     sed 's|^\./\(share/man/.*\)|./\1.gz|
          s|zsh/site-functions|zsh/vendor-completions|' | sort >"$tmp/installed"
@@ -156,28 +147,6 @@ if [ -e "${so%/*}/libstint-memory.so" ]; then
         -L"${so%/*}" -lstint || fail "a program with libstint-dev"
     exits "memory: works" 0 "$tmp/shop_test"
 fi
-# The clients, where their languages look.
-STINT_URL=$("$STINT" embedded url)
-export STINT_URL
-if python3 -c 'import redis' 2>/dev/null; then
-    exits "Python finds python3-stint" 0 \
-        env PYTHONPATH="$usr/lib/python3/dist-packages" python3 -B -c '
-import importlib.metadata, stint
-stint.Client().queue_task("f", id=importlib.metadata.version("stint-queue"))'
-    equal "and queues" QUEUED "$(field status "$version")"
-else
-    skip "python3-redis is not installed"
-fi
-if command -v node >/dev/null && [ -d $NODE_MODULES/redis ]; then
-    exits "Node.js finds node-stint" 0 \
-        env NODE_PATH="$usr/share/nodejs:$NODE_MODULES" node -e '
-const client = new (require("stint").Client)();
-client.queueTask("f", [], {id: "node"}).then(() => client.close());'
-    equal "and queues, too" QUEUED "$(field status node)"
-else
-    skip "node-redis is not installed"
-fi
-unset STINT_URL
 . "$usr/share/bash-completion/completions/stint"
 equal "its completion" "complete -F _stint stint" "$(complete -p stint)"
 passed
