@@ -22,6 +22,10 @@ foreach(part MAJOR MINOR PATCH)
 endforeach()
 project(stint VERSION ${version_MAJOR}.${version_MINOR}.${version_PATCH}
         DESCRIPTION "A distributed task queue on Redis" LANGUAGES C)
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Stint needs GCC 16 or newer, but ${CMAKE_C_COMPILER} is "
+                      "${CMAKE_C_COMPILER_VERSION}.")
+endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              client/include/stint/base.h)
 

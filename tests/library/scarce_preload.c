@@ -2,7 +2,7 @@
 /* Joins a program, and all processes it makes of itself, to a test: preloaded,
  * with STINT_SCARCE naming the file with the page of scarce.h. Other programs
  * that inherit this are left alone. */
-#define _GNU_SOURCE /* readlink, in plain C11 */
+#define _GNU_SOURCE /* readlink */
 #include "scarce.h"
 
 #include <fcntl.h>

@@ -8,7 +8,7 @@ include=$here/../../client/include
 build=$(dirname "$STINT")
 strict="-Wall -Wextra -Wpedantic -Werror"
 compilers=()
-for cxx in g++ clang++; do
+for cxx in g++ clang++-22; do
     command -v "$cxx" >/dev/null && compilers+=("$cxx")
 done
 [ "${#compilers[@]}" -gt 0 ] || fail "there is no C++ compiler"
@@ -123,7 +123,7 @@ flags=()
 library=gcc
 "$(cached CMAKE_C_COMPILER)" --version | grep -q clang && library=clang
 for cxx in "${compilers[@]}"; do
-    if [ -n "$sanitize" ] && [ "${cxx%++}" != "${library/gcc/g}" ]; then
+    if [ -n "$sanitize" ] && [ "${cxx%++*}" != "${library/gcc/g}" ]; then
         continue
     fi
     # shellcheck disable=SC2086
