@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Runs .ci/run on a fresh Debian. That script installs all else that it needs.
+# Runs .ci/run on a fresh Debian with the toolchain. That script installs all else that it needs.
 name: CI
 
 on:
@@ -28,14 +28,18 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # tests/upgrade takes the previous release from git
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - name: Install GCC, CMake, Python and Node.js
+        run: |
+          deploy/toolchain /opt/toolchain
+          echo /opt/toolchain/bin >>"$GITHUB_PATH"
       - run: .ci/run
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: results

@@ -7,11 +7,18 @@
 # The programs that tasks run have to be in the image, too: build FROM stint.
 # Redis is another container; there is none in this one.
 
-FROM debian:12 AS build
+# What is needed to build changes seldom: a stage of its own.
+FROM debian:12 AS toolchain
 WORKDIR /src
-# What is needed to build changes seldom: a layer of its own.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY deploy/toolchain deploy/toolchain
+RUN deploy/toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 COPY deploy/packages deploy/packages
 RUN deploy/packages deb && rm -rf /var/lib/apt/lists/*
+
+FROM toolchain AS build
 COPY . .
 # As Debian packages: they know which libraries they need at run time.
 RUN cmake -S . -B /build -DBUILD_TESTING=OFF && \

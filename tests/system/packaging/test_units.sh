@@ -52,7 +52,7 @@ for unit in stint-worker@ stint-broker; do
     # shellcheck disable=SC2086
     refused "$unit" env $variables $line
 done
-variables=$(sed -n 's/^ENV //p' "$deploy/docker/Dockerfile")
+variables=$(sed -n '/^FROM .*-slim/,$s/^ENV //p' "$deploy/docker/Dockerfile")
 refused "the image" env "$variables" "$STINT" worker --config "$tmp/main.json"
 equal "no Redis was started" "" "$(redis_pid)"
 # Somebody at a terminal that systemd has started.
