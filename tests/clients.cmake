@@ -71,14 +71,14 @@ python_test(test_celery_airflow WITH airflow PYTHON ${python})
 python_test(django_5.2 WITH django-5.2 PYTHON ${python}
   MODULES test_django)
 foreach(version 6.0 6.1)
-  python_test(django_${version} WITH python-3.12 django-${version} PYTHON python3
+  python_test(django_${version} WITH django-${version} PYTHON ${python}
     MODULES test_django)
 endforeach()
 # test_agents also tests the adapter for Node.js.
 set(of_agents PYTHON ${python}
   WITH pydantic-ai-new pydantic-ai-needs)
 python_test(test_agents ${of_agents} ai-sdk-old)
-python_test(agents-new ${of_agents} ai-sdk-new runtimes-new MODULES test_agents)
+python_test(agents-new ${of_agents} ai-sdk-new MODULES test_agents)
 python_test(test_agents_many ${of_agents} ai-sdk-old ENV MANY=1
   MODULES test_agents.Python.test_a_crowd test_agents.Node.test_a_crowd)
 # Workflows with 10,000 steps, and with 10,000 children.

@@ -2,7 +2,7 @@
 """Stint's goals, as ratios within one run, and whether that run meets them."""
 
 from collections.abc import Iterator
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 import report
 from report import Measure
@@ -19,7 +19,7 @@ class Goal(NamedTuple):
     what: str
     beside: str
     ratio: float
-    bound: Optional[float]  # None: the ratio only informs
+    bound: float | None  # None: the ratio only informs
     is_most: bool = False
 
     def row(self) -> str:
@@ -39,11 +39,11 @@ class Run:
     def __init__(self, results: dict) -> None:
         self.results, self.peers = results, results["peers"]
 
-    def value(self, key: Optional[str], measure: Measure) -> Optional[float]:
+    def value(self, key: str | None, measure: Measure) -> float | None:
         peer = self.peers.get(key)
         return peer and report.median_of(peer, measure)
 
-    def best(self, language: str, measure: Measure) -> Optional[str]:
+    def best(self, language: str, measure: Measure) -> str | None:
         keys = [key for key, peer in self.peers.items()
                 if peer["language"] == language and peer["role"] == "peer"
                 and key != NO_RIVAL and self.value(key, measure)]
@@ -51,7 +51,7 @@ class Run:
             keys, key=lambda key: self.value(key, measure), default=None)
 
     def beside(self, language: str, what: str, measure: Measure,
-               key: Optional[str], bound: float) -> Iterator[Goal]:
+               key: str | None, bound: float) -> Iterator[Goal]:
         ours = self.value(OURS[language], measure)
         theirs = self.value(key, measure)
         if ours and theirs:

@@ -5,7 +5,6 @@
 import pathlib
 import re
 import textwrap
-from typing import Optional
 
 import chart
 import goals
@@ -27,7 +26,7 @@ MEMORY = {
 }
 
 
-def about(value: Optional[float]) -> str:
+def about(value: float | None) -> str:
     """Returns two digits of a figure."""
     return f"{float(f'{value:.2g}'):,.0f}" if value else "–"
 

@@ -8,7 +8,7 @@ import json
 import sys
 import time
 from collections.abc import Awaitable, Iterator
-from typing import Callable, Optional
+from collections.abc import Callable
 
 PAYLOAD = "x" * 96  # 100 bytes as ["..."]
 POLL_S = 0.001      # for a peer that can only poll
@@ -145,20 +145,20 @@ def begin(text: str) -> None:
     Count.start_ns = Count.start_ns or at_ns
 
 
-def end() -> Optional[int]:
+def end() -> int | None:
     if next(Count.numbers) == tasks:
         answer(Count.start_ns, Count.late_ms)
     return 1 if has_results else None
 
 
-def handle(text: str) -> Optional[int]:
+def handle(text: str) -> int | None:
     begin(text)
     if what == "wait":
         time.sleep(SLEEP_S)
     return end()
 
 
-async def ahandle(text: str) -> Optional[int]:
+async def ahandle(text: str) -> int | None:
     begin(text)
     if what == "wait":
         await asyncio.sleep(SLEEP_S)

@@ -104,7 +104,7 @@ def system_name():
 
 
 def results_new(rounds, seconds, quick, redis_version):
-    now = datetime.datetime.now(datetime.timezone.utc)
+    now = datetime.datetime.now(datetime.UTC)
     return {
         "date": now.isoformat(timespec="seconds"),
         "machine": {"cores": len(os.sched_getaffinity(0)),

@@ -4,7 +4,6 @@ to know into the file of notes."""
 
 import os
 import time
-from typing import Optional
 
 import stint
 
@@ -20,7 +19,7 @@ def note(line: str) -> None:
     os.close(fd)
 
 
-def handle(text: str) -> Optional[int]:
+def handle(text: str) -> int | None:
     global has_begun
     at_ns = time.monotonic_ns()
     if not has_begun:

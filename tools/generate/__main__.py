@@ -4,7 +4,7 @@ that is generated from headers, docstrings and man pages.
 
 Run `python3 tools/generate` after you change one of these, and commit what it
 writes. With --check it writes nothing, and fails if a file is stale.
-It needs Python 3.11, and nothing but the standard library."""
+It needs nothing but the standard library."""
 import argparse
 import pathlib
 import sys

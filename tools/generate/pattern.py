@@ -33,7 +33,7 @@ class Word:
 @dataclasses.dataclass(frozen=True)
 class Group:
     """Values that may be absent together."""
-    items: 'Pattern'
+    items: Pattern
     repeats: bool
 
 

@@ -5,16 +5,14 @@ from __future__ import annotations
 import functools
 from collections.abc import (AsyncIterator, Callable, Coroutine, Iterator,
                              Mapping, Sequence)
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from ._client.aio_calls import _twins, call, queue
 from ._client.client import Client as _Sync, Duplicate, _task_options
 from ._connection import open as _open
 from ._connection.aio_wire import FiberDeadline, Wire
 
-if TYPE_CHECKING:
-    from typing_extensions import Concatenate, ParamSpec
-    P = ParamSpec("P")
+P = ParamSpec("P")
 T = TypeVar("T")
 
 __all__ = ["Client"]

@@ -9,7 +9,7 @@ from sqlalchemy import orm
 class Team(sqlmodel.SQLModel, table=True):
     id: int | None = sqlmodel.Field(default=None, primary_key=True)
     name: str = ""
-    heroes: list["Hero"] = sqlmodel.Relationship(back_populates="team")
+    heroes: list[Hero] = sqlmodel.Relationship(back_populates="team")
 
 
 class Hero(sqlmodel.SQLModel, table=True):

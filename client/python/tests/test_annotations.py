@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Annotations with names that only type checkers know. Python 3.14 evaluates
-annotations when they are read, so each case runs in both ways there."""
+"""Annotations with names that only type checkers know. Each case runs with
+annotations as strings, and with those that Python evaluates on demand."""
 import sys
 import types
 import unittest
@@ -11,8 +11,7 @@ import stint
 SOURCE = """
 import dataclasses, functools, queue
 from datetime import date
-from typing import TYPE_CHECKING
-from typing_extensions import TypedDict
+from typing import TYPE_CHECKING, TypedDict
 
 import stint
 
@@ -95,6 +94,5 @@ class AsText(unittest.TestCase):
         self.assertEqual(self.app.hooked, [task.name])
 
 
-if sys.version_info >= (3, 14):
-    class Deferred(AsText):
-        HEAD = ""
+class Deferred(AsText):
+    HEAD = ""

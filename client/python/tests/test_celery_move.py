@@ -238,7 +238,7 @@ class Move(Case):
                 "WHERE status IN ('SUCCESS', 'RETRY')")}, set())
 
 
-NOW = datetime.datetime.now(datetime.timezone.utc)
+NOW = datetime.datetime.now(datetime.UTC)
 YEARLY = "crontab(0, 0, day_of_month=1, month_of_year=%d)" % (
     (NOW.month + 5) % 12 + 1)
 ENTRIES = """{"beat_schedule": {"yearly": {

@@ -152,7 +152,7 @@ class Beat(unittest.TestCase):
                          "0 0 1,2,3,4,5,6,7 * *")
         for day, sends in (7, True), (6, False):
             meant = datetime.datetime(2030, 1, day, tzinfo=zoneinfo.ZoneInfo(
-                "Asia/Tokyo")).astimezone(datetime.timezone.utc)
+                "Asia/Tokyo")).astimezone(datetime.UTC)
             run = types.SimpleNamespace(scheduled_time=meant, state=None,
                                         save=lambda _: True)
             with mock.patch.object(self.app, "send_task") as send:

@@ -181,10 +181,10 @@ class Sending(Case):
 
 class Options(Case):
     def test_countdown_and_eta(self):
-        eta = datetime.datetime(2090, 1, 1, tzinfo=datetime.timezone.utc)
+        eta = datetime.datetime(2090, 1, 1, tzinfo=datetime.UTC)
         later = shop.add.apply_async([1], eta=eta)
         self.assertRegex(self.task(later.id)["start_time"], "^2090-01-01T00:00")
-        began = datetime.datetime.now(datetime.timezone.utc)
+        began = datetime.datetime.now(datetime.UTC)
         self.get(shop.add.apply_async([1], countdown=0.5))
         self.assertGreater((began.now(began.tzinfo) - began).total_seconds(),
                            0.499)
@@ -322,7 +322,7 @@ class Failures(Case):
     def test_a_retry_waits_in_redis(self):
         result = shop.retries.delay(1, countdown=3600)
         self.until(lambda: self.task(result.id)["times_failed"])
-        soon = (datetime.datetime.now(datetime.timezone.utc)
+        soon = (datetime.datetime.now(datetime.UTC)
                 + datetime.timedelta(minutes=30))
         self.assertGreater(self.task(result.id)["next_run_time"],
                            soon.isoformat())

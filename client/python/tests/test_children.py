@@ -2,7 +2,6 @@
 """The children of a workflow: run.call and run.map."""
 import asyncio
 import pickle
-import sys
 import unittest
 from unittest import mock
 
@@ -149,7 +148,6 @@ class Children(Case):
             self.assertRegex(str(self.failure(self.queue(flips, to_map))),
                              "stored by run.(call|map), and is used by")
 
-    @unittest.skipIf(sys.version_info < (3, 11), "asyncio is too old")
     def test_a_step_fails_if_what_it_awaits_is_cancelled(self):
         async def orphaned():
             other = asyncio.ensure_future(asyncio.sleep(1000))

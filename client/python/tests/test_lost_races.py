@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A step that has lost against a timer of asyncio loses in each replay."""
 import asyncio
-import sys
 import unittest
 
 from stint import StepFailed, task
@@ -40,7 +39,7 @@ async def by_wait(step):
     ended, _ = await asyncio.wait([asyncio.ensure_future(step)],
                                   timeout=TIMER_S)
     if not ended:
-        raise asyncio.TimeoutError
+        raise TimeoutError
     return ended.pop().result()
 
 
@@ -48,7 +47,7 @@ async def by_cancel(step):
     step = asyncio.ensure_future(step)
     await asyncio.wait([step], timeout=TIMER_S)
     if step.cancel():
-        raise asyncio.TimeoutError
+        raise TimeoutError
     return step.result()
 
 
@@ -57,18 +56,17 @@ async def by_sleep(step):
     await asyncio.wait([step, asyncio.ensure_future(asyncio.sleep(TIMER_S))],
                        return_when=asyncio.FIRST_COMPLETED)
     if not step.done():
-        raise asyncio.TimeoutError
+        raise TimeoutError
     return step.result()
 
 
-CANCELLING = [by_wait_for, by_cancel] + [by_timeout] * (
-    sys.version_info >= (3, 11))
+CANCELLING = [by_wait_for, by_cancel, by_timeout]
 
 
 async def with_fallback(run, bounded, *args):
     try:
         value = await bounded(run.step("first", slow, *args))
-    except asyncio.TimeoutError:
+    except TimeoutError:
         value = await run.step("second", note, "fallback")
     await run.sleep("one", 1)
     await run.sleep("two", 1)
@@ -136,7 +134,7 @@ class LostRaces(Case):
         async def spanning(run):
             try:
                 await asyncio.wait_for(both(run), 1.6)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 note("late")
             await run.sleep("one", 1)
 
@@ -159,7 +157,7 @@ class LostRaces(Case):
         async def alerts(run, fn):
             try:
                 return await by_wait_for(run.step("first", fn))
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 await run.step("alert", note, "alert")
                 await run.sleep("one", 1)
                 raise
@@ -205,7 +203,7 @@ class LostRaces(Case):
         async def failing(run):
             try:
                 return await by_wait_for(run.step("first", slow))
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 return await run.step("second", second)
 
         job = self.begin(failing)
@@ -223,7 +221,7 @@ class LostRaces(Case):
         async def late(run):
             try:
                 await asyncio.wait_for(ships(run), 1.1)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 await run.step("cancel", note, "cancel")
                 await run.sleep("one", 1)
                 await run.step("mail", note, "mail")
@@ -293,7 +291,7 @@ class Background(Case):
                 await asyncio.wait_for(asyncio.gather(*(
                     run.step(name, asyncio.sleep, 60) for name in "abc")),
                     TIMER_S)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 await run.step("late", note, "late")
             await run.sleep("s", 1)
 

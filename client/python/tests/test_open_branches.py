@@ -227,7 +227,7 @@ class StartingOver(Case):
             async with asyncio.TaskGroup() as group:
                 group.create_task(gathered(run))
 
-        for fn in [gathered, grouped][:1 + hasattr(asyncio, "TaskGroup")]:
+        for fn in [gathered, grouped]:
             for job in self.jobs(
                     lambda run, fn=fn: race(fn(run), run.sleep("day", 60)),
                     lambda run, fn=fn: beside(run, fn(run), cancels=True)):

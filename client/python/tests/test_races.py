@@ -139,9 +139,6 @@ class Races(Case):
             branch_shapes.check(self, file.name, ["Fw", "ww"])
 
     def test_no_retry_holds_within_a_task_group(self):
-        if not hasattr(asyncio, "TaskGroup"):
-            self.skipTest("Python 3.10 has no TaskGroup")
-
         async def declines():
             raise NoRetry(note("declined"))
 
@@ -480,7 +477,7 @@ class Races(Case):
             async with asyncio.timeout(1000):
                 await run.wait_for("x")
 
-        for fn in [bounded, sleeps, within][:2 + hasattr(asyncio, "timeout")]:
+        for fn in [bounded, sleeps, within]:
             job = self.queue(fn)
             self.t.advance(2000)
             self.client.signal_task(job.id, name="x")

@@ -88,7 +88,7 @@ class Refactoring(Case):
         self.assertEqual(len(done), 8)
         self.assertEqual(self.steps(job, "result")[:4], ["{'status': 200}"] * 4)
 
-    def test_a_typed_dict_is_read_or_names_its_remedy(self):
+    def test_a_typed_dict_is_read(self):
         class Stamp(TypedDict):
             status: HTTPStatus
             price: Decimal
@@ -98,23 +98,12 @@ class Refactoring(Case):
             return type(stamp["status"]).__name__
 
         stamp = {"status": HTTPStatus.OK, "price": Decimal(1)}
-        if sys.version_info >= (3, 12):
-            self.assertEqual(kind_of.delay(stamp).get(), "HTTPStatus")
-            return
-        with self.assertRaisesRegex(TypeError, "from typing_extensions"):
-            kind_of.delay(stamp)
-        with mock.patch("builtins.print") as printed:
-            self.assertEqual(kind_of.delay(stamp | {"price": 1}).get(), "int")
-        self.assertIn("from typing_extensions", str(printed.call_args_list))
+        self.assertEqual(kind_of.delay(stamp).get(), "HTTPStatus")
 
-    def test_a_child_keeps_that_enum_or_warns(self):
+    def test_a_child_keeps_that_enum(self):
         kind = self.queue(lambda run: type(
             run.call("c", answers_at_last)["status"]).__name__)
-        if sys.version_info >= (3, 12):
-            self.assertEqual(kind.get(), "HTTPStatus")
-        else:
-            with self.assertWarnsRegex(RuntimeWarning, "typing_extensions"):
-                self.assertEqual(kind.get(), "int")
+        self.assertEqual(kind.get(), "HTTPStatus")
 
     def test_an_annotation_that_is_gone_warns(self):
         job = self.paused(lambda run: run.step("p", prices))

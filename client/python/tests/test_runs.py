@@ -226,14 +226,12 @@ def logs(where):
     run, handler = current_run(), logging.StreamHandler()
     log = logging.Logger("log")
     log.addHandler(handler)
-    owner, name = {"handler": (handler, "lock"), "flush": (handler, "lock"),
-                   "module": (logging, "_lock"),
+    owner, name = {"handler": (handler, "lock"),
                    "output": (run._send.__self__, "_lock")}[where]
     plain, lock = getattr(owner, name), threading.RLock()
     setattr(owner, name, Slow(lock))
     try:
-        {"flush": handler.flush, "output": lambda: run.log("text")}.get(
-            where, lambda: log.error("text"))()
+        (run.log if where == "output" else log.error)("text")
         while True:
             time.sleep(0.01)
     except stint.Cancelled:
@@ -372,10 +370,7 @@ class InEachMode:
 
 class WithDef(InEachMode):
     def test_a_cancel_leaves_no_lock_of_logging_or_of_the_output_taken(self):
-        places = ["handler", "output"]
-        if sys.version_info < (3, 13):  # later ones have `with` and a C lock
-            places += ["flush", "module"]
-        for where in places:
+        for where in "handler", "output":
             with self.subTest(where):
                 self.d = self.start()
                 answer = self.cancel("logs", where)

@@ -5,7 +5,7 @@ import json
 import os
 import subprocess
 import unittest
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from unittest import mock
 
 import stint
@@ -265,7 +265,7 @@ class Schedules(unittest.TestCase):
                               timeout=0.05)
         listed = self.client.schedules()
         self.assertEqual([s["trouble"] for s in listed], ["failing", None])
-        self.assertIn(datetime(2020, 1, 1, tzinfo=timezone.utc).isoformat(),
+        self.assertIn(datetime(2020, 1, 1, tzinfo=UTC).isoformat(),
                       listed[0]["error"])
         printed = subprocess.check_output(
             [PROGRAM, "schedules", "--json", "--url", self.server.url])

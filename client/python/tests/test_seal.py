@@ -62,7 +62,7 @@ class Seal(unittest.TestCase):
     def test_missing_packages_are_named(self):
         with without("cryptography"):
             self.assertRaisesRegex(Error, "pip install cryptography", task)
-        with without("compression", "zstandard"):
+        with without("compression"):
             self.assertGreater(len(task("a" * 9000).text), 9000)
-            self.assertRaisesRegex(Error, "pip install zstandard", _seal.unseal,
+            self.assertRaisesRegex(Error, "compression.zstd", _seal.unseal,
                                    vectors("zstd")[0]["sealed"], "")

@@ -2,7 +2,6 @@
 """What a workflow gets of the errors of its steps.
 client/node/test/step_errors.test.mjs has the same cases."""
 import asyncio
-import builtins
 import enum
 import errno
 import gc
@@ -202,9 +201,8 @@ class Causes(Case):
             self.assertEqual([cause.error.code, cause.error.intent.id],
                              ["funds", 7])
 
-    @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
     def test_the_cause_keeps_the_members_of_a_group(self):
-        error = builtins.ExceptionGroup("two", [KeyError("a"), OSError("b")])
+        error = ExceptionGroup("two", [KeyError("a"), OSError("b")])
         for cause in self.causes(mock.Mock(side_effect=error)):
             self.assertEqual(list(map(repr, cause.exceptions)),
                              ["KeyError('a')", "OSError('b')"])

@@ -247,7 +247,6 @@ class StepsAtOnce(Case):
             self.assertEqual(done, ["picky", *["busy"] * n_busy, "car",
                                     "caught", "undo", "caught"])
 
-    @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
     def test_no_step_begins_before_the_function_has_got_a_failure(self):
         async def reserve():
             await asyncio.sleep(0.02)

@@ -8,7 +8,7 @@ import pickle
 import sqlite3
 from collections import Counter, defaultdict, deque, namedtuple
 from dataclasses import dataclass, field, make_dataclass
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from functools import partial
 from http import HTTPStatus
@@ -90,7 +90,7 @@ class Values(Case):
         self.assertEqual(touched, [])
 
     def test_usual_types_come_back_as_they_were(self):
-        row = {"id": uuid4(), "at": datetime.now(timezone.utc), "key": b"\0",
+        row = {"id": uuid4(), "at": datetime.now(UTC), "key": b"\0",
                "token": [date.today(), timedelta(days=2), Path("a/b")],
                "why": Reason.FUNDS,
                "price": {"net": Decimal("1.10")}}
@@ -486,7 +486,7 @@ class Values(Case):
         self.assertIn("Convert it, as with", self.failure(job).error)
 
     def test_a_wait_ends_at_a_time_and_a_far_one_names_the_clock(self):
-        end = datetime(2027, 1, 1, tzinfo=timezone.utc)
+        end = datetime(2027, 1, 1, tzinfo=UTC)
         job = self.queue(lambda run: run.wait_for("upgrade", timeout=end))
         with self.assertLogs("stint") as logs:
             self.t.advance(end - timedelta(seconds=1))
@@ -503,7 +503,7 @@ class Values(Case):
         self.assertEqual(job.status()["status"], "COMPLETED")
 
     def test_a_wait_for_a_job_goes_on_to_a_time_of_the_real_clock(self):
-        end = datetime(2031, 1, 1, tzinfo=timezone.utc)
+        end = datetime(2031, 1, 1, tzinfo=UTC)
 
         def waits(run, is_endless):
             return run.wait_for("never") if is_endless else run.sleep("s", end)

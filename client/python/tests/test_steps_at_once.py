@@ -59,7 +59,7 @@ class AtOnce(Case):
                     run.sleep("s", 60), branch(run), run.call("d", double, 2))]
             return [one.result() for one in all]
 
-        for fn in [gathers, groups][:1 + hasattr(asyncio, "TaskGroup")]:
+        for fn in [gathers, groups]:
             with self.subTest(fn.__name__):
                 done.clear()
                 self.start, job = self.t.now, self.queue(fn)

@@ -128,7 +128,7 @@ class Replays(Case):
             await asyncio.gather(*(run.step(one, note, one) for one in "ab"))
             try:
                 await asyncio.wait_for(run.step("slow", asyncio.sleep, 60), .01)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 return await run.step("c", note, "c")
 
         self.assertEqual(self.queue(races).get(), "c")

@@ -19,7 +19,6 @@ from zoneinfo import ZoneInfo
 import httpx
 import pydantic
 import requests
-import typing_extensions
 from django.core.exceptions import ValidationError
 from django.utils.functional import lazy
 from django.utils.translation import lazy_number
@@ -426,7 +425,7 @@ class Values(Case):
             return {"due": date(2030, 1, 1), "discount": 10}
 
         load.__annotations__ = {
-            "return": typing_extensions.TypedDict("Bill", {"due": date})}
+            "return": TypedDict("Bill", {"due": date})}
         job = task(name="loads_bill")(
             lambda: list(stint.current_run().step("load", load))).delay()
         self.assertEqual(job.get(), ["due"])

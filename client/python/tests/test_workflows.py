@@ -9,7 +9,7 @@ import os
 import pickle
 import sys
 import unittest
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from functools import partial
 from unittest import mock
@@ -35,7 +35,7 @@ class Payment:
 
 
 def charge(id: int) -> Payment:
-    return Payment(note(id), datetime(2000, 1, 1, tzinfo=timezone.utc))
+    return Payment(note(id), datetime(2000, 1, 1, tzinfo=UTC))
 
 
 def refund(payment: Payment) -> str:

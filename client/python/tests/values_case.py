@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
 """What the tests of typed values and of rows share."""
 import unittest
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import stint
 from stint import task
 
-NOW = datetime(2026, 1, 2, 3, 4, 5, 6, timezone.utc)
+NOW = datetime(2026, 1, 2, 3, 4, 5, 6, UTC)
 got = []
 
 

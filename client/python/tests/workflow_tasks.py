@@ -566,7 +566,7 @@ async def falls_back():
     run = current_run()
     try:
         return await asyncio.wait_for(run.step("first", never_answers), 2)
-    except asyncio.TimeoutError:
+    except TimeoutError:
         value = await run.step("second", str, "fallback")
     await run.sleep("nap", 0.1)
     return value

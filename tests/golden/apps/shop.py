@@ -8,7 +8,7 @@ while ERA is "then".
 import json
 import os
 import sys
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from celery import Celery, chain, chord
@@ -66,7 +66,7 @@ def send() -> None:
     later("pickled", (1, 2), serializer="pickle").delay()
     later("eta-past", [], countdown=60).delay()
     later(
-        "eta-ahead", [], eta=datetime(2200, 1, 1, tzinfo=timezone.utc)
+        "eta-ahead", [], eta=datetime(2200, 1, 1, tzinfo=UTC)
     ).delay()
     later("revoked", []).delay().revoke()
     flaky.apply_async(task_id="retried")

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import json
 import os
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
@@ -16,7 +16,7 @@ seen: set[tuple[str, str, bool]] = set()
 def note(alert: dict[str, Any]) -> None:
     labels = alert["labels"]
     ends = datetime.fromisoformat(alert["endsAt"].replace("Z", "+00:00"))
-    is_over = ends <= datetime.now(timezone.utc)
+    is_over = ends <= datetime.now(UTC)
     key = (json.dumps(labels, sort_keys=True), alert["startsAt"], is_over)
     if labels["severity"] != "page" or key in seen:
         return

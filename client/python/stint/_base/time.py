@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import calendar
 import re
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 TIME_MS_MAX = 253402300799999  # 9999-12-31T23:59:59.999Z
-EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 _UNITS_MS = {
     "": 1000, "s": 1000, "ms": 1, "m": 60000, "h": 3600000, "d": 86400000,

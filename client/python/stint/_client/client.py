@@ -8,7 +8,7 @@ import os
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice, takewhile
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, Unpack
 
 from .._base import check_mode
 from .._base.errors import Error, NotFound, Refused, TaskFailed, WaitTimeout
@@ -51,9 +51,7 @@ from .muted import mute
 if TYPE_CHECKING:
     from uuid import UUID
 
-    from typing_extensions import TypeAlias, Unpack
-
-TaskId: TypeAlias = "str | int | UUID"
+type TaskId = str | int | UUID
 
 G = TypeVar("G")
 Reply = list[Any]  # Client has a `list` of its own

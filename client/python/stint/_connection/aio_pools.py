@@ -117,7 +117,7 @@ class Pools:
             lambda: asyncio.Semaphore(CALLS_MAX))
         self.life = self._life()
 
-    async def _life(self) -> AsyncGenerator[None, None]:
+    async def _life(self) -> AsyncGenerator[None]:
         """A loop closes its generators when it ends. It has no other hook."""
         try:
             yield
@@ -178,7 +178,7 @@ class Pools:
             async with self._turns[pool]:
                 return await _exchange(pool, commands)
 
-        # Not wait_for: before Python 3.12 it can swallow a cancellation.
+        # Not wait_for: it would wait until the cancelled exchange has ended.
         task = asyncio.ensure_future(in_turn())
         task.add_done_callback(lambda _: task.cancelled() or task.exception())
         try:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from typing import Any, Literal, Union
+from typing import Any, Literal
 
 from .._base.errors import Error
 from .._base.ids import customer_of, is_limit, part_name, unique_stored
@@ -18,7 +18,7 @@ Limits = list[dict[str, Any]]
 
 VALUES = ("running", "rate", "per", "burst", "waiting", "weight")
 #: A number, or "none" to lift the restriction.
-Setting = Union[int, Literal["none"], None]
+Setting = int | Literal["none"] | None
 
 
 def limit_words(values: Mapping[str, Any]) -> list[str]:

@@ -8,6 +8,7 @@ import inspect
 import os
 import sys
 import types
+from annotationlib import Format
 from collections.abc import Callable, Mapping, Sequence
 from inspect import Parameter
 from typing import Any
@@ -68,12 +69,9 @@ def _are_json(*values: Any) -> bool:
 def signature_of(fn: Callable[..., Any],
                  follow_wrapped: bool) -> inspect.Signature:
     """Leaves an annotation unresolved if it cannot be evaluated. By default,
-    Python 3.14 would raise an error for the whole signature."""
-    if sys.version_info >= (3, 14):
-        from annotationlib import Format
-        return inspect.signature(fn, follow_wrapped=follow_wrapped,
-                                 annotation_format=Format.FORWARDREF)
-    return inspect.signature(fn, follow_wrapped=follow_wrapped)
+    Python would raise an error for the whole signature."""
+    return inspect.signature(fn, follow_wrapped=follow_wrapped,
+                             annotation_format=Format.FORWARDREF)
 
 
 def _read(fn: Callable[..., Any] | None) -> tuple[inspect.Signature, bool]:
@@ -172,18 +170,12 @@ class Signature:
             codec.check(data)
         return data
 
-    def _is_past_bind(self, vars: Mapping[str, Any]) -> bool:
-        every = self._own.parameters.values()
-        return any(p.kind == p.VAR_KEYWORD for p in every) and any(
-            p.kind == p.POSITIONAL_ONLY and p.name in vars for p in every)
-
     def _fits(self, args: Sequence[Any], vars: Mapping[str, Any]) -> bool:
         """Raises WrongCall if the function surely refuses such a call."""
         try:
             self._own.bind(*args, **vars)
         except TypeError as why:
-            # Before Python 3.13, bind refuses f(a=1) for f(a=0, /, **more).
-            if self._refuses and not self._is_past_bind(vars):
+            if self._refuses:
                 raise WrongCall({"args": "%s(): %s" % (self._name, why)}
                                 ) from None
             return False
@@ -273,7 +265,7 @@ def result_codec(fn: Callable[..., Any]) -> Codec:
     kept = _result_codecs.get(id(code))
     try:
         annotation = inner.__annotations__.get("return")
-    except NameError:  # Python 3.14 evaluates it only now.
+    except NameError:  # Python evaluates it only now.
         annotation = None
     if kept is None or kept[1] != annotation:
         if len(_result_codecs) >= _CODECS_KEPT:

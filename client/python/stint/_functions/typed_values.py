@@ -19,6 +19,7 @@ import sys
 import types
 import typing
 import uuid
+from annotationlib import Format
 from collections.abc import Callable, Iterable, Iterator
 from functools import cache, cached_property, lru_cache
 from typing import Any
@@ -27,8 +28,6 @@ from .._base import json as _json
 from .._base.json import Unfit
 
 NEEDS = "needs a package: pip install 'pydantic>=2.10'"
-_NEEDS_EXTENSION = ("needs TypedDict from typing_extensions, because pydantic "
-                    "does not read that of typing before Python 3.12")
 
 
 class _Unknown:
@@ -45,9 +44,8 @@ class _Unknown:
 
 _SCALARS = (Any, _Unknown, object, None, type(None), bool, int, float, str,
             Ellipsis)
-_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
-          abc.Iterable, *_UNIONS)
+          abc.Iterable, typing.Union)
 _DICTS = (dict, abc.Mapping, abc.MutableMapping)
 _LEAVES = frozenset((str, int, float, bool, type(None)))
 _MANY = (list, set, frozenset)
@@ -74,8 +72,7 @@ def hints_of(holder: Any, unknown: dict[str, Any],
              module: dict[str, Any] | None = None) -> Any:
     """Returns the evaluated annotations of an object, and adds the names that
     do not exist to `unknown`."""
-    if isinstance(holder, type) and sys.version_info >= (3, 14):
-        from annotationlib import Format
+    if isinstance(holder, type):
         return typing.get_type_hints(holder, format=Format.FORWARDREF)
     return _resolve(lambda names: typing.get_type_hints(
         holder, module, names or None, include_extras=module is not None),
@@ -108,7 +105,7 @@ def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
 def _has_choice(kind: Any) -> bool:
     """Does the annotation have a union of more than a type and None?"""
     args = [one for one in typing.get_args(kind) if one is not type(None)]
-    return (typing.get_origin(kind) in _UNIONS and len(args) > 1) or any(
+    return (typing.get_origin(kind) is typing.Union and len(args) > 1) or any(
         map(_has_choice, args))
 
 
@@ -315,9 +312,7 @@ class Codec:
             _resolve(lambda names: adapter.rebuild(_types_namespace=names),
                      self._unknown)
             return adapter
-        except (TypeError, NameError, pydantic.PydanticUserError) as why:
-            if getattr(why, "code", None) == "typed-dict-version":
-                self._needs = _NEEDS_EXTENSION
+        except (TypeError, NameError, pydantic.PydanticUserError):
             return None
 
     @cached_property

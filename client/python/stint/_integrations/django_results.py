@@ -28,7 +28,7 @@ _TRACEBACK = re.compile(
 def _time(text: str | None) -> datetime | None:
     if text is None:
         return None
-    at = datetime.fromisoformat(text.replace("Z", "+00:00"))
+    at = datetime.fromisoformat(text)
     return at if settings.USE_TZ else at.astimezone().replace(tzinfo=None)
 
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 from calendar import monthrange
-from datetime import date, timedelta, timezone, tzinfo
+from datetime import UTC, date, timedelta, tzinfo
 
 from .._base.errors import cut
 from .._base.generated import CRON_TEXT_LEN
@@ -233,7 +233,7 @@ def zone_open(name: str) -> tzinfo:
     import zoneinfo
 
     if name in ("UTC", "Etc/UTC"):
-        return timezone.utc
+        return UTC
     if not re.fullmatch("(?!/|right/)[A-Za-z0-9_+/-]{1,64}", name):
         raise ZoneError(name)
     try:

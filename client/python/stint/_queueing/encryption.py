@@ -39,25 +39,21 @@ def _aes() -> Any:
 
 def _compress(data: bytes) -> bytes:
     """Without zstd the data stay as they are: all can read that, too."""
-    zstd = len(data) > SEAL_PLAIN_BYTES and (
-        _module("compression.zstd") or _module("zstandard"))
+    zstd = len(data) > SEAL_PLAIN_BYTES and _module("compression.zstd")
     return min(data, bytes(zstd.compress(data)), key=len) if zstd else data
 
 
 def _decompress(frame: bytes) -> bytes:
     """Raises ValueError for a frame that is wrong or too large."""
-    own = _module("compression.zstd")  # since Python 3.14
-    zstd = own or _module("zstandard")
+    zstd = _module("compression.zstd")
     if zstd is None:
-        raise Error("a compressed payload needs a package: pip install "
-                    "zstandard", "SYSTEM")
+        raise Error("a compressed payload needs compression.zstd, and this "
+                    "Python was built without it", "SYSTEM")
     try:
-        size = (zstd.get_frame_info(frame).decompressed_size if own
-                else zstd.frame_content_size(frame))
+        size = zstd.get_frame_info(frame).decompressed_size
         if not 0 < (size or 0) <= SEAL_BYTES_MAX:
             raise ValueError
-        most = [size] if own else []  # the other one goes by the frame's size
-        return bytes(zstd.ZstdDecompressor().decompress(frame, *most))
+        return bytes(zstd.ZstdDecompressor().decompress(frame, size))
     except zstd.ZstdError:
         raise ValueError from None
 

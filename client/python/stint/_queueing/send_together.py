@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import time
-from typing import Any, Optional
+from typing import Any
 
 from .._base.errors import Error
 from .._base.generated import CHUNK_BYTES_MAX, CHUNK_TASKS_MAX
@@ -19,7 +19,7 @@ from .._connection.scripts import Failed, classify
 from .record import Task
 from .send import call_words, send_once, simple_outcome
 
-Outcome = Optional[Failed]  # None: Redis has the task
+Outcome = Failed | None  # None: Redis has the task
 _Key = tuple[asyncio.AbstractEventLoop, str]  # with the part of the group
 
 

@@ -305,9 +305,8 @@ def tasks_of(run: Run) -> list[asyncio.Task[Any]]:
 
 
 def is_of_gather(callback: object) -> bool:
-    """Python 3.9 makes the callbacks of gather in _gather."""
     name: str = getattr(callback, "__qualname__", "")
-    return name.startswith(("gather.<locals>", "_gather.<locals>"))
+    return name.startswith("gather.<locals>")
 
 
 def is_own_work(run: Run, task: asyncio.Task[Any]) -> bool:
@@ -315,7 +314,7 @@ def is_own_work(run: Run, task: asyncio.Task[Any]) -> bool:
     as_completed waits for it. Then it is no service in the background."""
     return run._flow is not None and run._flow.is_branch(task) or any(
         is_of_gather(fn) or getattr(fn, "__qualname__", "").startswith(
-            ("as_completed.", "_AsCompletedIterator."))
+            "_AsCompletedIterator.")
         for fn, _ in getattr(task, "_callbacks", None) or ())
 
 

@@ -2,7 +2,6 @@
 """Makes the frame that tells how a run ended (worker/PROTOCOL.md)."""
 from __future__ import annotations
 
-import builtins
 import contextlib
 import json
 import os
@@ -102,15 +101,13 @@ def _error_of(e: BaseException) -> str:
 
 
 def _is_one_of(e: BaseException, kinds: Errors) -> bool:
-    is_group = isinstance(e, getattr(builtins, "BaseExceptionGroup", ()))
-    return isinstance(e, kinds) or (is_group and any(
-        _is_one_of(one, kinds) for one in getattr(e, "exceptions", ())))
+    return isinstance(e, kinds) or (isinstance(e, BaseExceptionGroup) and any(
+        _is_one_of(one, kinds) for one in e.exceptions))
 
 
 def _leaves(e: BaseException) -> list[BaseException]:
-    if isinstance(e, getattr(builtins, "BaseExceptionGroup", ())):
-        return [leaf for one in getattr(e, "exceptions", ())
-                for leaf in _leaves(one)]
+    if isinstance(e, BaseExceptionGroup):
+        return [leaf for one in e.exceptions for leaf in _leaves(one)]
     return [e]
 
 

@@ -167,7 +167,7 @@ class Run:
         #: The time that this run of a schedule stands for, in UTC, however late
         #: it starts. Its retries have the same. It is None for other tasks.
         self.scheduled_time: datetime | None = (
-            datetime.fromisoformat(scheduled.replace("Z", "+00:00"))
+            datetime.fromisoformat(scheduled)
             if scheduled else None)
         #: What the on_queue hooks have added to the task.
         self.context: dict[str, Any] = task.get("context") or {}

@@ -6,9 +6,8 @@ import contextvars
 import copy
 import importlib
 import time
-import typing
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import Any, Generic, ParamSpec, TypeVar, Unpack
 
 from .._base.errors import Refused
 from .._base.module_key import MODULE
@@ -31,11 +30,7 @@ from .._queueing.options import defaults_read
 from .._queueing.record import Form
 from .._runs.run import _running
 
-if TYPE_CHECKING:
-    from typing_extensions import ParamSpec, Unpack
-    P = ParamSpec("P")
-else:  # Python 3.9 has no ParamSpec
-    P = getattr(typing, "ParamSpec", TypeVar)("P")
+P = ParamSpec("P")
 R = TypeVar("R", covariant=True)  # the result
 
 

@@ -6,18 +6,12 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Coroutine
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, TypeVar, Unpack, overload
 
 from .._functions.registry import Handler
 from .._functions.signature import Signature
 from .._queueing.option_types import Options
 from .delay import Call, P
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-    _AnyCall = Call[..., Any]
-else:  # Python 3.9 has no ParamSpec
-    _AnyCall = Call
 
 T = TypeVar("T")
 
@@ -36,7 +30,7 @@ class _Elsewhere(Handler):
         return Signature(self._stub)
 
 
-class Remote(_AnyCall):
+class Remote(Call[..., Any]):
     """What `remote` returns."""
 
     @overload

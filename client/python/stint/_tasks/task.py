@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import typing
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
+from typing import Any, Protocol, TypeVar, Unpack, overload
 
 from .._client.job import Job
 from .._control.declaring import Declared
@@ -22,9 +22,6 @@ from .settings import (
     settings_take,
     task_defaults_read,
 )
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 C = TypeVar("C", covariant=True)  # of a plain call: R, or its coroutine
 T = TypeVar("T")

@@ -20,13 +20,12 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable
-from typing import Optional
 
 from .._runs.run import Cancelled, Run
 from .cancel_shield import Shield
 
 # Interrupts the run. The gate's lock is held.
-Way = Optional[Callable[["Gate"], None]]
+Way = Callable[["Gate"], None] | None
 
 
 class Gate:

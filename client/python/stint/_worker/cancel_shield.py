@@ -84,8 +84,5 @@ def install() -> None:
     _wrap(logging.Handler, "handle", enters=True, leaves=True)
     _wrap(logging.Handler, "acquire", enters=True, leaves=False)
     _wrap(logging.Handler, "release", enters=False, leaves=True)
-    if hasattr(logging, "_acquireLock"):  # Python 3.13 uses `with` instead
-        _wrap(logging, "_acquireLock", enters=True, leaves=False)
-        _wrap(logging, "_releaseLock", enters=False, leaves=True)
     # Nobody interrupts a fork, and a thread that it lacks may hold the lock.
     os.register_at_fork(after_in_child=lambda: vars(_here).clear())

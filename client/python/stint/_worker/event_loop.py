@@ -9,9 +9,8 @@ import asyncio
 import contextlib
 import contextvars
 import threading
-import types
-import warnings
-from collections.abc import Awaitable, Callable, Coroutine, Generator
+from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
 from typing import Any, TypeVar
 
 from .._runs.leftovers import watch_tasks
@@ -23,25 +22,6 @@ CLOSE_S = 1.0  # for the tasks that are left when the process ends
 # that thread is awake. A signal does not wake it if it arrives just before the
 # wait, or in another thread.
 SIGNAL_S = 1.0
-
-
-@types.coroutine
-def _within(context: contextvars.Context,
-            steps: Coroutine[Any, Any, T]) -> Generator[Any, Any, T]:
-    """Awaits a coroutine in that very context. A Task takes a copy, and only
-    Python 3.11 lets it take another."""
-    step: Callable[[Any], Any] = steps.send
-    value: Any = None
-    while True:
-        try:
-            future = context.run(step, value)
-        except StopIteration as end:
-            result: T = end.value
-            return result
-        try:
-            step, value = steps.send, (yield future)
-        except BaseException as e:
-            step, value = steps.throw, e
 
 
 async def _caught(what: Awaitable[T]) -> tuple[Any, BaseException | None]:
@@ -56,8 +36,7 @@ async def _caught(what: Awaitable[T]) -> tuple[Any, BaseException | None]:
 
 def _of_the_import() -> asyncio.AbstractEventLoop:
     """Returns the loop that a module has asked for, or else a new one."""
-    with warnings.catch_warnings(), contextlib.suppress(RuntimeError):
-        warnings.simplefilter("ignore", DeprecationWarning)
+    with contextlib.suppress(RuntimeError):
         loop = asyncio.get_event_loop()
         if not loop.is_closed():
             return loop
@@ -128,17 +107,19 @@ class Loop:
     def wait(self, what: Awaitable[T], context: contextvars.Context) -> T:
         """Awaits on the loop, in that context, for code that is not async."""
 
-        async def perform() -> tuple[Any, BaseException | None]:
-            return await _within(context, _caught(what))
+        def start(on_end: Callable[[Any], None]) -> asyncio.Task[Any]:
+            task = self.open().create_task(_caught(what), context=context)
+            task.add_done_callback(on_end)
+            return task
 
         if threading.current_thread() is self.owner:
-            task = self.open().create_task(perform())
-            task.add_done_callback(self._stop)
+            task = start(self._stop)
             self.turn(task.done)
-            value, error = task.result()
         else:
-            value, error = asyncio.run_coroutine_threadsafe(
-                perform(), self.open()).result()
+            ended: Future[asyncio.Task[Any]] = Future()
+            self.soon(start, ended.set_result)
+            task = ended.result()
+        value, error = task.result()
         if error is not None:
             raise error
         result: T = value

@@ -6,7 +6,6 @@ does it fork beside native threads, for which a fork would wait for ever."""
 from __future__ import annotations
 
 import _thread
-import asyncio
 import contextlib
 import gc
 import os
@@ -166,8 +165,6 @@ def _prepare() -> None:
         print("stint: with --preload, runs lack the threads that the import "
               "has started (%s). Start them in an on_start hook."
               % ", ".join(others), file=sys.stderr)
-    if sys.version_info < (3, 12):  # a fork would inherit the import's loop
-        asyncio.set_event_loop_policy(type(asyncio.get_event_loop_policy())())
     gc.freeze()  # a collection would copy every page that holds objects
 
 

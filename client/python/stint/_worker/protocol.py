@@ -42,7 +42,7 @@ from .._runs.outcome import Frame
 from .._runs.run import Run
 from .._workflows.branches import branch_order
 from .._workflows.journal.journal import deliver
-from .._workflows.steps.work import may_be_cancelled
+from .._workflows.steps.work import is_cancelled
 from .._workflows.methods import steps_of
 from . import cancel, cancel_shield, invoke, output
 from .cancel import Gate
@@ -577,7 +577,7 @@ class Session:
             raise  # the process ends
         except BaseException as e:
             if (self.is_guest and isinstance(e, asyncio.CancelledError)
-                    and may_be_cancelled()):
+                    and is_cancelled()):
                 self._send({"type": "retire", "broken": True, "reason":
                             "the application has cancelled a run"})
             out = self._raised(active, e)

@@ -109,11 +109,10 @@ def _shows(raised: BaseException | None, failure: StepFailed) -> bool:
     """Tells whether the traceback of the run surely has the failure."""
     if raised is None or isinstance(raised, (Again, SystemExit)):
         return False
-    is_group = type(raised).__name__ == "ExceptionGroup"
     return any(one is failure for one in (
         raised, raised.__cause__,
         None if raised.__suppress_context__ else raised.__context__,
-        *(getattr(raised, "exceptions", ()) if is_group else ())))
+        *(raised.exceptions if isinstance(raised, ExceptionGroup) else ())))
 
 
 def _not_awaited(name: str) -> BaseException:

@@ -49,7 +49,7 @@ def _requests(node: Node, groups: list[str],
 
 
 def _seconds_of(text: str) -> float:
-    return datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+    return datetime.fromisoformat(text).timestamp()
 
 
 def active(state: Any, safe: bool = False, **_: Any) -> list[Any]:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import logging
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any
 
 from celery import states
@@ -115,7 +115,7 @@ def _search(node: Node, group: str, lock: str, told_s: list[float]) -> None:
         count = 0
     for task in node.broker.client.search(
             group=group, status=",".join(STATUSES), limit=None,
-            since=datetime.fromtimestamp(since, timezone.utc) if since else 0):
+            since=datetime.fromtimestamp(since, UTC) if since else 0):
         ending = " ".join(str(task[key]) for key in (
             "id", "status", "queued_time", "last_run_time"))
         if redis.zscore(seen, ending) is None:

@@ -16,7 +16,7 @@ from __future__ import annotations
 import base64
 import json
 import zlib
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from kombu.utils import json as kombu_json
@@ -75,7 +75,7 @@ def eta_of(message: Message, app: Any) -> datetime | None:
     if not text:
         return None
     eta: datetime = maybe_make_aware(maybe_iso8601(text), app.conf.timezone)
-    return eta if eta > datetime.now(timezone.utc) else None
+    return eta if eta > datetime.now(UTC) else None
 
 
 def _unusual(values: dict[str, Any], usual: dict[str, Any]) -> dict[str, Any]:

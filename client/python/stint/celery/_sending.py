@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from contextvars import ContextVar
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any, Protocol
 
 from kombu.exceptions import EncodeError
@@ -199,7 +199,7 @@ def _queue_later_one(broker: Broker, message: Message,
     key, start = broker.key("later", first), options["start_time"]
     broker.redis.pipeline().sadd(key, id).expireat(
         key, start + timedelta(days=14) if start
-        else datetime.now(timezone.utc) + timedelta(days=1)).execute()
+        else datetime.now(UTC) + timedelta(days=1)).execute()
     try:
         return _queue(broker, message, {**options, "id": id})
     except Refused as why:

@@ -14,7 +14,7 @@ import heapq
 import logging
 from collections.abc import Callable, Iterable, Iterator
 from contextvars import ContextVar
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any, NamedTuple
 
 import billiard
@@ -45,7 +45,7 @@ class Tick(NamedTuple):
 
 def now_of(broker: Broker) -> datetime:
     seconds, us = broker.redis.time()
-    return datetime.fromtimestamp(seconds + us / 1e6, timezone.utc)
+    return datetime.fromtimestamp(seconds + us / 1e6, UTC)
 
 
 def time_left(entry: Any, since: datetime, now: datetime) -> timedelta:
@@ -174,7 +174,7 @@ def _optionally() -> Iterator[None]:
 
 
 def _is_left_out(broker: Broker, entry: Any) -> bool:
-    if claim(broker, entry, Tick(BEAT, datetime.now(timezone.utc))):
+    if claim(broker, entry, Tick(BEAT, datetime.now(UTC))):
         return False
     beat.info("A worker of Stint has sent this tick of %s.", entry.name)
     return True

@@ -53,9 +53,6 @@ def _innermost(task: asyncio.Task[Any]) -> FrameType | None:
         frame = inner
         at = (getattr(at, "cr_await", None) or getattr(at, "gi_yieldfrom", None)
               or getattr(at, "ag_await", None))
-        module = frame.f_globals.get("__name__")
-        if at is None and module == "stint._worker.event_loop":
-            at = frame.f_locals.get("steps")  # _within hides what it awaits
 
 
 def _is_among(future: Any, tasks: set[asyncio.Task[Any]]) -> bool:

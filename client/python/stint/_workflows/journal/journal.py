@@ -64,8 +64,7 @@ class Manner:
     """How a step waits: by blocking its thread."""
 
     def __init__(self, *, is_async: bool, loop: Loop | None = None) -> None:
-        """loop: the running one, if it is known. Before Python 3.12, asking for
-        it takes a system call."""
+        """loop: the running one, if it is known."""
         self.is_async, self.loop = is_async, loop
 
     def box(self) -> Box:

@@ -39,10 +39,10 @@ inside: ContextVar[tuple[Workflow, str, Rules] | None] = ContextVar(
     "stint.step", default=None)
 
 
-def may_be_cancelled() -> bool:
-    """Has somebody cancelled the current task? Python 3.10 does not tell."""
-    cancelling = getattr(asyncio.current_task(), "cancelling", None)
-    return cancelling is None or cancelling() > 0
+def is_cancelled() -> bool:
+    """Has somebody cancelled the current task?"""
+    task = asyncio.current_task()
+    return task is None or task.cancelling() > 0
 
 
 def try_of(flow: Workflow, name: str, rules: Rules) -> tuple[int, bool]:
@@ -78,7 +78,7 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
         raise RuntimeError("it has called sys.exit(%r)" % (code,)) from e
     except asyncio.CancelledError as e:
         flow.journal.check()
-        if manner.is_async and may_be_cancelled():
+        if manner.is_async and is_cancelled():
             raise
         raise RuntimeError("it has awaited something that was "
                            "cancelled") from e
