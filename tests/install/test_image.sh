@@ -98,7 +98,7 @@ python_build() {
 
 # pyproject_write DEPENDENCY: setuptools has to find the packages by itself
 pyproject_write() {
-    printf '[project]\nname = "shop"\nversion = "1"\nrequires-python = ">=3.11"\ndependencies = [%s]\n' \
+    printf '[project]\nname = "shop"\nversion = "1"\nrequires-python = ">=3.15"\ndependencies = [%s]\n' \
         "$1" >pyproject.toml
 }
 

@@ -7,8 +7,8 @@
 #   npm      the oldest Node.js and glibc; Jest, ts-node, dotenv and esbuild
 #   pnpm     the newest Node.js; Vitest, webpack and Next.js
 #   yarn     Yarn 4, without node_modules
-#   pip      the oldest Python and glibc
-#   uv       the newest Python
+#   pip      the oldest glibc
+#   uv       with the extra for types
 #   poetry   gevent and dotenv
 . "$(dirname "$0")/checks.sh"
 
@@ -30,6 +30,7 @@ project_enter() {
     cp -r "$app" "$tmp/projects/$1"
     cd "$tmp/projects/$1" || fail "no folder"
     echo '{"private": true}' >package.json
+    [ $# -gt 1 ] || return 0
     ln -sf "$2"/bin/{node,npm,npx} "$tmp/path"
     PATH=$2/bin:$PATH
 }
@@ -305,26 +306,16 @@ case_yarn() {
 
 # ---- Python -----------------------------------------------------------------------
 
-# These fail on a Python that lacks a private interface of docs/architecture.md.
-of_private_names=(test_failed_gathers test_open_branches test_outside_awaits
-    test_lost_races.LostRaces.test_a_step_that_goes_on_is_late_again
-    test_races.Races.test_a_race_reports_the_signal_that_its_loser_takes
-    test_races.Races.test_as_completed_starts_its_branches_in_the_order_of_their_list
-    test_step_closures.Closures.test_each_step_of_a_loop_gets_its_own_item)
-
 case_pip() {
     local venv="$tmp/a venv" program
     local main=("$venv/bin/python" main.py)
     local serve=(env VIRTUAL_ENV=/another "$venv/bin/stint" worker --python tasks)
-    project_enter pip "$old"
-    quietly "$old/bin/python" -m venv --without-pip "$venv"
-    quietly "$old/bin/python" -m pip --python "$venv/bin/python" install --no-compile \
+    project_enter pip
+    quietly "$PYTHON" -m venv --without-pip "$venv"
+    quietly "$PYTHON" -m pip --python "$venv/bin/python" install --no-compile \
         "${wheel}[redis,testing]"
     grep -q 'does not provide the extra' "$tmp/command.log" && fail "an extra is missing"
     application_run "pip" own
-    quietly env -C "$root/client/python/tests" "$venv/bin/python" -B -m unittest \
-        "${of_private_names[@]}"
-    ok "the private names of asyncio in the oldest Python"
     program=$(echo "$venv"/lib/*/site-packages/stint_program)
     self_contained "the wheel" "$program"
     glibc_check "the wheel" "$program"
@@ -339,23 +330,20 @@ case_uv() {
     local uv=$python_tools/bin/uv
     local main=("$uv" run --no-sync main.py)
     local serve=("$uv" run --no-sync stint worker --python tasks)
-    project_enter uv "$new"
-    export UV_PYTHON=$new/bin/python UV_PYTHON_DOWNLOADS=never
+    project_enter uv
+    export UV_PYTHON=$PYTHON UV_PYTHON_DOWNLOADS=never
     quietly "$uv" init --bare
     quietly "$uv" add ${PIP_CONSTRAINT:+--constraints "$PIP_CONSTRAINT"} "${wheel}[testing,types]"
     application_run "uv" own
-    quietly env -C "$root/client/python/tests" "$PWD/.venv/bin/python" -B -m unittest \
-        test_annotations "${of_private_names[@]}"
-    ok "annotations and the private names of asyncio in the newest Python"
 }
 
 case_poetry() {
     local poetry=(env "PYTHONPATH=$python_tools" python3 -m poetry) pins
     local serve=(.venv/bin/dotenv run -- .venv/bin/stint worker --python patched)
-    project_enter poetry "$new"
+    project_enter poetry
     export POETRY_KEYRING_ENABLED=false
     quietly python3 -m venv --without-pip .venv
-    printf '[project]\nname = "app"\nversion = "1"\nrequires-python = "~=3.11"\n%s\n' \
+    printf '[project]\nname = "app"\nversion = "1"\nrequires-python = "~=3.15"\n%s\n' \
         $'[tool.poetry]\npackage-mode = false' >pyproject.toml
     mapfile -t pins < <(grep -hE '^(click|gevent|greenlet|lupa|python-dotenv|redis|zope.*)==[^;]*$' \
         "$root"/tests/pins/{constraints,gevent.pip,redis-py-new.pip} | sort -u)

@@ -5,6 +5,7 @@ import socket
 import subprocess
 import tempfile
 import time
+import warnings
 
 import redis
 
@@ -21,6 +22,12 @@ def until(holds):
         assert time.monotonic() < end, "it takes too long"
         time.sleep(0.02)
     return value
+
+
+def fork():
+    """Python warns of the threads that earlier tests have left."""
+    with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+        return os.fork()
 
 
 def reserve_port():

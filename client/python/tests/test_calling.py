@@ -15,6 +15,7 @@ import stint
 from stint import task
 from stint._base.generated import FIELDS
 from stint._runs import outcome
+from redis_server import fork
 from test_client import PROGRAM, Server
 
 
@@ -88,7 +89,8 @@ class Plain(unittest.TestCase):
         url = stint._client.default_client._embedded_url
         with mock.patch.dict(os.environ, STINT_HOME="/no such"):
             self.assertIsNone(url())
-            with mock.patch("os.path.exists", return_value=True):
+            with mock.patch("os.path.exists",
+                            lambda path: str(path).endswith(".sock")):
                 self.assertEqual(url(), "unix:///no%20such/redis/redis.sock")
                 os.environ["STINT_WORKER"] = "w"
                 self.assertIsNone(url())
@@ -97,7 +99,7 @@ class Plain(unittest.TestCase):
     def test_a_fork_has_its_own_client(self):
         mine = stint.default_client()
         self.assertIs(stint.default_client(), mine)
-        pid = os.fork()
+        pid = fork()
         if pid == 0:
             os._exit(stint.default_client() is mine)
         self.assertEqual(os.waitpid(pid, 0)[1], 0)

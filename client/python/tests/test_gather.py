@@ -20,6 +20,7 @@ from stint._client import aio_calls, job as _job
 from stint._connection import aio_lane, aio_pools, driver
 from stint._connection.driver import pack
 from stint._queueing import record
+from redis_server import fork
 from test_calling import worker_start
 from test_client import WithServer
 
@@ -188,7 +189,7 @@ class Alone(Case):
     def test_a_fork_has_its_own_connection(self):
         echo.delay(1)
         (parents,) = self.client._link.redis._spare
-        pid = os.fork()
+        pid = fork()
         if pid == 0:
             try:
                 echo.delay(2)

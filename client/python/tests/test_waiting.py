@@ -10,7 +10,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from redis_server import PATIENCE_S, Server, reserve_port, until
+from redis_server import PATIENCE_S, Server, fork, reserve_port, until
 
 import stint
 import stint.aio
@@ -189,7 +189,7 @@ class Troubles(Tools):
     def test_a_fork_has_its_own_inbox(self):
         ours, theirs = self.queue(2)
         earlier = Watch(self.client._link)  # keeps the inboxes across the fork
-        pid = os.fork()
+        pid = fork()
         if pid == 0:
             try:
                 os._exit(self.wait(theirs, PATIENCE_S) != "STOPPED")

@@ -145,8 +145,7 @@ def _threads_left() -> int:
     prepared for forks ends its threads at the first one, as numpy's does."""
     if always_forks or not _count_native_threads():
         return 0
-    with contextlib.suppress(OSError), warnings.catch_warnings():
-        warnings.simplefilter("ignore", DeprecationWarning)
+    with contextlib.suppress(OSError):
         if (pid := os.fork()) == 0:
             os._exit(0)
         os.kill(pid, signal.SIGKILL)  # A hook of the fork may hang.
@@ -173,6 +172,9 @@ def fork_children(sock: socket.socket,
     """Forks children for the worker. It returns only in those, where `sock` has
     become their own socket. Each object that they touch costs them a page, so
     prepare all that can be prepared before."""
+    # Stint tells of threads itself. Under -W error this would end the template.
+    warnings.filterwarnings("ignore", "This process .* is multi-threaded",
+                            DeprecationWarning, r"stint\.")
     if connections := _connections_left():
         _send(sock, type="hello", protocol=1,
               connections=", ".join(connections))

@@ -18,6 +18,7 @@ import sys
 import tempfile
 import threading
 import time
+import warnings
 from collections.abc import Sequence
 from typing import Any, NoReturn
 
@@ -202,7 +203,8 @@ class _ListenerProcess:
         if self._pid == 0 and time.monotonic() >= self._due:
             self._due = time.monotonic() + PAUSE_S
             with contextlib.suppress(OSError):  # it tries again
-                self._pid = os.fork()
+                with warnings.catch_warnings(action="ignore"):  # of threads
+                    self._pid = os.fork()
                 if self._pid == 0:
                     _listen(self._node, self._listener, self._parent,
                             self._channel, self._terminating)
