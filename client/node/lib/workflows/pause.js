@@ -82,7 +82,7 @@ class Pause {
         if (this.#flow.isSaving())
             return true;
         if (!isOutside(run))
-            return nLooks < FILE_LOOKS && isFileBusy();
+            return nLooks < FILE_LOOKS && isFileBusy(run);
         if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
             return true;
         warn(run, `${run.function} pauses although something that it has started outside ` +

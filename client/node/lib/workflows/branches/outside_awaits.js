@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tells whether a branch of a workflow may be awaiting something outside a step, so that the
 // pause can wait for it. Node.js does not say what a function awaits. So this file notes what the
-// handler starts outside its steps: timers, programs, and requests on sockets.
+// handler starts outside its steps: timers, programs, and requests on sockets and files.
 //
 // A branch may begin before the first step, so a run is watched from its start. That ends for
 // a function when one of its runs has had no step, unless another has had one.
@@ -31,6 +31,8 @@ const hasSteps = new Map();
 const watched = new ChurnMap();
 /** @type {WeakMap<object, Probe>} for each socket, its last request */
 const requests = new WeakMap();
+/** @type {Map<number, Run>} the requests on files that are under way, by their async id */
+const fileRequests = new Map();
 let isWrapped = false;
 
 /** @param {any} timer */
@@ -55,10 +57,22 @@ function note(thing, probe) {
         probes.delete(probes.keys().next().value);
 }
 
-const hook = createHook({init(id, type, trigger, resource) {
-    if (type !== 'PROMISE' && Object.hasOwn(IS_UNDER_WAY, type))
-        note(resource, () => IS_UNDER_WAY[type](resource));
-}});
+const FILE_REQUESTS = new Set(['FSREQCALLBACK', 'FSREQPROMISE', 'FILEHANDLECLOSEREQ']);
+
+// The hook also gives promises the ids that steps/names.js reads.
+const hook = createHook({
+    init(id, type, trigger, resource) {
+        if (type === 'PROMISE')
+            return;
+        if (Object.hasOwn(IS_UNDER_WAY, type))
+            note(resource, () => IS_UNDER_WAY[type](resource));
+        else if (FILE_REQUESTS.has(type) && watched.has(current.storage.getStore()))
+            fileRequests.set(id, current.storage.getStore());
+    },
+    after(id) {
+        if (fileRequests.size > 0)
+            fileRequests.delete(id);
+    }});
 
 /** An answer may come in pieces. But once somebody else has asked, they may be for that one.
  * @param {Socket} socket */
@@ -127,6 +141,9 @@ function endNote(run) {
     if (!isWatched(run))
         return;
     watched.delete(run);
+    for (const [id, owner] of fileRequests)
+        if (owner === run)
+            fileRequests.delete(id);
     if (!hasSteps.has(run.function))
         hasSteps.set(run.function, false);
     if (watched.size === 0)
@@ -176,11 +193,10 @@ function hasTime(run) {
     return performance.now() - watched.get(run).sinceMs < run.timeout * 1000 - LAST_MS;
 }
 
-/** A branch may be reading a file or importing a module. Node.js does not tell whose request
- * that is. */
-function isFileBusy() {
-    return /** @type {any} */ (process).getActiveResourcesInfo?.()
-        .some((kind) => /^(FSReq|CloseReq)/.test(kind));
+/** Tells whether the run waits for a file. This is no probe, because a logger may write for ever.
+ * @param {Run} run */
+function isFileBusy(run) {
+    return fileRequests.values().some((owner) => owner === run);
 }
 
 module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, isFileBusy, isOneDue,
