@@ -132,28 +132,26 @@ function postgresJs() {
     return [db, (body) => db.begin(body)];
 }
 
-function prismaOn(provider, url, adapter) {
+function prismaOn(provider, adapter) {
     const cwd = mkdtempSync(path.join(server.folder, 'prisma')), schema = path.join(cwd, 'schema.prisma');
     const program = require.resolve('prisma/build/index.js');
     symlinkSync(path.join(program, '../../..'), path.join(cwd, 'node_modules'));
     writeFileSync(schema, `generator client {
         provider = "prisma-client-js"
-        engineType = "client"
         output = "prisma"
     }
     datasource db {
         provider = "${provider}"
-        url = "${url}"
     }`);
     // With these, it neither downloads engines that it does not need, nor asks for updates.
     execFileSync('node', [program, 'generate', '--schema', schema], {cwd, env: {
         ...process.env, CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: '/bin/true',
-        PRISMA_QUERY_ENGINE_LIBRARY: '/bin/true', HOME: server.folder}});
+        HOME: server.folder}});
     return new (require(path.join(cwd, 'prisma')).PrismaClient)({adapter});
 }
 
 function prisma() {
-    const db = prismaOn('postgresql', 'postgresql://', new (require('@prisma/adapter-pg').PrismaPg)({}));
+    const db = prismaOn('postgresql', new (require('@prisma/adapter-pg').PrismaPg)({}));
     closers.push(() => db.$disconnect());
     return [db, (body) => db.$transaction(body, {maxWait: 120000, timeout: 120000})];
 }
@@ -451,7 +449,7 @@ describe('the outbox', () => {
 
     it('refuses Prisma on SQLite, and Prisma 8', async () => {
         const adapter = {provider: 'sqlite', adapterName: 'never connected'};
-        assert.throws(() => stint.outbox(prismaOn('sqlite', 'file:db', adapter)), /single connection to SQLite/);
+        assert.throws(() => stint.outbox(prismaOn('sqlite', adapter)), /single connection to SQLite/);
         await assert.rejects(ship.delayIn({orm: {}, sql: {}, query() {}, execute() {}}, 1), /Prisma 8/);
     });
 

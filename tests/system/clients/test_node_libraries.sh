@@ -8,7 +8,7 @@
 . "$here/clients/npm_lib.sh"
 
 npm_install "$tmp/app" wasmoon-lua5.1@1 zod@4 valibot@1 pino@10 \
-    @sentry/node@10 tsx@4 esbuild
+    @sentry/node@11 tsx@4 esbuild
 cp "$here/clients/node_libraries.mjs" .
 redis_up
 redis_wait
