@@ -97,12 +97,11 @@ function(node_test name file)
 endfunction()
 
 set(of_testing event_order generated_defaults last_attempt mocked_tasks races replay
-  inheritance limits open_branches
+  inheritance large_values limits open_branches
   step_errors step_names step_retries step_rounds step_rules step_values
   sessions step_warnings streams
   testing testing_replay undo workflow_recipes workflows)
-stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} large_values outbox
-  trace)
+stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace)
 foreach(name IN LISTS names)
   node_test(${name} ${name})
 endforeach()
@@ -112,14 +111,9 @@ endforeach()
 node_test(trace trace WITH opentelemetry-node outbox-node)
 node_test(outbox outbox WITH outbox-node outbox-orm-node node-testing
   UNDER ${databases})
-node_test(large_values large_values WITH node-testing node-zstd)
-node_test(seal_zstd seal WITH node-zstd)
 foreach(age old new)
   foreach(name client cluster)
     node_test(${name}_drivers-${age} ${name} WITH node-redis-${age} ioredis-${age})
-  endforeach()
-  foreach(name races open_branches) # for the private interfaces of Node.js
-    node_test(${name}_runtimes-${age} ${name} WITH runtimes-${age} node-testing)
   endforeach()
 endforeach()
 node_test(workflow_worker_many workflow_worker ENV MANY=1)

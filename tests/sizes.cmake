@@ -41,7 +41,6 @@ set(long_tests
   "script/test_(random|refused|repair|search|set_breaker|set_limit|wake)"
   library/test_calls
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
-  "node/.*_runtimes-.*"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_(.*_5.3|airflow)" python/django_6.0 python/agents-new
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build

@@ -193,8 +193,8 @@ withClient('the wait for a young task ends by its time or its signal', async () 
 withClient('Redis hears of a waiter only while the program waits', async (client) => {
     const lone = echo.options({});
     const job = await lone.delay(1);
-    // However busy the machine is, the job is young. Node.js 18 refuses an assignment.
-    Object.defineProperty(performance, 'now', {value: () => 0, configurable: true});
+    // However busy the machine is, the job is young.
+    performance.now = () => 0;
     const result = job.result();
     delete performance.now;
     await Promise.all([client.stopTask(job.id), assert.rejects(result, {status: 'STOPPED'})]);

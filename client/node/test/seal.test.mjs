@@ -5,17 +5,13 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import test from 'node:test';
 import {fileURLToPath} from 'node:url';
-import zlib from 'node:zlib';
 
-import {optionalPackage} from '../lib/base/files.js';
-import {keysLoad, sealReady, unseal} from '../lib/queueing/encryption.js';
+import {keysLoad, unseal} from '../lib/queueing/encryption.js';
 import {taskMake, taskSeal} from '../lib/queueing/record.js';
 
 const folder = fileURLToPath(new URL('../../../tests/vectors/', import.meta.url));
 const all = JSON.parse(readFileSync(`${folder}seal.json`, 'utf8'));
-const hasZstd = Boolean(zlib.zstdCompressSync ?? optionalPackage('@bokuweb/zstd-wasm'));
 process.env.STINT_KEY_FILE = `${folder}seal.keys`;
-await sealReady();
 
 function vectors(kind) {
     const found = all.filter((v) => kind in v);
@@ -34,17 +30,15 @@ test('tasks', () => {
 });
 
 test('opening', () => {
-    for (const v of vectors('sealed').filter((one) => hasZstd || !one.zstd))
+    for (const v of vectors('sealed'))
         assert.deepEqual(unseal(v.sealed, v.context), v.opens, v.name);
-    if (!hasZstd)
-        assert.throws(() => unseal(vectors('zstd')[0].sealed, ''), /npm install/);
 });
 
 test('large arguments are compressed, and still bounded', () => {
     const make = (args) => sealed({function: 'f', args});
     for (const args of [['a'.repeat(9000)], ['a'.repeat(700000)]]) {
         const {text} = make(args);
-        assert.equal(text.length < 300, hasZstd);
+        assert.ok(text.length < 300);
         assert.deepEqual(unseal(JSON.parse(text.slice(2)).sealed, 'f'), {args});
     }
     assert.throws(() => make(['a'.repeat(2 ** 20)]), /too big/);

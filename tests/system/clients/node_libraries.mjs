@@ -198,13 +198,11 @@ test('without tsx, Node.js strips the types, or the worker says what to do', asy
     t.after(() => rmSync(folder, {recursive: true}));
     mkdirSync(`${folder}/node_modules`);
     execFileSync('ln', ['-s', `${process.cwd()}/node_modules/stint`, `${folder}/node_modules`]);
-    const {end, closed, printed} = serving(t, `${folder}/typed.mts`, TYPED);
-    if (process.features.typescript) {
-        assert.deepEqual((await end('add', [1, 2])).result, [3, 1]);
-    } else {
-        assert.equal((await closed)[0], 2);
-        assert.match(printed.stderr, /typed\.mts: npm install tsx, or use Node\.js 22\.18/);
-    }
+    const {closed, printed} = serving(t, `${folder}/typed.tsx`, TYPED);
+    assert.equal((await closed)[0], 2);
+    assert.match(printed.stderr, /typed\.tsx: npm install tsx/);
+    const {end} = serving(t, `${folder}/typed.mts`, TYPED);
+    assert.deepEqual((await end('add', [1, 2])).result, [3, 1]);
 });
 
 for (const [format, ending] of [['cjs', 'cjs'], ['esm', 'mjs']])

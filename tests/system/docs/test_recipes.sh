@@ -7,12 +7,7 @@
 . "$here/archives_lib.sh"
 export NEXT_TELEMETRY_DISABLED=1 NEXT_IGNORE_INCORRECT_LOCKFILE=1
 
-case $(node --version) in
-v18.*) modules="next@15 redis@4" ;;
-*) modules="next redis" ;;
-esac
-archives_install flask \
-    "wasmoon-lua5.1 express react react-dom $modules"
+archives_install flask "wasmoon-lua5.1 express react react-dom next redis"
 cp -r "$root/docs/examples" "$tmp/examples"
 redis_up
 redis_wait

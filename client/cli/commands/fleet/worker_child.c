@@ -97,10 +97,9 @@ static const char typescript_loader[] =
     "await import('node:module')"
     ".then((m) => m.createRequire(file).resolve('tsx'))"
     ".then((tsx) => import(url.pathToFileURL(tsx)), () =>"
-    " (process.features.typescript && !file.endsWith('.tsx')) ||"
-    " !/tsx*$/.test(file) ||"
-    " process.exit(console.error('stint: this Node.js cannot run ' + file +"
-    " ': npm install tsx, or use Node.js 22.18 or later') || 1));";
+    " !file.endsWith('.tsx') ||"
+    " process.exit(console.error('stint: Node.js cannot run ' + file +"
+    " ': npm install tsx') || 1));";
 
 static int is_typescript(const char *file)
 {

@@ -49,8 +49,8 @@ function luaText(name) {
 }
 
 /** Returns a package that the application has installed for Stint, or null. A bundler must not
- * take it along: the two in WebAssembly read files that lie beside their code.
- * @param {'@bokuweb/zstd-wasm' | 'drizzle-orm' | 'kysely' | 'redis' | 'wasmoon-lua5.1'} name */
+ * take it along: wasmoon reads a file that lies beside its code.
+ * @param {'drizzle-orm' | 'kysely' | 'redis' | 'wasmoon-lua5.1'} name */
 function optionalPackage(name) {
     const from = (place) => unlessMissing(() => createRequire(place)(name));
     return from(path.resolve(process.argv[1] ?? 'program')) ?? (OWN_FOLDER && from(__filename));

@@ -39,7 +39,7 @@ const {bareId, notFound, several, waitAll} = require('../control/wait_all.js');
 const {whyRead} = require('../control/why.js');
 const {cycleCheck} = require('../queueing/batch_join.js');
 const {durabilityCheck, durabilityMost, durabilityWait} = require('../queueing/durability.js');
-const {keysLoad, sealReady} = require('../queueing/encryption.js');
+const {keysLoad} = require('../queueing/encryption.js');
 const {valuesRead} = require('../queueing/options.js');
 const {deliver, parentsAreFar, parentsOrder} = require('../queueing/parents.js');
 const {cronStart, taskMake, taskSeal, taskTrace} = require('../queueing/record.js');
@@ -217,10 +217,8 @@ class Client {
     async #send(groups, given, keys, hooks) {
         if (checkMode.isOn)
             return given.map((task) => task.id);
-        if (keys !== null) {
-            await sealReady();
+        if (keys !== null)
             given.forEach((task) => taskSeal(task, keys));
-        }
         if (given.length === 1 && given[0].isSimple && !memory.active) {
             const why = await this.#gatherer.send(groups, given[0]);
             if (why === undefined) {
@@ -377,7 +375,6 @@ class Client {
     }
 
     async #look(groups, id, options) {
-        await sealReady();
         const part = await this.#locate(groups, options.group, id);
         const reply = await groups.caller.call('task_status', part,
                                               [options.output || options.runs ? 'runs 0' : 'runs 0 bare', id]);
@@ -440,7 +437,6 @@ class Client {
                 await this.#results(ids.slice(0, ids.indexOf(err[FIRST_OPEN])), {...options, timeout: 0});
             throw err;
         });
-        await sealReady();
         const found = new Map(await Promise.all([...new Set(where.values())].map(async (name) => {
             const own = [...where.keys()].filter((id) => where.get(id) === name).map(bareId);
             return /** @type {const} */ ([name, await this.#groups.look(name, own, 'outcomes')]);
@@ -883,7 +879,7 @@ class Client {
             throw new StintError('INVALID', 'name: must not be empty');
         const name = options.name === undefined ? [] : [String(options.name)];
         return this.#change('signal_task', id, options,
-                            [key, await signalEncode(id, data), ...name], []);
+                            [key, signalEncode(id, data), ...name], []);
     }
 
     async setPriority(id, priority, options = {}) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Bounds the time of a call with its repetitions. Callers pass it on by hand: an
-// AsyncLocalStorage would slow down every promise of the application.
+// Bounds the time of a call with its repetitions.
 'use strict';
 const {setTimeout: sleep} = require('node:timers/promises');
 

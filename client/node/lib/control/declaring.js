@@ -7,7 +7,7 @@ const {Refused} = require('../base/errors.js');
 const {procedureRun} = require('../connection/procedure.js');
 const {memory} = require('../connection/testing_switch.js');
 const {durabilityCheck, durabilityMost, durabilityWait} = require('../queueing/durability.js');
-const {keysLoad, sealReady} = require('../queueing/encryption.js');
+const {keysLoad} = require('../queueing/encryption.js');
 const {deliver} = require('../queueing/parents.js');
 const {cronStart, taskMake, taskSeal, valueDigest} = require('../queueing/record.js');
 const {who} = require('./audit.js');
@@ -78,7 +78,6 @@ async function run({caller}, verb, part, tasks, request) {
         return wordsOf(task);
     }
     const keys = keysLoad(), durability = durabilityMost(tasks), rows = [];
-    await sealReady();
     for (const task of keys === null ? [] : tasks)
         taskSeal(task, keys);
     await durabilityCheck(caller, durability);

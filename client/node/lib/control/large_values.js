@@ -4,7 +4,7 @@
 const {StintError} = require('../base/errors.js');
 const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {jsonRead} = require('../base/json.js');
-const {PIECE_MARK, sealReady, unseal} = require('../queueing/encryption.js');
+const {PIECE_MARK, unseal} = require('../queueing/encryption.js');
 
 // How the member "sealed" of a reference begins.
 const REFERENCE = '999999999.';
@@ -58,7 +58,6 @@ class Joiner {
  * @param {import('../connection/routing.js').Groups} groups @param {string} group @param {string} id
  * @returns {Promise<Joiner>} */
 async function largeLoad(groups, group, id, place = '', digest = '') {
-    await sealReady();
     const part = groups.route(group, id), joiner = new Joiner(id, place, digest);
     try {
         while (joiner.wanted)

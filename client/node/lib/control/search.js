@@ -4,7 +4,6 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {procedureRun} = require('../connection/procedure.js');
-const {sealReady} = require('../queueing/encryption.js');
 const {valuesRead} = require('../queueing/options.js');
 const {errorDigest} = require('./error_digest.js');
 const {outcomeRead, stateRead, statusMake} = require('./status.js');
@@ -33,7 +32,6 @@ function wordOf(name, value) {
  * @param {Groups} groups @param {Filter} filter @param {string[]} [names] instead of its groups */
 async function requestOf(groups, filter, names) {
     const words = Object.entries(filter).flatMap(([name, value]) => [name, wordOf(name, value)]);
-    await sealReady();
     const parts = [...names ?? await groups.wanted(filter['group'] || undefined)].sort()
         .flatMap((name) => groups.partsNamed(name));
     return {part: parts[0] ?? '', words: ['parts', parts.join(' '), ...words]};

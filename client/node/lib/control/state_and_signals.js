@@ -5,7 +5,7 @@
 const {StintError} = require('../base/errors.js');
 const {SIGNAL_BYTES_MAX, STATE_BYTES_MAX, VALUE_BYTES_MAX} = require('../base/generated.js');
 const {TooLarge, halfReplace, jsonWrite, lossRefuse} = require('../base/json.js');
-const {keysLoad, seal, sealReady} = require('../queueing/encryption.js');
+const {keysLoad, seal} = require('../queueing/encryption.js');
 
 /** @param {string} name @param {unknown} value @param {number} most
  * @param {typeof halfReplace} [onEscape] */
@@ -42,12 +42,11 @@ function valueFrame(frame, value) {
 
 /** Returns the text for Redis. Throws StintError.
  * @param {string} id @param {unknown} data */
-async function signalEncode(id, data = true) {
+function signalEncode(id, data = true) {
     const text = `{"signal":${textOf("the signal's data", data, SIGNAL_BYTES_MAX)}}`;
     if (text === '{"signal":null}')
         throw new StintError('INVALID',
                              "the signal's data must not be null, which tells a run that no signal came");
-    await sealReady();
     const keys = keysLoad();
     return keys ? `{"sealed":"${seal(keys, '', id, text)}"}` : text;
 }

@@ -7,7 +7,7 @@ const {COUNTS, FIELDS, SHOWN} = require('../base/generated.js');
 const {groupOfPart, idTime, limitsShown, uniqueShown} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
 const {span, timeWrite} = require('../base/time.js');
-const {sealReady, unseal} = require('../queueing/encryption.js');
+const {unseal} = require('../queueing/encryption.js');
 const {REFERENCE} = require('./large_values.js');
 const {kindOf} = require('./queued_kinds.js');
 
@@ -326,7 +326,6 @@ function stepShown({name, kind, status, attempts, start, stop, until, result, ta
 /** The children of each part go to the step that it belongs to.
  * @param {import('../connection/scripts.js').Caller} caller @param {string} part @param {string} id */
 async function stepsRead(caller, part, id) {
-    await sealReady();
     const steps = new Map();
     for (let from = '0'; from;) {
         const reply = await caller.call('load_steps', part, [id, '-', from]);

@@ -3,7 +3,6 @@
 'use strict';
 const {abortable} = require('../base/abort.js');
 const {StintError} = require('../base/errors.js');
-const {sealReady} = require('../queueing/encryption.js');
 const {objectRead} = require('./status.js');
 
 /** @param {string} id @param {string} text */
@@ -27,7 +26,6 @@ async function* entriesRead(caller, watches, {part, id, after, until, signal}) {
             : caller.call('read_stream', part, [id, String(after)]));
         return next === 'wait' && texts.length === 0;
     };
-    await sealReady();
     while (next !== 'end') {
         const isLate = performance.now() >= until;
         if (isLate || next === '') // The first call only reads.

@@ -13,7 +13,7 @@ const {StintError} = require('../base/errors.js');
 const {textClean} = require('../base/json.js');
 const {GROUPS, QUEUE_MADE} = require('../base/option_names.js');
 const {memory} = require('../connection/testing_switch.js');
-const {keysLoad, sealReady} = require('../queueing/encryption.js');
+const {keysLoad} = require('../queueing/encryption.js');
 const {KeyMissing, taskRead} = require('./rows.js');
 const {STATEMENTS} = require('./statements.js');
 
@@ -223,7 +223,6 @@ class Relay {
      * not read others, if it could not.
      * @param {any} client */
     async run(client) {
-        await sealReady();
         [this.#client, this.#keys, this.#held] = [client, keysLoad(), new Set()];
         [this.#fault, this.#isComplete] = ['', true];
         // A row becomes visible at its commit, perhaps behind the pass. What is inserted after that

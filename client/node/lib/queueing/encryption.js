@@ -3,10 +3,9 @@
 // Encryption. core/task/seal.c does the same in C (tests/vectors).
 'use strict';
 const {createCipheriv, createDecipheriv, createHmac} = require('node:crypto');
-const zlib = require('node:zlib');
+const {zstdCompressSync, zstdDecompressSync} = require('node:zlib');
 
 const {StintError} = require('../base/errors.js');
-const {optionalPackage} = require('../base/files.js');
 const {KEYRING_MAX, SEAL_BYTES_MAX, SEAL_PLAIN_BYTES} = require('../base/generated.js');
 const {jsonRead} = require('../base/json.js');
 const {fileRead} = require('../base/secret_files.js');
@@ -48,11 +47,6 @@ function keysLoad() {
     return {id: [...secrets.keys()][0], secrets, unique};
 }
 
-/** Wait for this before `seal` and `unseal`. */
-function sealReady() {
-    return process.env.STINT_KEY_FILE ? zstdLoad() : undefined;
-}
-
 /** Returns the member "sealed" for the JSON of an object.
  * @param {Keys} keys @param {string} context @param {string} taskId
  * @param {string} json */
@@ -84,7 +78,7 @@ function boxOpen(secret, box, context) {
 }
 
 /** Returns the members in `sealed`, or {locked: why they cannot be read}. Throws
- * StintError if the key file or a package is missing.
+ * StintError if the key file is missing.
  * @param {string} sealed @param {string} context */
 function unseal(sealed, context) {
     const id = /^([1-9]\d{0,8})\./.exec(sealed)?.[1];
@@ -96,54 +90,24 @@ function unseal(sealed, context) {
     const box = Buffer.from(sealed.slice(id.length + 1), 'base64');
     try {
         return boxOpen(secret, box, context);
-    } catch (err) {
-        if (err instanceof StintError)
-            throw err;
+    } catch {
         return DAMAGED;
     }
 }
 
 // ---- Compression ------------------------------------------------------------
-// zstd: that of Node.js (since 22.15), or else that of an optional package.
 
-const PACKAGE = '@bokuweb/zstd-wasm';
 const MAGIC = 0xfd2fb528;
 
-/** @type {Record<'compress' | 'decompress', (b: Buffer) => Uint8Array>} */
-let codec;
-/** @type {Promise<void>} */
-let loading;
-
-async function load() {
-    const own = /** @type {any} */ (zlib);
-    if (own.zstdCompressSync !== undefined) {
-        codec = {
-            compress: (data) =>
-                own.zstdCompressSync(data, {pledgedSrcSize: data.length}),
-            decompress: (frame) => own.zstdDecompressSync(
-                frame, {maxOutputLength: SEAL_BYTES_MAX})};
-        return;
-    }
-    const wasm = optionalPackage(PACKAGE);
-    await wasm?.init();
-    codec = wasm;
-}
-
-/** Wait for this before the functions below. */
-function zstdLoad() {
-    return loading ??= load();
-}
-
-/** Returns the frame if the data are large and it is smaller; else the data,
- * also without zstd: all can read that, too.
+/** Returns the zstd frame if the data are large and it is smaller, else the data.
  * @param {Buffer} data */
 function compress(data) {
-    const frame = codec && data.length > SEAL_PLAIN_BYTES
-        ? codec.compress(data) : data;
-    return frame.length < data.length ? Buffer.from(frame) : data;
+    const frame = data.length > SEAL_PLAIN_BYTES
+        ? zstdCompressSync(data, {pledgedSrcSize: data.length}) : data;
+    return frame.length < data.length ? frame : data;
 }
 
-/** The size in a frame's header, which the package allocates; 0: none.
+/** Returns the size that a frame's header states, or 0. All clients refuse a frame without one.
  * @param {Buffer} frame */
 function contentSize(frame) {
     const flags = frame[4], isSingle = flags >> 5 & 1;
@@ -153,16 +117,13 @@ function contentSize(frame) {
         : frame.readUIntLE(6 - isSingle, bytes) + (bytes === 2 ? 256 : 0);
 }
 
-/** Throws StintError without zstd, other errors for a wrong frame.
+/** Throws if the frame is wrong.
  * @param {Buffer} frame */
 function decompress(frame) {
     const size = contentSize(frame);
     if (size === 0 || size > SEAL_BYTES_MAX)
         throw new RangeError('the compressed data are invalid or too large');
-    if (!codec)
-        throw new StintError('SYSTEM', 'a compressed payload needs Node.js ' +
-                             `22.15, or a package: npm install ${PACKAGE}`);
-    return Buffer.from(codec.decompress(frame));
+    return zstdDecompressSync(frame, {maxOutputLength: SEAL_BYTES_MAX});
 }
 
-module.exports = {PIECE_MARK, keysLoad, seal, sealDigest, sealReady, unseal};
+module.exports = {PIECE_MARK, keysLoad, seal, sealDigest, unseal};

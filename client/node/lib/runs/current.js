@@ -3,9 +3,8 @@
 'use strict';
 const {AsyncLocalStorage} = require('node:async_hooks');
 
-// `storage` makes all promises slower, so only a process that runs tasks uses it.
 // `sole` is a run that has the process to itself. All copies of the package in a
-// process share both.
+// process share it and `storage`.
 const current = globalThis[Symbol.for('stint.current.1')] ??=
     {storage: new AsyncLocalStorage(), sole: null};
 

@@ -69,7 +69,6 @@ function sharedWatch(ownSocket) {
 
 function sharedUnwatch() {
     isWatching = false;
-    calling.disable();
 }
 
 /** Is it the connection to the worker?

@@ -14,7 +14,7 @@ const {setDefaultClient} = require('../client/default_client.js');
 const {memory} = require('../connection/testing_switch.js');
 const {registry} = require('../functions/registry.js');
 const {outboxes} = require('../outbox/outbox.js');
-const {keysLoad, sealReady} = require('../queueing/encryption.js');
+const {keysLoad} = require('../queueing/encryption.js');
 const {current} = require('../runs/current.js');
 const {hooksStart, hooksStop} = require('../runs/hooks.js');
 const {traceback} = require('../runs/outcome.js');
@@ -74,7 +74,7 @@ function stopHooksPutOff() {
     const {after: mochas, process: {moduleLoadList, getBuiltinModule}} =
         /** @type {any} */ (globalThis);
     const after = mochas ??
-        (moduleLoadList?.includes('NativeModule test') && getBuiltinModule?.('node:test').after);
+        (moduleLoadList?.includes('NativeModule test') && getBuiltinModule('node:test').after);
     if (typeof after === 'function') // In the context of a test, it would follow that test.
         new AsyncResource('stint', {triggerAsyncId: 0}).runInAsyncScope(after, null, call);
     process.once('beforeExit', call);
@@ -167,7 +167,6 @@ class Worker {
 
     /** @param {number} untilMs @param {() => boolean} goesOn */
     async #work(untilMs, goesOn) {
-        await sealReady();
         if (this.#phase === 'new')
             await this.#start();
         let n = 0;

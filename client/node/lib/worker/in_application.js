@@ -68,10 +68,8 @@ async function hooksLeave() {
     hooksDone = dutiesLeave().then(() => hooksStop((err) =>
         process.stderr.write(`stint: onStop: ${traceback(err)}\n`)));
     await hooksDone;
-    if (nWorkers === 0 && children.size === 0) { // these slow down every promise
-        current.storage.disable();
+    if (nWorkers === 0 && children.size === 0)
         sharedUnwatch();
-    }
 }
 
 /** @param {Record<string, any>} options */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Calls the handler of a run within its span and the hooks, and makes the run's
-// last frame. Workers and testing() share this. While AsyncLocalStorage is in use each
-// promise costs about a microsecond, so the usual way makes few.
+// last frame. Workers and testing() share this.
 'use strict';
 const {AsyncLocalStorage} = require('node:async_hooks');
 

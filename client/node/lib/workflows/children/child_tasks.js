@@ -6,7 +6,6 @@ const {ERROR_BYTES_MAX} = require('../../base/generated.js');
 const {SENT_IDS, groupOf} = require('../../base/option_names.js');
 const {cut} = require('../../base/stored_error.js');
 const {hasEnded, isThere, objectRead, outcomeRead, reasonOf, stateRead} = require('../../control/status.js');
-const {sealReady} = require('../../queueing/encryption.js');
 const {deliver, parentPlace} = require('../../queueing/parents.js');
 const {markUnrun} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
@@ -151,8 +150,7 @@ function causeRead(payload = '') {
 }
 
 /** @param {string[]} refs @param {Rows} rows with their outcomes */
-async function outcomesOf(refs, rows) {
-    await sealReady();
+function outcomesOf(refs, rows) {
     return refs.map((ref) => outcomeOf(ref, rows.get(ref) ?? ['', '']));
 }
 

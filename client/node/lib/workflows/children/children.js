@@ -399,7 +399,7 @@ class Children {
     /** @param {import('../../connection/routing.js').Groups} groups @param {string[]} chunk @param {number} k */
     async #outcomes(groups, chunk, k) {
         const refs = chunk.filter(Boolean);
-        const read = await outcomesOf(refs, this.#rows ?? await rowsRead(groups, refs, 'outcomes'));
+        const read = outcomesOf(refs, this.#rows ?? await rowsRead(groups, refs, 'outcomes'));
         return chunk.map((ref, i) => ref ? read.shift() : failureMake(
             this.#childId(k * CHUNK_TASKS_MAX + i), this.#group, 'REFUSED',
             this.#refusal.message, 'Refused'));
