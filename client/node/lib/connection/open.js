@@ -66,6 +66,8 @@ function nodeAt(address) {
 function serverOpen(redis, url, place, user, db) {
     const conn = passwordFollow(abortable((signal) => redis.createClient({
         ...user, database: db, RESP: 2,
+        // The timeout of version 6 would fail a command that only stands behind many others.
+        commandOptions: {timeout: undefined},
         socket: {...socketAt(place, tlsOptions(url)), signal}})), user);
     conn.on('error', () => {}); // calls tell
     conn.connect().catch(() => {});
