@@ -11,11 +11,10 @@ unshare -rm true || {
 }
 . "$(dirname "$0")/lib.sh"
 packages_find
-runtimes=$("$root/tests/fetch" runtimes-new) &&
-    node_tools=$("$root/tests/fetch" node-tools)/node_modules &&
+node_tools=$("$root/tests/fetch" node-tools)/node_modules &&
     python_tools=$("$root/tests/fetch" python-tools) || exit $?
 mkdir "$tmp/tools"
-ln -s "$runtimes"/bin/{node,npm,npx} "$node_tools/.bin/yarn" "$tmp/tools"
+ln -s "$node_tools/.bin/yarn" "$tmp/tools"
 printf '#!/bin/sh\nexec node "%s" "$@"\n' "$node_tools/pnpm/bin/pnpm.mjs" >"$tmp/tools/pnpm"
 chmod +x "$tmp/tools/pnpm"
 # pnpm and Yarn take the day of tests/pins/env as an age in minutes.
