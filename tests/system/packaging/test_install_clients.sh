@@ -156,13 +156,9 @@ export async function first(client: Client): Promise<TaskStatus> {
 }
 export const both: [typeof Refused, () => void] = [Refused, serve];
 END
-if [ -n "${TSC:=$(command -v tsc)}" ] && [ -d node_modules/stint ]; then
-    for type in commonjs module; do
-        echo "{\"private\": true, \"type\": \"$type\"}" >package.json
-        exits "TypeScript, $type" 0 "$TSC" --strict --module node16 \
-            --target es2022 --noEmit --lib es2022,dom typed.ts
-    done
-else
-    echo "skipped: tsc is not there"
-fi
+tsc=$("$here/../fetch" typescript)/node_modules/typescript/bin/tsc || exit
+for type in commonjs module; do
+    echo "{\"private\": true, \"type\": \"$type\"}" >package.json
+    exits "TypeScript, $type" 0 "$tsc" --strict --module nodenext --noEmit typed.ts
+done
 passed

@@ -93,7 +93,7 @@ function idJoin(id, key) {
         '01234567pqrstuvw'[bits >> shift & 15]).join('');
 }
 
-/** Returns the key of NAME/KEY up to its first @, or null without a key. It decides the part of a
+/** Returns the key of NAME/KEY up to its first `@`, or null without a key. It decides the part of a
  * task: see lua/features/parts/customers.lua.
  * @param {string | undefined} limit */
 function customerOf(limit) {

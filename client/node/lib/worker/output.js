@@ -37,6 +37,7 @@ function bytesOf(data, second, third) {
     return typeof length === 'number' ? rest.subarray(0, length) : rest;
 }
 
+/** @param {unknown} data @returns {boolean} */
 function isData(data) {
     return typeof data === 'string' || ArrayBuffer.isView(data);
 }
