@@ -4,8 +4,8 @@
 # Uses the built packages with the tools that surround an application. With each, a task
 # of app/ is tested with testing(), queued, and run by a worker. The arguments name
 # cases, and the default is all of them:
-#   npm      the oldest Node.js and glibc; Jest, ts-node, dotenv and esbuild
-#   pnpm     the newest Node.js; Vitest, webpack and Next.js
+#   npm      the oldest glibc; Jest, ts-node, dotenv and esbuild
+#   pnpm     Vitest, webpack and Next.js
 #   yarn     Yarn 4, without node_modules
 #   pip      the oldest glibc
 #   uv       with the extra for types
