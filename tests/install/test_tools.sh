@@ -12,7 +12,7 @@
 #   poetry   gevent and dotenv
 . "$(dirname "$0")/checks.sh"
 
-old=$("$root/tests/fetch" runtimes-old) && new=$("$root/tests/fetch" runtimes-new) &&
+glibc=$("$root/tests/fetch" glibc-old) &&
     node_tools=$("$root/tests/fetch" node-tools)/node_modules &&
     python_tools=$("$root/tests/fetch" python-tools) &&
     wasmoon=$("$root/tests/fetch" node-testing)/node_modules &&
@@ -24,15 +24,12 @@ export NEXT_TELEMETRY_DISABLED=1 YARN_ENABLE_TELEMETRY=0 DO_NOT_TRACK=1 DOTENV_C
     no_proxy=127.0.0.1${no_proxy:+,$no_proxy}
 unset PYTHONDONTWRITEBYTECODE # else each process would compile all that it imports
 
-# project_enter NAME RUNTIMES: makes a project, and gives it that Node.js
+# project_enter NAME: makes a project
 project_enter() {
     mkdir -p "$tmp/projects"
     cp -r "$app" "$tmp/projects/$1"
     cd "$tmp/projects/$1" || fail "no folder"
     echo '{"private": true}' >package.json
-    [ $# -gt 1 ] || return 0
-    ln -sf "$2"/bin/{node,npm,npx} "$tmp/path"
-    PATH=$2/bin:$PATH
 }
 
 # lend FOLDER PACKAGE...: all projects find these, as if they had installed them
@@ -132,7 +129,7 @@ launcher_check() {
 
 # glibc_check WHAT FOLDER: the program works with the loader and the C library of 2.34
 glibc_check() {
-    local libraries=("$old"/*/sysroot/lib64) ours
+    local libraries=("$glibc"/*/sysroot/lib64) ours
     ours=$(getconf GNU_LIBC_VERSION)
     if [ "${ours##*.}" -gt 36 ]; then
         echo "# packages that are built with $ours need more than glibc 2.34"
@@ -198,7 +195,7 @@ esbuild_check() {
 
 case_npm() {
     local main=(node main.mjs) serve=("$stint" worker --node tasks.mjs) program signal
-    project_enter npm "$old"
+    project_enter npm
     quietly npm install "$archive"
     equal "no other package of our names is asked for" node_modules/stint \
         "$(grep -oE '"[^" ]*stint[^" ]*": \{' package-lock.json | tr -d '":{ ')"
@@ -224,7 +221,7 @@ case_npm() {
 
     with_worker "Jest" node "$node_tools/.bin/jest" jest.test --testTimeout 300000
 
-    echo '{"compilerOptions": {"module": "node16", "strict": true, "skipLibCheck": true}}' \
+    echo '{"compilerOptions": {"module": "nodenext", "strict": true, "skipLibCheck": true}}' \
         >tsconfig.json
     echo "require('ts-node/register/transpile-only'); require('./tasks.ts');" >worker.js
     serve=(node "$node_tools/.bin/dotenv" run -- "$stint" worker --node worker.js --processes 1)
@@ -267,7 +264,7 @@ next_check() {
 
 case_pnpm() {
     local main=(node main.mjs) serve=("$stint" worker --node tasks.mjs)
-    project_enter pnpm "$new"
+    project_enter pnpm
     ln -sf "$(command -v sed)" "$(command -v dirname)" "$tmp/path" # for pnpm's launcher
     local add=(node "$node_tools/pnpm/bin/pnpm.mjs" add --store-dir "$tmp/pnpm"
         --config.update-notifier=false --config.minimum-release-age="$age")
@@ -280,7 +277,7 @@ case_pnpm() {
     next_check
 
     client_pack
-    project_enter pnpm-apart "$new"
+    project_enter pnpm-apart
     quietly "${add[@]}" "$client" "$platform_archive"
     exits "pnpm: the platform's package is found" 0 "${plainly[@]}" "$stint" --version
 }
@@ -288,7 +285,7 @@ case_pnpm() {
 case_yarn() {
     local yarn=(node "$node_tools/.bin/yarn")
     local main=("${yarn[@]}" node main.mjs) serve=("${yarn[@]}" stint worker --node tasks.mjs)
-    project_enter yarn "$new"
+    project_enter yarn
     touch yarn.lock
     YARN_NPM_REGISTRY_SERVER=$(npm config get registry)
     export YARN_NPM_REGISTRY_SERVER YARN_GLOBAL_FOLDER=$tmp/yarn \
