@@ -22,9 +22,9 @@ ENV = {**{k: v for k, v in os.environ.items() if not k.startswith("STINT_")},
        "STINT_LIBRARY": os.path.join(BUILD, "lua", "library.lua"),
        "PYTHONPATH": os.path.join(TOP, "client", "python"),
        "NODE_PATH": os.environ["NODE_MODULES"], "PATIENCE_S": str(PATIENCE_S)}
-# Debian's libraries, and sets of tests/pins.
-LIBRARIES = {"python3-redis": PYTHON_APP, "node-redis": [*NODE_APP, "redis"],
-             "redis-py-new": PYTHON_APP,
+# These are sets of tests/pins.
+LIBRARIES = {"redis-py-old": PYTHON_APP, "redis-py-new": PYTHON_APP,
+             "node-redis-old": [*NODE_APP, "redis"],
              "node-redis-new": [*NODE_APP, "redis"],
              "ioredis-old": [*NODE_APP, "ioredis"],
              "ioredis-new": [*NODE_APP, "ioredis"]}
@@ -126,9 +126,7 @@ class Trial(unittest.TestCase):
     def apps_start(self):
         self.apps = {}
         for name, argv in LIBRARIES.items():
-            if name in ("python3-redis", "node-redis"):
-                self.apps[name] = self.start(argv)
-            elif folder := fetched(name):
+            if folder := fetched(name):
                 self.apps[name] = self.start(
                     argv,
                     NODE_PATH=f"{folder}/node_modules:{ENV['NODE_PATH']}",

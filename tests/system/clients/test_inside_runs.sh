@@ -102,14 +102,10 @@ for wrong in '{arg.0}' '{vars}'; do
     exits "$wrong is refused" 2 "$STINT" worker --config "$tmp/wrong.json"
     contains "with the way out" "as text: {$wrong}" "$errout"
 done
-if python3 -c 'import redis' 2>/dev/null; then
-    client queue-task child --id j >/dev/null
-    client wait j || fail "a child: $(client task-status j --output)"
-    client wait by-child >/dev/null || fail "its task"
-    ok "a child is found so, too, and its client queues"
-else
-    skip "python3-redis is not installed"
-fi
+client queue-task child --id j >/dev/null
+client wait j || fail "a child: $(client task-status j --output)"
+client wait by-child >/dev/null || fail "its task"
+ok "a child is found so, too, and its client queues"
 
 # ---- The end ----------------------------------------------------------------
 

@@ -7,7 +7,6 @@
 . "$here/doc_lib.sh"
 doc_start guides/outgrowing.md
 doc_clients
-python3 -c 'import redis' 2>/dev/null || skip_all "python3-redis is not installed"
 ln -s "$here/../../deploy" deploy
 export RATE=${RATE:-40} host=127.0.0.1 new_host=127.0.0.1
 touch queued runs

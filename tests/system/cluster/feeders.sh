@@ -30,8 +30,6 @@ feeders_start() {
     for name; do
         case $name in
         py | cluster | sentinel)
-            "$python" -c 'import redis' 2>/dev/null ||
-                { skip "python3-redis is not installed" && continue; }
             file=("$python" "$here/cluster/feed.py")
             ;;
         *)

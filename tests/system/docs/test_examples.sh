@@ -80,17 +80,13 @@ stop "the module's worker"
 # The client of the other languages want a URL.
 STINT_URL=$("$STINT" embedded status --json | json_field url)
 export STINT_URL
-if python3 -c 'import redis' 2>/dev/null; then
-    cd "$tmp/examples/python" || fail "python"
-    export PYTHONPATH=$prefix/share/stint/python
-    tasks python "$prefix/bin/stint" worker \
-        --config worker.json
-    works "Python" "COMPLETED [['two', 2], ['one', 1]]" \
-        python3 queue_one.py "$tmp/text"
-    stop "Python's worker"
-else
-    skip "python3-redis is not installed"
-fi
+cd "$tmp/examples/python" || fail "python"
+export PYTHONPATH=$prefix/share/stint/python
+tasks python "$prefix/bin/stint" worker \
+    --config worker.json
+works "Python" "COMPLETED [['two', 2], ['one', 1]]" \
+    python3 queue_one.py "$tmp/text"
+stop "Python's worker"
 if command -v node >/dev/null && [ -d $NODE_MODULES/redis ]; then
     cd "$tmp/examples/node" || fail "node"
     mkdir node_modules

@@ -7,7 +7,6 @@
 . "$here/doc_lib.sh"
 doc_start guides/outgrowing.md
 doc_clients
-python3 -c 'import redis' 2>/dev/null || skip_all "python3-redis is not installed"
 cp "$here"/limits/parted_tasks.* .
 
 # copies NAME: the different settings that the parts have for a limit

@@ -11,7 +11,6 @@
 . "$here/doc_lib.sh"
 doc_start guides/outgrowing.md
 doc_clients
-python3 -c 'import redis' 2>/dev/null || skip_all "python3-redis is not installed"
 cp "$here/limits/parted_load.py" .
 export RATE=${RATE:-150}
 touch queued runs

@@ -5,7 +5,6 @@
 . "$here/doc_lib.sh"
 doc_start guides/limits.md
 doc_clients
-python3 -c 'import redis' 2>/dev/null || skip_all "python3-redis is not installed"
 cp "$here"/limits/stepping_tasks.py .
 echo '{"concurrency": 6, "tasks": {"noop": {"exec": ["true"]}}}' >worker.json
 

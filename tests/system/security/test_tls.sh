@@ -176,11 +176,7 @@ within() { # ID SCRIPT
     ok "a task queues another: $1"
 }
 within program "cd / && $STINT queue-task sh --args '[\\\"true\\\"]'"
-if python3 -c 'import redis' 2>/dev/null; then
-    within python-client "python3 $tmp/client.py"
-else
-    skip "python3-redis is not installed"
-fi
+within python-client "python3 $tmp/client.py"
 kill "$worker_pid"
 ended "$worker_pid" 10
 
