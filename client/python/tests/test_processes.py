@@ -7,6 +7,7 @@ import subprocess
 import sys
 import textwrap
 import unittest
+from unittest import mock
 
 import test_serve
 from test_serve import STINT, family, setUpModule, tearDownModule  # noqa: F401
@@ -129,7 +130,10 @@ class Case(test_serve.Tools, unittest.TestCase):
 
 
 class Flags(Case):
+    @mock.patch.dict(os.environ, PYTHONDONTWRITEBYTECODE="")
     def test_the_memory_of_64_runs_that_block(self):
+        """The first worker leaves the bytecode that an installed package has.
+        Compiling it would cost each fork 0.2 MB."""
         self.write("no hooks", "")
         self.queue("naps", ["n%d" % i for i in range(64)], timeout=600)
         for words, most_mb in (("--threads 64", 60),
@@ -201,6 +205,15 @@ class Flags(Case):
             once.options(start_time="+1h").delay()
             """))
         self.block_4(4, "--preload", "--concurrency", "4")
+
+    def test_preload_forks_beside_a_thread_if_warnings_are_errors(self):
+        self.write("tasks.py", TASKS + textwrap.dedent("""
+            import threading, warnings
+            warnings.simplefilter("error", DeprecationWarning)
+            threading.Thread(target=time.sleep, args=[999], daemon=True).start()
+            """))
+        self.block_4(4, "--preload", "--concurrency", "4")
+        self.assertIn("runs lack the threads", self.log())
 
     NATIVE = TASKS + textwrap.dedent("""
         import ctypes
