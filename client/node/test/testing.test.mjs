@@ -177,8 +177,6 @@ test('without a start hook, the stop hooks come after the last test', () => {
         import test from 'node:test';
         import {onStop, task, testing} from '${new URL('../index.js', import.meta.url)}';
         const pool = setInterval(() => {}, 1000); // It keeps the process alive.
-        if (!process.getBuiltinModule)
-            pool.unref();
         onStop(() => { clearInterval(pool); console.log('said stop'); });
         const job = task('job', () => 1);
         for (const name of 'ab')

@@ -2,7 +2,7 @@
 // Runs tasks inside an application's test (docs/guides/testing.md). It uses no timers,
 // so the test may fake them.
 'use strict';
-const {AsyncLocalStorage, AsyncResource} = require('node:async_hooks');
+const {AsyncLocalStorage} = require('node:async_hooks');
 const {MessageChannel} = require('node:worker_threads');
 
 const {StintError, waitTimeout} = require('../base/errors.js');
@@ -37,6 +37,7 @@ const REOPEN = 'the stop hooks have run after an earlier test. If they have clos
     'task needs, make it anew in a start hook.';
 
 const within = new AsyncLocalStorage(); // the Held whose handler runs, or the starting Worker
+const outsideTests = AsyncLocalStorage.snapshot();
 
 /** Calls a handler as a child does, and returns the last frame.
  * @param {Run[]} runs several are those of one call */
@@ -76,7 +77,7 @@ function stopHooksPutOff() {
     const after = mochas ??
         (moduleLoadList?.includes('NativeModule test') && getBuiltinModule('node:test').after);
     if (typeof after === 'function') // In the context of a test, it would follow that test.
-        new AsyncResource('stint', {triggerAsyncId: 0}).runInAsyncScope(after, null, call);
+        outsideTests(after, call);
     process.once('beforeExit', call);
 }
 
