@@ -127,7 +127,7 @@ function sequelize(dialect, options) {
 }
 
 function postgresJs() {
-    const db = require('postgres')({transform: require('postgres').camel});
+    const postgres = require('postgres').default, db = postgres({transform: postgres.camel});
     closers.push(() => db.end());
     return [db, (body) => db.begin(body)];
 }
