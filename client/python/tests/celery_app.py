@@ -66,7 +66,7 @@ for _name in ("celeryd_init celeryd_after_setup worker_init worker_ready "
 
 
 if "NO_MEMFD" in os.environ:  # as in the Python of conda
-    del os.memfd_create
+    vars(os).pop("memfd_create", None)
 
 
 @signals.celeryd_after_setup.connect
