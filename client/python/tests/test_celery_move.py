@@ -186,7 +186,8 @@ class Move(Case):
     def disable_the_tick(self):
         def enable(value):
             with contextlib.closing(sqlite3.connect(
-                    FOLDER / "site.db", WAIT_S, isolation_level=None)) as db:
+                    FOLDER / "site.db", timeout=WAIT_S,
+                    isolation_level=None)) as db:
                 db.execute("UPDATE django_celery_beat_periodictask "
                            "SET enabled = ? WHERE name = 'tick'", [value])
 
