@@ -54,7 +54,7 @@ def _compiled(path: Path) -> tuple[threading.Lock, Callable[[], Any]]:
         lupa = importlib.import_module("lupa.lua51")
     except ImportError:
         raise Error("stint.testing() needs a package: pip install "
-                    "'lupa>=2'", "SYSTEM") from None
+                    "'lupa>=2.9'", "SYSTEM") from None
     lua = lupa.LuaRuntime(encoding=None)
     server = lua.compile(path.with_name("testing.lua").read_bytes())
     library = lua.eval("loadstring")(b"--" + path.read_bytes(), b"=library.lua")
