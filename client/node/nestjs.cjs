@@ -57,20 +57,10 @@ function instanceFinder(core, module, wrapper) {
     };
 }
 
-// Jest cannot import, and not every Node.js can require a Nest that is an ES module.
-function nestCore() {
-    try {
-        // @ts-ignore: the application has this package, and Stint does not
-        return require('@nestjs/core');
-    } catch {
-        // @ts-ignore: the same
-        return import('@nestjs/core');
-    }
-}
-
 /** @param {any} app */
 async function registerTasks(app) {
-    const core = await nestCore();
+    // @ts-ignore: the application has this package, and Stint does not
+    const core = require('@nestjs/core');
     await app.init();
     for (const module of app.get(core.ModulesContainer).values()) {
         for (const wrapper of [...module.providers.values(), ...module.controllers.values()]) {
