@@ -21,7 +21,7 @@ if [ "${2:-}" = packages ]; then
     contains "step 1 has installed the program" "$tmp/" "$(command -v stint)"
 else
     installed=$("$here/../fetch" "$language-testing") || exit
-    PYTHONPATH=$installed NODE_PATH=$installed/node_modules
+    PYTHONPATH=$installed NODE_PATH=$installed/node_modules:$NODE_MODULES
     export PYTEST_PLUGINS=stint_program.pytest_plugin
     doc_clients
 fi
