@@ -216,8 +216,7 @@ func (k *fanOut) pauseFor(refs []string) {
 
 // check ends the run after an error of the client. A Redis that is away or full costs no attempt.
 func (k *fanOut) check(err error) {
-	var e *Error
-	switch errors.As(err, &e); {
+	switch e, _ := errors.AsType[*Error](err); {
 	case err == nil:
 	case e != nil && slices.Contains([]string{"UNKNOWN", "OOM", "MISCONF"}, e.Code):
 		fmt.Fprintf(output{k.r}, "stint: step %s will be tried again: %v\n", k.name, err)

@@ -92,8 +92,8 @@ func (c *Client) key(group string) string {
 
 // isPassing says whether the same call may succeed later.
 func isPassing(err error) bool {
-	var reply redis.Error
-	if !errors.As(err, &reply) {
+	reply, ok := errors.AsType[redis.Error](err)
+	if !ok {
 		return !errors.Is(err, redis.ErrClosed)
 	}
 	switch e := refusal(reply.Error()); e.Code {

@@ -1,13 +1,14 @@
 module stint.invalid/stint
 
-go 1.24.0
+go 1.27.0
 
 require (
-	github.com/klauspost/compress v1.18.0
-	github.com/redis/go-redis/v9 v9.17.2
+	github.com/klauspost/compress v1.21.1
+	github.com/redis/go-redis/v9 v9.24.1
 )
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/dgryski/go-rendezvous v0.0.0-20200823014737-9f7001d12a5f // indirect
+	go.uber.org/atomic v1.12.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )

@@ -131,7 +131,6 @@ func (c *Client) readEndings(ctx context.Context, ids, keys []string, endings []
 		if call == nil {
 			continue
 		}
-		var e *Error
 		text, err := call.Text()
 		if err == nil {
 			if json.Unmarshal([]byte(text), &endings[i]) == nil && !endings[i].Ended {
@@ -139,7 +138,7 @@ func (c *Client) readEndings(ctx context.Context, ids, keys []string, endings []
 			}
 		} else if err = refusal(err.Error()); errors.Is(err, ErrNotFound) {
 			break
-		} else if errors.As(err, &e) && e.Code == "KEY" {
+		} else if e, ok := errors.AsType[*Error](err); ok && e.Code == "KEY" {
 			keys[i], _, _ = strings.Cut(e.Message, " ")
 		}
 	}

@@ -137,7 +137,7 @@ func classOf(err error) string {
 	for errors.Unwrap(err) != nil {
 		err = errors.Unwrap(err)
 	}
-	if s := (*StepError)(nil); errors.As(err, &s) {
+	if s, ok := errors.AsType[*StepError](err); ok {
 		return s.Class
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%T", err), "*")
@@ -146,11 +146,10 @@ func classOf(err error) string {
 func failure(err error) object {
 	f := object{"type": "failed", "error": clean(fmt.Sprint(err)), "error_class": classOf(err)}
 	var (
-		p *panicked
 		s *StepError
 		a *advice
 	)
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*panicked](err); ok {
 		f["traceback"] = clean(string(p.stack))
 	}
 	switch {

@@ -241,7 +241,7 @@ func (r *Run) giveSlots(name string, err error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		f := object{"op": "give", "name": name, "spent": s.spent}
-		if a := (*advice)(nil); errors.As(err, &a) && s.has(a.limit) {
+		if a, ok := errors.AsType[*advice](err); ok && s.has(a.limit) {
 			f["hold"] = object{a.limit: a.after.Milliseconds()}
 		}
 		r.post(f)

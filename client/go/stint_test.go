@@ -123,16 +123,14 @@ func TestManyCallersInParts(t *testing.T) {
 	f.serve(Worker{}, same)
 	var callers sync.WaitGroup
 	for i := range 200 {
-		callers.Add(1)
-		go func() {
-			defer callers.Done()
+		callers.Go(func() {
 			options := [][]Option{nil, {WithID(fmt.Sprint(i))}, {WithUnique(true)}, {WithPriority(101)}}[i%4]
 			if job, err := same.Queue(f.ctx, f.c, i, options...); i%4 == 3 {
 				is(t, err, ErrInvalid)
 			} else {
 				equal(t, must(must(job, err).Wait(f.ctx)), i)
 			}
-		}()
+		})
 	}
 	callers.Wait()
 }
@@ -314,8 +312,7 @@ func TestFailures(t *testing.T) {
 	for how, wanted := range map[string]string{"plain": "attempt 2", "panic": "panic: a", "permanent": "attempt 1", "unfit": "int64", "name": "name"} {
 		job := must(Remote[string, any]("fail", f.in).Queue(f.ctx, f.c, how))
 		_, err := job.Wait(f.ctx)
-		var e *TaskError
-		if !errors.As(err, &e) || e.Status != "FAILED" || !strings.Contains(e.Message, wanted) {
+		if e, ok := errors.AsType[*TaskError](err); !ok || e.Status != "FAILED" || !strings.Contains(e.Message, wanted) {
 			t.Errorf("%s: %v", how, err)
 		}
 		shown := f.stint("task-status", f.group+"/"+job.ID, "--json", "--output")

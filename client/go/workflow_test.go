@@ -19,14 +19,12 @@ func TestAStepOnAnotherGoroutine(t *testing.T) {
 	var successes, steps atomic.Int32
 	flow := Define("flow", func(ctx context.Context, fails bool) (int, error) {
 		var group sync.WaitGroup // An errgroup also takes runtime.Goexit for success.
-		group.Add(1)
-		go func() {
-			defer group.Done()
+		group.Go(func() {
 			if fails {
 				_, _ = Step(ctx, "flaky", func(context.Context) (int, error) { return 0, errors.New("flaky") })
 			}
 			_, _ = WaitFor[bool](ctx, "never", Forever)
-		}()
+		})
 		if group.Wait(); ctx.Err() == nil {
 			successes.Add(1)
 		}

@@ -62,13 +62,11 @@ func queue(client *asynq.Client) {
 	var all sync.WaitGroup
 	start := now()
 	for first := range producers {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			for i := first; i < tasks; i += producers {
 				must(client.Enqueue(task(0)))
 			}
-		}()
+		})
 	}
 	all.Wait()
 	answer(start, nil)

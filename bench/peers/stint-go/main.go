@@ -60,13 +60,11 @@ func queue(client *stint.Client) {
 	var all sync.WaitGroup
 	start := now()
 	for first := range producers {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			for i := first; i < tasks; i += producers {
 				queueOne(client, 0)
 			}
-		}()
+		})
 	}
 	all.Wait()
 	answer(start, nil)

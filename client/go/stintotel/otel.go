@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -89,9 +90,7 @@ func queue(ctx context.Context, tasks []stint.Task, next func(context.Context, [
 func run(ctx context.Context, next func(context.Context) error) error {
 	r := stint.RunOf(ctx)
 	headers := propagation.MapCarrier{"traceparent": r.Traceparent}
-	for name, value := range r.Trace {
-		headers[name] = value
-	}
+	maps.Copy(headers, r.Trace)
 	ctx = trace.ContextWithSpanContext(ctx, trace.SpanContext{}) // A span around Serve is no parent.
 	ctx = propagation.TraceContext{}.Extract(otel.GetTextMapPropagator().Extract(ctx, headers), headers)
 	return within(ctx, "run "+r.Function, next, trace.WithSpanKind(trace.SpanKindConsumer), trace.WithLinks(trace.LinkFromContext(ctx)),

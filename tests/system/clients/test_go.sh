@@ -8,12 +8,12 @@
 . "$here/doc_lib.sh"
 
 root=$(cd "$here/../.." && pwd)
-tools=$("$here/../fetch" go) || exit
+cache=$root/build/fetched/go-cache
+export GOCACHE=$cache/build GOMODCACHE=$cache/modules STATICCHECK_CACHE=$cache/staticcheck
+export GOTOOLCHAIN=local GOFLAGS="-trimpath -modcacherw -buildvcs=false"
+staticcheck=$("$here/../fetch" staticcheck)/bin/staticcheck || exit
 typescript=$("$here/../fetch" node-tools)/node_modules || exit
-unset GOROOT
-export PATH=$tools/bin:$PATH GOTOOLCHAIN=local CGO_ENABLED=1 CC=gcc
-export GOFLAGS="-race -trimpath -modcacherw -buildvcs=false"
-export GOCACHE=$tools-cache/build GOMODCACHE=$tools-cache/modules STATICCHECK_CACHE=$tools-cache/staticcheck
+export CGO_ENABLED=1 CC=gcc GOFLAGS="-race $GOFLAGS"
 doc_start ../client/go/README.md
 doc_clients
 
@@ -28,7 +28,7 @@ env -C "$root/client/go" go mod download || {
 }
 equal "gofmt" "" "$(gofmt -l "$root/client/go" "$root/bench/peers" "$here/clients")"
 in_package "go vet" go vet ./...
-in_package "staticcheck" staticcheck ./...
+in_package "staticcheck" "$staticcheck" ./...
 in_package "its tests are built" go test -c -o "$tmp/go.test"
 
 in_package "stinttest" go test -count=1 -vet=off ./stinttest

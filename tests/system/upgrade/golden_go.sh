@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Workflows of Go that a release has left under way (tests/golden/go): today's package
-# finishes them, and runs no stored step again. clients/test_go.sh runs this, with its Go.
+# finishes them, and runs no stored step again. clients/test_go.sh runs this.
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/golden/lib.sh
 . "$here/../golden/lib.sh"
