@@ -54,8 +54,8 @@ ENGINES = [
            600, 500),
     Engine("absurd", "Absurd 0.5.1", "PostgreSQL", Postgres,
            {"absurd-sdk": "0.5.1", "absurdctl": "0.5.1", **PSYCOPG}, 1200, 500),
-    Engine("temporal", "Temporal, SDK 1.38.0", "its development server",
-           Temporal, {"temporalio": "1.38.0"}, 96, 40, 1),
+    Engine("temporal", "Temporal, SDK 1.39.0", "its development server",
+           Temporal, {"temporalio": "1.39.0"}, 96, 40, 1),
 ]
 
 

@@ -24,7 +24,7 @@ LIMIT_S = 300
 LANGUAGES = {"python": "Python", "node": "Node.js"}
 PIP = {"stint": {**REDIS_PY, "greenlet": "3.5.6"},  # as pip installs it
        "restate": {"restate-sdk": "1.5.5", "granian": "3.0.0", **UVLOOP}}
-NPM = {"stint": NODE_REDIS, "restate": {"@restatedev/restate-sdk": "1.17.2"}}
+NPM = {"stint": NODE_REDIS, "restate": {"@restatedev/restate-sdk": "1.18.4"}}
 SERVICE_PORT = 9080  # It is free, since the namespace is new.
 AT_ONCE = (1, 16, 256)
 # For each title: the workflow and its argument.

@@ -3,13 +3,6 @@
 import { createServer } from 'node:http2';
 import { createRequire } from 'node:module';
 
-// Restate's package needs this, and Node.js 20 lacks it.
-Promise.withResolvers ??= () => {
-  const all = {};
-  all.promise = new Promise((resolve, reject) => { Object.assign(all, { resolve, reject }); });
-  return all;
-};
-
 const restate = createRequire(import.meta.url)('@restatedev/restate-sdk');
 
 const flows = restate.service({

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: MIT
 """The loop of the drivers in Python. gaps_table.py has the protocol."""
-from __future__ import annotations
-
 import itertools
 import json
 import sys

@@ -14,8 +14,6 @@ It prints "ready", waits for a line, makes the call TIMES times, and prints
 COUNT tasks, and otherwise the number of things that the call has handled. If
 the driver's own CPU is not the interface's, it adds the right one as "cpu_s".
 """
-from __future__ import annotations
-
 import os
 import sys
 import uuid

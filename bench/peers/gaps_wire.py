@@ -2,8 +2,6 @@
 """Drives the interfaces of bench/gaps that are no library: "cli", "http" and
 "redis-cli". The driver stands for the user's program, so its CPU does not
 count."""
-from __future__ import annotations
-
 import http.client
 import json
 import os

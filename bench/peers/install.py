@@ -158,13 +158,10 @@ def npm(wanted, may_install):
     """wanted: name to version."""
     missing = [f"{name}@{version}" for name, version in wanted.items()
                if npm_version(name) != version]
-    programs = [name for name in ("node", "npm") if not shutil.which(name)]
-    if not missing and "node" not in programs:
+    if not missing:
         return
     if not may_install:
-        raise Failed(f"not installed: {' '.join(programs + missing)}")
-    if programs:
-        packages(["nodejs", "npm"], (), may_install)
+        raise Failed(f"not installed: {' '.join(missing)}")
     say(f"installing {' '.join(missing)}")
     os.makedirs(npm_directory(), exist_ok=True)
     run(["npm", "install", "--prefix", npm_directory(), "--cache",
@@ -214,7 +211,7 @@ def client(name):
     if is_current(path, sources):
         return
     os.makedirs(cache_directory(), exist_ok=True)
-    run(["cc", "-std=c11", "-D_GNU_SOURCE", "-O2", "-Wall", "-o", path,
+    run(["cc", "-std=c23", "-D_GNU_SOURCE", "-O2", "-Wall", "-o", path,
          *sources[:2]], "cc")
 
 

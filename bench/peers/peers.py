@@ -19,7 +19,7 @@ PYTHON = sys.executable
 RUBY = "/usr/bin/ruby"
 REDIS_PY = {"redis": "8.2.1", "hiredis": "3.5.0"}
 UVLOOP = {"uvloop": "0.24.0"}
-NODE_REDIS = {"redis": "5.12.5"}
+NODE_REDIS = {"redis": "6.4.0"}
 PYTHON_PACKAGE = os.path.join(HERE, "..", "..", "client", "python")
 LONE = ("pickup", "result")
 EVERYDAY = (*LONE, "day", "waiting")
@@ -241,7 +241,7 @@ def peer_table():
             "bullmq", "bullmq.mjs", title="BullMQ",
             counts=Counts(10000, 10000, 8000, 5000, 8000, 20000, 6000, 5000),
             left=("bull:bench:wait", "bull:bench:active"),
-            npm={"bullmq": "6.7.6", "ioredis": "6.1.0"},
+            npm={"bullmq": "6.9.14", "ioredis": "6.2.0"},
             settings="addBulk of 250; one worker, concurrency 200, "
             "removeOnComplete; waitUntilFinished"),
         # Also tried: concurrency 20, 50, 100, 300, 400 and 1,000; calls of
@@ -291,7 +291,7 @@ def peer_table():
             "huey", title="Huey", remark="(no acknowledgement)",
             counts=Counts(2500, 2500, singly=4000, mixed=2500),
             left=("huey.redis.bench",),
-            pip={"huey": "3.5.5", **REDIS_PY},
+            pip={"huey": "3.6.3", **REDIS_PY},
             settings="no bulk call; one thread, blocking pop; notify_result"),
         on_python(
             "arq", title="arq", left=("arq:queue",),
