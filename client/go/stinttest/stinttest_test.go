@@ -59,7 +59,7 @@ func TestCall(t *testing.T) {
 		{Run{}, 100, ErrStartedOver, " [] []  0s 99"},
 	} {
 		result, err := Call(t, &c.run, order, c.arg)
-		got := fmt.Sprintf("%s %s %s %s %s %s", result, c.run.Steps, c.run.Emitted, c.run.Output, c.run.Slept, c.run.Next)
+		got := fmt.Sprintf("%s %s %s %s %s %s", result, c.run.Steps, c.run.Emitted, c.run.Output, c.run.Slept, string(c.run.Next))
 		if got != c.wanted || !errors.Is(err, c.err) {
 			t.Errorf("got %q and %v, wanted %q and %v", got, err, c.wanted, c.err)
 		}
