@@ -63,7 +63,8 @@ target_compile_definitions(stint_build INTERFACE
 if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(stint_build INTERFACE
     -Wall -Wextra -Wshadow -Wstrict-prototypes -Wwrite-strings -Wvla
-    -Wconversion -Wno-sign-conversion)
+    -Wconversion -Wno-sign-conversion
+    $<$<C_COMPILER_ID:Clang>:-Wno-enum-float-conversion>) # enums are our constants
 else() # another project's -Werror is about its own code
   target_compile_options(stint_build INTERFACE -Wno-error)
 endif()

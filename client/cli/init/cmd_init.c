@@ -201,7 +201,8 @@ static const char *file_write(char *path, const char *text)
 static bool file_has_line(FILE *file, const char *wanted)
 {
     char line[PATH_MAX + 16];
-    rewind(file);
+    if (fseek(file, 0, SEEK_SET) != 0)
+        return false;
     while (fgets(line, sizeof line, file) != NULL) {
         line[strcspn(line, "\r\n")] = '\0';
         if (strcmp(line, wanted) == 0)

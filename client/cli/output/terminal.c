@@ -34,6 +34,7 @@ static void colour_print(FILE *to, uint32_t colour, int which)
         fprintf(to, ";%d;2;%u;%u;%u", which, value >> 16, value >> 8 & 0xff,
                 value & 0xff);
         break;
+    default: break;
     }
 }
 

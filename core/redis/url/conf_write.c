@@ -15,7 +15,9 @@ int conf_write_text(const char *text, struct buf *b)
         if (n > 0 && buf_add(b, text, n) < 0)
             return -1;
         text += n;
-        if (*text && buf_printf(b, "%%%02X", (unsigned char)*text++) < 0)
+        if (*text == '\0')
+            break;
+        if (buf_printf(b, "%%%02X", (unsigned char)*text++) < 0)
             return -1;
     }
     return 0;
