@@ -23,7 +23,7 @@ jobs:
       # Tests wait for killed processes to vanish, so an init has to reap them.
       options: --init
     steps:
-      - name: Install what the next two steps need
+      - name: Install what the next steps need
         run: |
           apt-get update
           apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
@@ -34,6 +34,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.27'
+          cache: false
       - name: Install GCC, CMake, Python and Node.js
         run: |
           deploy/toolchain /opt/toolchain

@@ -137,7 +137,7 @@ await client.close();
 END
 for file in keys ''; do
     there=(env -u STINT_KEY_FILE ${file:+"STINT_KEY_FILE=$file"} "STINT_URL=$("$STINT" embedded url)"
-        "PYTHONPATH=$here/../../client/python" NODE_PATH=$NODE_MODULES)
+        "PYTHONPATH=$here/../../client/python" "NODE_PATH=$NODE_MODULES")
     exits "Python, with '$file'" 0 "${there[@]}" python3 -B look.py
     exits "Node.js, with '$file'" 0 "${there[@]}" node look.mjs
 done
