@@ -212,8 +212,10 @@ class Flags(Case):
             warnings.simplefilter("error", DeprecationWarning)
             threading.Thread(target=time.sleep, args=[999], daemon=True).start()
             """))
-        self.block_4(4, "--preload", "--concurrency", "4")
-        self.assertIn("runs lack the threads", self.log())
+        self.queue("once", "a")
+        self.start("--python", "tasks", "--preload")
+        self.ends("a")
+        self.assertIn("runs lack the threads", self.printed())
 
     NATIVE = TASKS + textwrap.dedent("""
         import ctypes
