@@ -316,9 +316,9 @@ case_pip() {
     program=$(echo "$venv"/lib/*/site-packages/stint_program)
     self_contained "the wheel" "$program"
     glibc_check "the wheel" "$program"
-    # The Python of conda-forge brings certificates of its own.
+    # A Python may bring certificates of its own. This one looks only at the host's.
     trust_check "the wheel" "$venv/bin/stint" \
-        env "PYTHONPATH=${program%/*}" python3 -B main.py queue
+        env SSL_CERT_FILE=/etc/ssl/cert.pem SSL_CERT_DIR=/etc/ssl/certs "${main[@]}" queue
     launcher_check "pip's stint" "$venv/bin/stint"
     hosted_check "the wheel" "$venv/bin/python" stream.py
 }

@@ -15,7 +15,7 @@ unset DJANGO_SETTINGS_MODULE PYTHONDONTWRITEBYTECODE
 
 # Without compiling: Python does that for the modules that are imported.
 pip_install() {
-    python3 -m pip --python "$tmp/venv/bin/python" install --no-compile "$@"
+    "$PYTHON" -m pip --python "$tmp/venv/bin/python" install --no-compile "$@"
 }
 built_find 'stint_queue-*-manylinux*.whl'
 {
