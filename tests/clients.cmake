@@ -67,7 +67,7 @@ foreach(version 5.3 5.7)
 endforeach()
 python_test(test_celery_move WITH celery-5.7 celery-django PYTHON ${python})
 python_test(test_celery_addons WITH celery-5.7 celery-addons PYTHON ${python})
-python_test(test_celery_airflow WITH airflow PYTHON ${python})
+python_test(test_celery_airflow WITH python-3.14 airflow PYTHON ${python})
 python_test(django_5.2 WITH django-5.2 PYTHON ${python}
   MODULES test_django)
 foreach(version 6.0 6.1)
