@@ -221,8 +221,8 @@ case_npm() {
 
     with_worker "Jest" node "$node_tools/.bin/jest" jest.test --testTimeout 300000
 
-    echo '{"compilerOptions": {"module": "nodenext", "strict": true, "skipLibCheck": true}}' \
-        >tsconfig.json
+    echo '{"compilerOptions": {"module": "nodenext", "target": "es2025", "types": ["node"],
+        "strict": true, "skipLibCheck": true}}' >tsconfig.json
     echo "require('ts-node/register/transpile-only'); require('./tasks.ts');" >worker.js
     serve=(node "$node_tools/.bin/dotenv" run -- "$stint" worker --node worker.js --processes 1)
     with_env_file "ts-node and dotenv" node "$node_tools/.bin/ts-node" main.ts
