@@ -318,6 +318,8 @@ else()
 endif()
 set_target_properties(stint-cli PROPERTIES
   OUTPUT_NAME stint INSTALL_RPATH "${stint_rpath}")
+# DT_RUNPATH, which LD_LIBRARY_PATH overrides. Not every linker has this default.
+target_link_options(stint-cli PRIVATE LINKER:--enable-new-dtags)
 
 add_subdirectory(bench)
 include(cmake/install.cmake)
