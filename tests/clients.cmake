@@ -77,9 +77,9 @@ endforeach()
 # test_agents also tests the adapter for Node.js.
 set(of_agents PYTHON ${python}
   WITH pydantic-ai-new pydantic-ai-needs)
-python_test(test_agents ${of_agents} ai-sdk-old)
-python_test(agents-new ${of_agents} ai-sdk-new MODULES test_agents)
-python_test(test_agents_many ${of_agents} ai-sdk-old ENV MANY=1
+python_test(test_agents ${of_agents} ai-sdk-new)
+python_test(agents-old ${of_agents} ai-sdk-old MODULES test_agents)
+python_test(test_agents_many ${of_agents} ai-sdk-new ENV MANY=1
   MODULES test_agents.Python.test_a_crowd test_agents.Node.test_a_crowd)
 # Workflows with 10,000 steps, and with 10,000 children.
 python_test(test_workflow_worker_many ENV MANY=1

@@ -42,7 +42,7 @@ set(long_tests
   library/test_calls
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
-  "python/test_celery_(.*_5.3|airflow)" python/django_6.0 python/agents-new
+  "python/test_celery_(.*_5.3|airflow)" python/django_6.0 python/agents-old
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
   fuzzing
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
@@ -73,7 +73,7 @@ set(threads_tests "unit/test_(confine|thread)" "library/test_(async|async_thread
 
 # tests/run --long runs these again with the newest versions of what they download.
 set(newest_tests ".*-new(/.*)?" "hosted/.*" "install/(build|test_pip|test_npm|test_tools)"
-  "system/test_(brevity|nestjs|node_libraries|python_apps|recipes)")
+  "system/test_(brevity|nestjs|node_libraries|python_apps|recipes)" python/test_agents)
 
 # ---- Other servers -----------------------------------------------------------------
 
