@@ -6,7 +6,7 @@
 . "$here/doc_lib.sh"
 doc_start guides
 PYTHONPATH=$("$here/../fetch" python-testing) || exit
-NODE_PATH=$("$here/../fetch" node-testing)/node_modules || exit
+NODE_PATH=$("$here/../fetch" node-testing)/node_modules:$NODE_MODULES || exit
 doc_clients
 cat >tasks.py <<'END'
 from stint import current_run, task
