@@ -104,7 +104,7 @@ class Airflow(Case):
         self.assertEqual(self.api(runs + "/one")["state"], "success",
                          worker.log())
         self.assertIn("the sum is 42", json.dumps(
-            self.api(runs + "/one/taskInstances/second/logs/1")))
+            self.api(runs + "/one/taskInstances/second/logs/1")), worker.log())
         worker.process.terminate()
         self.assertEqual(worker.process.wait(WAIT_S), 0, worker.log())
         self.assertEqual([task["status"] for task in client.search(
