@@ -20,7 +20,7 @@ root_make() {
         cp /etc/hosts /etc/resolv.conf "$bare/etc" &&
         "${enter[@]}" "$bare" env -u TMPDIR DEBIAN_FRONTEND=noninteractive sh -c \
             'apt-get update && apt-get install -y --no-install-recommends \
-            -o Dpkg::Options::=--force-unsafe-io python3-venv nodejs npm ca-certificates'
+            -o Dpkg::Options::=--force-unsafe-io ca-certificates'
 }
 if [ -n "${STINT_BARE_ROOT:-}" ]; then
     tar xf "$STINT_BARE_ROOT" -C "$bare"
@@ -28,6 +28,10 @@ else
     root_make
 fi >"$tmp/root.log" 2>&1 </dev/null || fail "the root cannot be made"
 packages_find
+interpreters=$("$root/tests/fetch" interpreters) || exit
+mkdir -p "$bare$interpreters"
+cp -a "$interpreters/." "$bare$interpreters"
+path=$interpreters/bin:/usr/bin:/bin
 equal "the root has no compiler, Redis, hiredis, libevent or jansson" "" \
     "$(find "$bare/usr/bin" "$bare/usr/lib" -name cc -o -name gcc -o -name cmake \
         -o -name redis-server -o -name 'libhiredis*' -o -name 'libevent*' \
@@ -45,7 +49,7 @@ sed -n '/^\/\/ tasks.mjs/,/^```/{/^```/q;p}' "$root/client/node/README.md" >"$ho
 echo '{"private": true}' >"$home/package.json"
 chown -R 1000:1000 "$home"
 user=("${enter[@]}" --userspec=1000:1000 "$bare" env -i -C /home/user
-    HOME=/home/user PATH=/usr/bin:/bin LC_ALL=C.UTF-8)
+    HOME=/home/user "PATH=$path" LC_ALL=C.UTF-8)
 install=("${user[@]}" PIP_CERT=/home/user/registries.crt
     NODE_EXTRA_CA_CERTS=/home/user/registries.crt)
 quietly "${user[@]}" python3 -m venv venv
@@ -69,7 +73,7 @@ first_tasks() {
     install -D -m 644 "$service/ca.crt" "$bare$service/ca.crt"
     export STINT_URL=$url
     inside=("${user[@]}" "STINT_URL=$url")
-    exits "$1: the first task of docs/install.md" 0 "${inside[@]}" "PATH=$2:/usr/bin:/bin" \
+    exits "$1: the first task of docs/install.md" 0 "${inside[@]}" "PATH=$2:$path" \
         sh -ec "$(sed -n '/^    echo .{"tasks"/,/^$/p' "$root/docs/install.md"); kill \$!; wait \$!"
     contains "$1: its output" "Hello world" "$out"
     serve=("${inside[@]}" "$2/stint" worker "$3" "$4")
