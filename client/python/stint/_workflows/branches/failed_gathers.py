@@ -43,7 +43,7 @@ def goes_on(branch: Any) -> bool:
     return not (branch.done() or getattr(branch, "_must_cancel", False)
                 or awaited is not None and awaited.cancelled()
                 or getattr(awaited, "_cancel_requested", False)  # a gather
-                or branch.cancelling())
+                or isinstance(branch, asyncio.Task) and branch.cancelling())
 
 
 def left_by(error: BaseException) -> list[Any]:
