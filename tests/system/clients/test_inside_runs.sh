@@ -39,7 +39,7 @@ cat >"$tmp/worker.json" <<END
    "path": {"exec": ["only-there", "{id}", "{{args.0}}"],
             "setenv": {"PATH": "$tmp/bin:/usr/bin:/bin"}},
    "child": {"child": ["child.py"], "processes": 1,
-             "setenv": {"PATH": "$tmp/bin:/usr/bin:/bin",
+             "setenv": {"PATH": "$tmp/bin:${PYTHON%/*}",
                         "PACKAGE": "$repo/client/python"}}}}
 END
 

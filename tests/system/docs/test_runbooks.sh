@@ -113,7 +113,7 @@ equal "its output is not kept" 0 \
     "$(stint task-status "$id" --output --json 2>&1 | grep -c '"output":"dropped')"
 
 quoted '--log json'
-hide=$(grep -o -m 1 -e '--hide NAME[^`]*' "$root/docs/http.md" |
+hide=$(grep -o -m 1 -e '--hide NAME,[^`]*' "$root/docs/http.md" |
     sed 's/NAME/password/; s/NAME/api_key/')
 # shellcheck disable=SC2086
 as broker broker hiding $quote $hide

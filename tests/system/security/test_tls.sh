@@ -176,7 +176,7 @@ within() { # ID SCRIPT
     ok "a task queues another: $1"
 }
 within program "cd / && $STINT queue-task sh --args '[\\\"true\\\"]'"
-within python-client "python3 $tmp/client.py"
+within python-client "$PYTHON $tmp/client.py"
 kill "$worker_pid"
 ended "$worker_pid" 10
 
