@@ -41,6 +41,11 @@ set(long_tests
   "script/test_(random|refused|repair|search|set_breaker|set_limit|wake)"
   library/test_calls
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
+  # These do not fit into the 45 minutes of tests/run --all.
+  install/test_tools python/test_celery_move hosted/urls model/spin
+  system/test_workflow_requeues "sim/(fleet|busy)_more"
+  # Most other tests use these drivers, too.
+  python/redis-py-new "node/.*_drivers-new"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_(.*_5.3|airflow)" python/django_6.0 python/agents-old
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
@@ -121,5 +126,5 @@ set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
 # These compile all of Stint, or compute for minutes, while other tests run.
 set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing "browser/.*"
-  system/test_python_apps system/test_go python/test_agents_many)
+  system/test_python_apps system/test_go system/test_go_many python/test_agents_many)
 set(slow_properties TIMEOUT 2400)

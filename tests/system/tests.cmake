@@ -92,6 +92,7 @@ system_test(system/test_limits_on_shards_many test_limits_on_shards
   ENV ROUNDS=6 MOVES=4 RATE=150)
 
 # Each option alone in every setting, and each pair in more of them.
+system_test(system/test_go_many test_go ENV MANY=1)
 system_test(system/test_combinations_many test_combinations ENV LONG=1 SEED=2)
 
 # A rolling upgrade on a server without functions.

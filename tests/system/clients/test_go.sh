@@ -36,8 +36,10 @@ in_package "stintotel" go test -C stintotel -count=1 .
 
 bash "$here/upgrade/golden_go.sh" || fail "the golden workflows"
 bash "$here/clients/languages/run.sh" || fail "the three languages"
-GO_CLIENT=$tmp/go.test LANES=2 ONLY=${ONLY-"work='return'"} \
-    bash "$here/combinations/test_combinations.sh" || fail "the combinations"
+if [ -n "${MANY:-}" ]; then
+    GO_CLIENT=$tmp/go.test LANES=2 ONLY=${ONLY-"work='return'"} \
+        bash "$here/combinations/test_combinations.sh" || fail "the combinations"
+fi
 exits "the library is loaded" 0 "$STINT" stats
 in_package "its tests pass" "$tmp/go.test" -test.timeout 5m
 # shellcheck disable=SC2119 # It needs no options.
