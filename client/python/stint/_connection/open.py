@@ -209,7 +209,7 @@ def connect(target: Any, deadline: Deadline) -> Opened:
     try:
         opener = _Opener(url, deadline)
     except ImportError:
-        raise Error("queueing needs redis-py: install python3-redis, or `pip "
-                    "install redis`", "SYSTEM") from None
+        raise Error("queueing needs redis-py: pip install redis",
+                    "SYSTEM") from None
     return Opened(getattr(opener, url.kind)(), True, url.kind == "cluster",
                   url.own.get("namespace"), url.shown, url)
