@@ -46,6 +46,7 @@ export async function proxy(target, headers) {
     const server = createServer((asked, reply) => {
         const onward = request(target(), {path: asked.url, method: asked.method, agent: false,
             headers: {...asked.headers, ...headers}}, (answer) => {
+            if (reply.destroyed) return void answer.destroy(); // The browser has left.
             reply.writeHead(answer.statusCode, answer.headers).flushHeaders();
             pipeline(answer, reply, () => {});
         });
