@@ -10,6 +10,7 @@ archive holds them. DuckDB must find each of them, and Redis must let go of all.
 At last it measures a drain and an archiver, each by itself."""
 import argparse
 import json
+import signal
 import subprocess
 import tempfile
 import time
@@ -68,6 +69,13 @@ class Fleet(Site):
         self.redis.delete(*("{stint:%s}:archiver" % part for part in PARTS))
 
 
+def has_connected(archiver: subprocess.Popen[bytes]) -> bool:
+    """It catches SIGTERM from then on. Before, it exits if Redis is away."""
+    words = Path(f"/proc/{archiver.pid}/status").read_text().split()
+    caught = int(words[words.index("SigCgt:") + 1], 16)
+    return bool(caught & 1 << (signal.SIGTERM - 1))
+
+
 def run_wave(fleet: Fleet, n: int, number: int) -> None:
     fleet.queue(n)
     until("tasks end", lambda: fleet.n_completed() > fleet.n_queued - n * 0.8)
@@ -78,6 +86,7 @@ def run_wave(fleet: Fleet, n: int, number: int) -> None:
         time.sleep(0.001)
     archivers[0].kill()
     if number % 2:
+        until("the archiver connects", lambda: has_connected(archivers[1]))
         fleet.restart_redis()
     time.sleep(0.02 * number)
     expect(archivers[1].poll() is None, "an archiver has ended by itself")

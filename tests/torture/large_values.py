@@ -43,6 +43,7 @@ class Fleet:
         self.program, self.folder = program, folder
         self.url = f"unix://{folder}/redis.sock"
         self.redis = self.start_redis()
+        self.n_started = 0
         self.workers = [self.start_worker() for _ in range(2)]
 
     def start_redis(self) -> subprocess.Popen[bytes]:
@@ -55,10 +56,12 @@ class Fleet:
         return process
 
     def start_worker(self) -> subprocess.Popen[bytes]:
+        self.n_started += 1
         with open(f"{self.folder}/log", "a") as log:
             return subprocess.Popen(
                 [self.program, "worker", "--url", self.url, "--python",
-                 "large_values", "--concurrency", "2", "--heartbeat", "1"],
+                 "large_values", "--concurrency", "2", "--heartbeat", "1",
+                 "--name", "w%04d" % self.n_started],
                 cwd=HERE, stderr=log, stdout=log,
                 env=dict(os.environ, STINT_PYTHON=sys.executable))
 
@@ -73,7 +76,16 @@ class Fleet:
         while self.cli("DBSIZE") == before and time.monotonic() < until:
             pass
 
+    def await_workers(self) -> None:
+        """A worker exits if it finds no Redis at its start."""
+        for worker in self.workers:
+            line = f"status=ACTIVE worker={worker.args[-1]}"
+            while line not in Path(self.folder, "log").read_text():
+                assert worker.poll() is None, "a worker does not start"
+                time.sleep(0.02)
+
     def lose_writes(self) -> None:
+        self.await_workers()
         self.await_pieces()
         self.cli("SAVE")
         self.await_pieces()
