@@ -10,6 +10,7 @@ local memo = require 'base.memo'
 local num = require('base.numbers').num
 local seal_of = require('base.payloads').seal_of
 local callers = require 'features.workflows.callers'
+local read_ticket = require('features.workflows.lost_steps').read_ticket
 local step_verbs = require 'features.workflows.step_verbs'
 
 local find, format = string.find, string.format
@@ -90,9 +91,10 @@ function new_step.complete(base, argv, now, now_us)
         return nil
     end
     local states, key, field = base .. keys.STATE, base .. keys.JOURNAL_OF .. id, '=' .. name
-    local head, shape, index, offset = read_running(redis.call('HGET', states, id), argv[4])
+    local ticket, n_confirmed = read_ticket(argv[4])
+    local head, shape, index, offset = read_running(redis.call('HGET', states, id), ticket)
     local bytes = shape and offset + #name + #value
-    if not bytes or bytes > bounds.JOURNAL_MAX or index + 1 > bounds.STEPS_MAX then
+    if not bytes or bytes > bounds.JOURNAL_MAX or index + 1 > bounds.STEPS_MAX or index + 0 < n_confirmed then
         return nil
     end
     local found = redis.call('HMGET', key, field, index, 'last')

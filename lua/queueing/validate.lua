@@ -99,6 +99,10 @@ end
 -- key is a field of the record that clients may set.
 local function check_rules(q, i, rules)
     q.rules[i] = rules
+    if find(rules, 'caller=', 1, true) then
+        q.callers = q.callers or {}
+        q.callers[i] = string.match(rules, 'caller=([^/ ]+/%S+@%d+%.?%d*)')
+    end
     local parsed = task_rules.parse(rules)
     if not parsed then
         refuse(q, i, 'INVALID', 'rules', 'must be known rules of the form key=number')

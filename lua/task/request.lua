@@ -78,6 +78,7 @@ function request.new(base, argv, now, now_us)
         index_of = {},     -- id -> index
         times = {},        -- a time as the caller wrote it -> the same in ms
         start_counts = {}, -- a start time other than +0 -> how many tasks have that time
+        callers = nil,     -- index -> its option `caller`, for the first of the tasks that are alike
         declaration = nil, -- the record that declare= asks for
         duplicates = nil,  -- what the reply says about tasks whose unique key was taken
         receipts = nil,    -- for tasks from an outbox, and `repeats` (features/outbox/outbox.lua)

@@ -37,6 +37,20 @@ TEST(test_a_run_that_has_lost_its_task_stores_nothing)
     EXPECT("STALE", "complete_step", "nosuch", old, "x", "1", "{}");
 }
 
+TEST(test_a_run_whose_steps_are_lost_stores_nothing)
+{
+    flow_start("");
+    DONE("kept");
+    const char *ahead = rules_text("%s 2", rules_ticket("a"));
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+        ASSERT_NO_WRITE(EXPECT("STALE", verbs[i], "a", ahead,
+                               i == 5 ? "x#ids0" : "x", "1", "{}"));
+    EXPECT_START("OK", "complete_step", "a",
+                 rules_text("%s 1", rules_ticket("a")), "x", "1", "{}");
+    EXPECT_START("OK", "sleep_step", "a", rules_text("%s 2", rules_ticket("a")),
+                 "nap", "+5", "");
+}
+
 TEST(test_progress_resets_failures_and_losses)
 {
     flow_start("retry=1 delay=0");

@@ -167,13 +167,23 @@ TEST(test_they_are_stopped_with_their_caller)
             flow_deliver_all();
             rules_is_quick = 0;
             ways[i]();
-            flow_queue(group, "late", rule);
+            int is_refused = strcmp(group, "main") == 0 &&
+                             is_there("main", "a") &&
+                             strcmp(rules_status("a"), "QUEUED") == 0;
+            if (is_refused) /* It goes on, and may need that id. */
+                EXPECT_START("0 STATE caller", "queue_task", "0", "late", "g",
+                             "+0", "", rule, "{}");
+            else
+                flow_queue(group, "late", rule);
             flow_deliver_all();
             if (ways[i] != by_deletion)
                 CHILD_IS(group, "k", "STOPPED");
             else
                 assert_false(is_there(group, "k"));
-            CHILD_IS(group, "late", "STOPPED");
+            if (is_refused)
+                assert_false(is_there(group, "late"));
+            else
+                CHILD_IS(group, "late", "STOPPED");
             CHILD_IS(group, "free", "QUEUED");
             REDIS("0", "EXISTS {stint:main}:endings");
         }
@@ -205,6 +215,18 @@ TEST(test_one_that_is_queued_after_the_success_does_not_run)
         CHILD_IS(group, "before", "QUEUED");
         CHILD_IS(group, "after", "STOPPED");
     }
+}
+
+TEST(test_the_task_of_a_lost_call_is_refused)
+{
+    flow_start("");
+    ASSERT_NO_WRITE(EXPECT_START("0 STATE caller", "queue_task", "0", "k", "g",
+                                 "+0", "", "caller=main/a@7", "{}"));
+    const char *rule = flow_call("c");
+    ASSERT_NO_WRITE(EXPECT_START("0 STATE caller", "queue_task", "0", "k", "g",
+                                 "+0", "", rules_text("%s.1", rule), "{}"));
+    flow_queue("main", "k", rule);
+    STATUS_IS("k", "QUEUED");
 }
 
 TEST(test_a_running_one_is_stopped_and_then_its_own)

@@ -64,6 +64,17 @@ TEST(test_a_part_needs_its_call)
                  "g/k 2");
 }
 
+TEST(test_a_run_whose_child_is_lost_stores_no_ids)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    const char *ticket = rules_text("%s 1", rules_ticket("a"));
+    ASSERT_NO_WRITE(EXPECT("STALE", "store_part", "a", ticket, "c#ids0", "", "",
+                           "main/k", "main/lost"));
+    EXPECT_START("OK", "store_part", "a", ticket, "c#ids0", "", "", "main/k");
+    EXPECT_START("OK", "store_part", "a", ticket, "c#ids1", "", "", "other/k");
+}
+
 TEST(test_up_to_250_children)
 {
     flow_start("");

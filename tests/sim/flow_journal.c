@@ -268,7 +268,10 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
                         const struct verb *verb)
 {
     size_t len;
-    const struct sim_run *r = sim_run_find(s, c->argv[0], c->argv[1]);
+    char ticket[40]; /* without the number of confirmed steps */
+    snprintf(ticket, sizeof(ticket), "%.*s",
+             (int)(strrchr(c->argv[1], ' ') - c->argv[1]), c->argv[1]);
+    const struct sim_run *r = sim_run_find(s, c->argv[0], ticket);
     const char *word = reply_str(c->reply, 1, &len);
     if ((r->fate == FATE_NONE) != (strcmp(word, "OK") == 0))
         sim_fail(s, "%s of %s is answered %s", c->verb, c->argv[0], word);

@@ -5,6 +5,7 @@
  * steps. */
 #include "calls/calls.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,12 @@ static const enum script_id scripts[STEP_OP_N] = {
 static size_t step_weight(const struct step_call *call)
 {
     return call->ask.op == STEP_OP_LOAD ? LOAD_BYTES : CALL_BYTES + call->bytes;
+}
+
+/* Returns 1 if the call stores a step, so that its reply has the step's head. */
+static int is_for_journal(const struct step_call *call)
+{
+    return call->ask.op <= STEP_OP_JOIN;
 }
 
 int steps_have_room(const struct worker *w)
@@ -127,6 +134,26 @@ static char *verdict_write(const struct redisReply *reply)
     return answer;
 }
 
+/* See lua/features/workflows/lost_steps.lua. */
+static void confirmed_note(struct step_call *call,
+                           const struct redisReply *reply)
+{
+    size_t len;
+    const char *head = reply_str(reply, 2, &len);
+    int64_t n = len > 0 ? strtoll(head, NULL, 10) + 1 : 0;
+    if (n > call->caller->n_confirmed)
+        call->caller->n_confirmed = n;
+}
+
+static void stale_drop(struct worker *w, struct held *h)
+{
+    log_warn(
+        w->log, log_event("stale"), log_text("id", h->run.id),
+        log_text("function", h->run.function),
+        log_text("text", "not ours any more, or Redis has lost steps of it"));
+    held_drop(w, h);
+}
+
 static void step_heard(struct worker *w, struct step_call *call,
                        const struct redisReply *reply)
 {
@@ -140,11 +167,13 @@ static void step_heard(struct worker *w, struct step_call *call,
     }
     if (call->ask.op == STEP_OP_FAIL)
         failure_log(w, call, reply);
+    if (is_for_journal(call))
+        confirmed_note(call, reply);
     if (is_awaited && call->journal == NULL &&
         strcmp(reply_str(reply, 6, &len), "LEAVE") == 0)
         held_leave(h); /* It has been stopped, and owes undos. */
     if (is_awaited && strcmp(reply_str(reply, 1, &len), "STALE") == 0)
-        held_drop(w, h);
+        stale_drop(w, h);
     else if (is_awaited && call->ask.op == STEP_OP_TAKE)
         call->answer = verdict_write(reply);
     else if (call->ask.op == STEP_OP_GIVE)
@@ -243,12 +272,15 @@ void call_step(struct worker *w, struct step_call *call)
                            strncmp(call->ask.detail, "parts", 5) != 0
                        ? children_place(w, call->ask.children)
                        : NULL;
+    char counted[sizeof(h->record.ticket) + 24];
+    snprintf(counted, sizeof(counted), "%s %" PRId64, h->record.ticket,
+             call->caller->n_confirmed);
     struct args a;
     args_init(&a);
     if (call->ask.op == STEP_OP_PROGRESS)
         args_add_str(&a, w->name);
     args_add_str(&a, h->run.id);
-    args_add_str(&a, h->record.ticket);
+    args_add_str(&a, is_for_journal(call) ? counted : h->record.ticket);
     if (call->ask.op == STEP_OP_LOAD)
         args_add_load(&a, w, call);
     else if (call->ask.op == STEP_OP_PROGRESS)

@@ -74,6 +74,8 @@ struct step_caller {
     size_t large_bytes; /* that of their large values, which it leaves out */
     /* How many replicas must have a step before the run hears of it. */
     int replicas;
+    /* How many steps the journal has at least, by Redis's replies to this run. */
+    int64_t n_confirmed;
     struct step_clock clock;
 };
 

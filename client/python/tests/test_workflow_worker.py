@@ -54,6 +54,14 @@ class Workflows(WithWorker):
         self.worker()
         self.assertEqual(self.result(self.job("kept_runs")), 0)
 
+    def test_a_run_whose_step_redis_has_lost_costs_no_attempt(self):
+        self.worker("--heartbeat", "1")
+        path = self.folder / "notes"
+        self.assertEqual(self.result(self.job("loses_a_step", str(path))), 4)
+        self.assertEqual(path.read_text().split(), ["kept", "lost", "lost"])
+        self.assertIn("event=stale", (self.folder / "log").read_text())
+        self.server.stint("fsck")
+
     def every_kind(self, *functions):
         for function in functions:
             path = self.folder / function

@@ -31,6 +31,21 @@ def double(x):
     return x * 2
 
 
+@task
+def loses_a_step(path):
+    """Takes back its second step, as a failover would."""
+    import redis  # loads_slowly has to be the first to import it.
+
+    run, server = current_run(), redis.from_url(os.environ["STINT_URL"])
+    states, journal = "{stint:main}:state", "{stint:main}:journal:" + run.id
+    run.step("kept", note, path, "kept")
+    record, steps = server.hget(states, run.id), server.dump(journal)
+    if run.step("lost", note, path, "lost") == 1:
+        server.pipeline().hset(states, run.id, record).restore(
+            journal, 0, steps, replace=True).execute()
+    return run.call("c", double, 2)
+
+
 paused = weakref.WeakSet()
 
 

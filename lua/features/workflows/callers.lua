@@ -113,6 +113,8 @@ local function caller_of(base, r)
     return ref, life, part == dependencies.own_group(base) and id, tonumber(call or '') or 0
 end
 
+callers.read = caller_of
+
 local function ref_of(base, id)
     return format('%s/%s', dependencies.own_group(base), id)
 end

@@ -26,6 +26,7 @@ local callers = require 'features.workflows.callers'
 local hooks = require 'features.hooks'
 local journal = require 'features.workflows.journal'
 local large = require 'features.retention.large'
+local lost_steps = require 'features.workflows.lost_steps'
 local open_calls = require 'features.workflows.open_calls'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
@@ -192,8 +193,10 @@ function step_verbs.run(verb, base, argv, now, now_us)
     if refusal then
         return refusal
     end
-    c.r = steps.held_with(base, c.id, argv[4])
-    if not c.r then
+    local ticket, n_confirmed = lost_steps.read_ticket(argv[4])
+    local child = verb.kind == 'part' and c.children[#c.children]
+    c.r = steps.held_with(base, c.id, ticket)
+    if not c.r or lost_steps.has_lost(base, c.r, n_confirmed, child, now) then
         return {num(now_us), 'STALE'}
     end
     if not (c.r.ending and verb.kind == 'part') then -- See verbs/workflows/store_part.lua.

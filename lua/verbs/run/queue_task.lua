@@ -82,6 +82,7 @@ local events = require 'features.observing.events'
 local functions = require 'features.fleet.functions'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.retention.kept_ids'
+local lost_steps = require 'features.workflows.lost_steps'
 local outbox = require 'features.outbox.outbox'
 local owners = require 'features.schedules.owners'
 local parents = require 'features.links.parents'
@@ -138,6 +139,9 @@ return function(KEYS, ARGV)
     duplicates.check_ids(q)
     duplicates.check_unique_keys(q)
     parents.look_up(q)
+    if q.callers then
+        lost_steps.check_callers(q)
+    end
     local w = hooks.writer(base, 'queue_task')
     events.note_kept(w, q.events_kept)
     admission.check_limits(w, q)

@@ -4,8 +4,9 @@
 -- FLAGS: allow-oom
 -- Arguments: <id> <ticket> <name> <detail> <value>
 --   ARGV[3] id      The id of a task.
---   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
---                   in the record that the worker was given.
+--   ARGV[4] ticket  `FENCE TOKEN[ STEPS]`. STEPS is how many steps the journal has at least, by
+--                   the replies that the run has got. If Redis has lost some, the reply is STALE.
+--                   All verbs that store a step take that number.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
 --   ARGV[6] detail  How many ms the step took.
 --   ARGV[7] value   The value, as a JSON object that may be encrypted.
