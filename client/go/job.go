@@ -146,7 +146,7 @@ func (c *Client) readEndings(ctx context.Context, ids, keys []string, endings []
 }
 
 // readResult fails for the form in which Node.js stores a result that JSON cannot hold, and
-// if R takes a credential for which Node.js has stored a mark.
+// if R takes a credential for which Node.js has stored a mask.
 func readResult[R any](id string, text json.RawMessage) (result R, err error) {
 	if bytes.Contains(text, []byte(`"$stint"`)) {
 		members, _ := unmarshal[map[string]json.RawMessage](text)
@@ -157,14 +157,14 @@ func readResult[R any](id string, text json.RawMessage) (result R, err error) {
 	result, err = unmarshal[R](text)
 	if err == nil && bytes.Contains(text, []byte(`"(not stored)"`)) {
 		read, _ := json.Marshal(result) // It has only the members that R takes.
-		if m := credentialMark.FindSubmatch(read); m != nil {
+		if m := credentialMask.FindSubmatch(read); m != nil {
 			return *new(R), errorf("INVALID", "%s of the result of task %s was not stored, because it may be a credential", m[1], id)
 		}
 	}
 	return result, err
 }
 
-var credentialMark = regexp.MustCompile(`"((?i)apiKey|password|secret|secretAccessKey|privateKey|authorization)":"\(not stored\)"`)
+var credentialMask = regexp.MustCompile(`"((?i)apiKey|password|secret|secretAccessKey|privateKey|authorization)":"\(not stored\)"`)
 
 // An Entry is a value of a task's stream, or news about the stream.
 type Entry[V any] struct {

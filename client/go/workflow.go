@@ -211,19 +211,19 @@ func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work fun
 // Patched tells whether the workflow gets the change name of its code. That is false if it has already
 // stored the step or wait before, which follows the change. A true answer is stored.
 func Patched(ctx context.Context, name, before string) bool {
-	r, mark := RunOf(ctx), "patched:"+clean(name)
+	r, stored := RunOf(ctx), "patched:"+clean(name)
 	if r == nil {
 		return true
 	}
 	before = clean(before)
 	if n := r.uses[before]; n > 0 { // Each round of a loop has its own answer.
 		count := strconv.Itoa(n + 1)
-		before, mark = before+"#"+count, mark+" "+count
+		before, stored = before+"#"+count, stored+" "+count
 	}
-	if r.journal[before] != nil && r.journal[mark] == nil {
+	if r.journal[before] != nil && r.journal[stored] == nil {
 		return false
 	}
-	_, _, err := doStep[any](ctx, "step", mark, false, func(r *Run, name string) *step {
+	_, _, err := doStep[any](ctx, "step", stored, false, func(r *Run, name string) *step {
 		return r.ask(object{"op": "complete", "name": name, "detail": "0", "value": object{"result": true}}).Step
 	})
 	return err == nil

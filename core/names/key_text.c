@@ -6,7 +6,7 @@
 #include "task_name.h"
 #include "text/utf8.h"
 
-#define MARK '\x7f' /* begins an encoded unique key */
+#define ENCODED '\x7f' /* begins an encoded unique key */
 
 static const char digits[] = "0123456789ABCDEF";
 
@@ -58,7 +58,7 @@ const char *key_unique_encode(char to[static KEY_STORED_CAP], const char *key)
         n++;
     if (key[n] == '\0' && n <= STINT_ID_LEN)
         return memcpy(to, key, n + 1);
-    *to = MARK;
+    *to = ENCODED;
     encode(to + 1, key);
     return to;
 }
@@ -118,7 +118,7 @@ size_t key_unique_decode(char to[static KEY_STORED_CAP], const char *at,
 {
     const char *from = at;
     size_t len = value_join(to, &from, end, '\0');
-    if (*to != MARK)
+    if (*to != ENCODED)
         return len;
     size_t n = escapes_decode(to, 1, len);
     return key_is_valid(to, n) ? n : value_join(to, &at, end, '\0');

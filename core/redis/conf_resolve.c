@@ -10,9 +10,9 @@
 #include "err.h"
 #include "redis/url/conf.h"
 
-/* The least mark of a run. The lower bits tell which run it is. */
-#define MARK_LEAST (1 << 23)
-#define URL_CAP    600
+/* The least brand of a run. The lower bits tell which run it is. */
+#define BRAND_LEAST (1 << 23)
+#define URL_CAP     600
 
 /* Set on threads that run C functions of a worker. */
 static thread_local const struct conf *inherited;
@@ -23,16 +23,16 @@ void conf_inherit(const struct conf *c)
 }
 
 /* A worker sets STINT_WORKER for its processes. A process that has lost its
- * environment still has the worker's mark. That is a resource limit which is
+ * environment still has the worker's brand. That is a resource limit which is
  * infinite elsewhere (see worker/run/process/orphan.h). */
 static int is_inside_run(void)
 {
-    struct rlimit mark;
+    struct rlimit brand;
     const char *worker = getenv("STINT_WORKER");
 
     return (worker && *worker) ||
-           (getrlimit(RLIMIT_LOCKS, &mark) == 0 &&
-            mark.rlim_cur != RLIM_INFINITY && mark.rlim_cur >= MARK_LEAST);
+           (getrlimit(RLIMIT_LOCKS, &brand) == 0 &&
+            brand.rlim_cur != RLIM_INFINITY && brand.rlim_cur >= BRAND_LEAST);
 }
 
 int conf_is_of_run(void)

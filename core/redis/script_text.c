@@ -14,10 +14,10 @@
 #define FUNCTION "\nredis.register_function{function_name='stint_"
 #define CALL     "return (function(KEYS, ARGV)\n%s\nend)(KEYS, ARGV)\n"
 
-/* Returns where a mark begins that the library must have. */
-static const char *find_mark(const char *from, const char *mark)
+/* Returns where a string begins that the library must have. */
+static const char *find_text(const char *from, const char *text)
 {
-    const char *at = strstr(from, mark);
+    const char *at = strstr(from, text);
     check(at != NULL);
     return at;
 }
@@ -28,8 +28,8 @@ static char *body_of(const char *functions, const char *verb)
     char head[160];
     snprintf(head, sizeof(head),
              FUNCTION "%s', callback=function(KEYS, ARGV)\n", verb);
-    const char *body = find_mark(functions, head) + strlen(head);
-    return strndup(body, (size_t)(find_mark(body, "\nend, flags={") - body));
+    const char *body = find_text(functions, head) + strlen(head);
+    return strndup(body, (size_t)(find_text(body, "\nend, flags={") - body));
 }
 
 /* module: points to MODULE, behind which the name stands in quotes. */
@@ -43,14 +43,14 @@ static int is_listed(const char *module, const char *body)
 
 char *script_text(enum script_id id)
 {
-    const char *functions = find_mark(lua_library, FUNCTION);
+    const char *functions = find_text(lua_library, FUNCTION);
     char *body = body_of(functions, lua_scripts[id].name);
     char *text = body != NULL ? malloc(lua_library_len) : NULL;
     if (text == NULL) {
         free(body);
         return NULL;
     }
-    const char *at = find_mark(lua_library, "\n") + 1;
+    const char *at = find_text(lua_library, "\n") + 1;
     size_t len = 0;
     for (int is_wanted = 1; at < functions;) { /* first comes the loader */
         const char *next = strstr(at, MODULE);

@@ -37,7 +37,7 @@ char *piece_write(const struct keyring *keys, const struct piece_name *name,
     char context[CONTEXT_CAP], *piece = malloc(len + 2);
     if (piece == NULL)
         return NULL;
-    piece[0] = SEAL_PIECE_MARK;
+    piece[0] = SEAL_PIECE_PREFIX;
     memcpy(piece + 1, text, len);
     piece[len + 1] = '\0';
     if (keys->n == 0)
@@ -65,7 +65,7 @@ int piece_read(const struct keyring *keys, const struct piece_name *name,
                struct stint_err *err)
 {
     char context[CONTEXT_CAP], why[KEYRING_WHY] = "damaged";
-    if (len > 0 && *stored == SEAL_PIECE_MARK)
+    if (len > 0 && *stored == SEAL_PIECE_PREFIX)
         return text_add(to, stored + 1, len - 1, err);
     errno = 0;
     json_t *o = json_pack("{s:s%}", "sealed", stored, len);

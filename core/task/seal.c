@@ -134,7 +134,7 @@ static enum fault box_read(struct box *b, const char *base64)
 
 static enum fault members_add(json_t *o, const char *json, size_t len)
 {
-    if (*json == SEAL_PIECE_MARK)
+    if (*json == SEAL_PIECE_PREFIX)
         return json_object_set_new(o, "piece",
                                    json_stringn_nocheck(json + 1, len - 1))
                    ? FAULT_NOMEM
@@ -152,7 +152,7 @@ static enum fault members_add(json_t *o, const char *json, size_t len)
 static enum fault body_read(const struct box *b, json_t *o)
 {
     const char *body = (const char *)b->at + SALT;
-    if (*body == '{' || *body == SEAL_PIECE_MARK)
+    if (*body == '{' || *body == SEAL_PIECE_PREFIX)
         return members_add(o, body, b->body_len);
     unsigned long long len = ZSTD_getFrameContentSize(body, b->body_len);
     if (len == 0 || len > SEAL_BYTES_MAX) /* also: no frame, no size */

@@ -15,7 +15,7 @@
  * that does not know references takes none for a value. */
 #define SEAL_REFERENCE_KEY 999999999
 /* A piece of a large value begins with this, where other texts have a brace. */
-#define SEAL_PIECE_MARK '='
+#define SEAL_PIECE_PREFIX '='
 
 /* Encrypts the JSON of an object with the first key. Returns a new object whose
  * only member is "sealed"; NULL: out of memory. context: the function for a

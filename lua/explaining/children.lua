@@ -13,7 +13,7 @@ local function is_open(t, life, call)
     local step = r.life == life and r.status ~= 'COMPLETED' and not callers.is_forgotten(r, call)
         and journal.at(t.base, t.id, r, num(call % bounds.STEPS_MAX))
     return step and step.kind == 'call' and step.status ~= 'COMPLETED'
-        and (step.status ~= 'FAILED' or string.match(step.mark or '', '%d+$') == (r.round or '0'))
+        and (step.status ~= 'FAILED' or string.match(step.extra or '', '%d+$') == (r.round or '0'))
 end
 
 -- Returns the words `fate` and `above` of the verb why. `t` is the workflow, from facts.of_task().

@@ -107,8 +107,8 @@ local function begin(s, f)
         s.asking = f.indexed and not f.by_part and filter.narrow({status = f.status}, ENDED) and '' or nil
         return nil
     end
-    local part, mark, cursor = match(f.cursor, '^([%w_.-]+~?%d*),(u?)([%w_.:/~@,+!%%-]*)$')
-    s.part, s.cursor, s.is_unsorted = part, cursor, mark == 'u' or nil
+    local part, flag, cursor = match(f.cursor, '^([%w_.-]+~?%d*),(u?)([%w_.:/~@,+!%%-]*)$')
+    s.part, s.cursor, s.is_unsorted = part, cursor, flag == 'u' or nil
     return not (s.part and candidates.is_cursor(s.cursor)) and 'cursor: is not a cursor that a search has returned'
         or f.group and f.group ~= scope.group_of(s.part) and 'cursor: belongs to another group'
 end

@@ -77,8 +77,8 @@ function box(n, at, here) {
     const known = /^[A-Z]+$/.test(n.status) ? n.status : '';
     const name = n.task_name && n.task_name !== n.function
         ? `${n.task_name} · ${n.function}` : n.function;
-    const mark = keyOf(n) === here ? 'here' : n.first_cause ? 'cause' : '';
-    return s('a', {href: taskPath(n), class: `${known} ${mark}`,
+    const role = keyOf(n) === here ? 'here' : n.first_cause ? 'cause' : '';
+    return s('a', {href: taskPath(n), class: `${known} ${role}`,
         'aria-label': `${visible(name)}, ${visible(n.status)}, ${n.id}${
             n.first_cause ? ', the first cause' : ''}`},
     s('title', null, visible(`${name}\n${n.status}\n${keyOf(n)}`)),

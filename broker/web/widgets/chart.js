@@ -44,7 +44,7 @@ function logarithmic(values) {
 export class Chart {
     /* series: [{name, label, class: 's1'…, get(point) → number or null, area}] */
     constructor(title, series, {format = brief, log = false, level = 'h2'} = {}) {
-        Object.assign(this, {title, series, format, log, points: [], marks: [], at: -1});
+        Object.assign(this, {title, series, format, log, points: [], annotations: [], at: -1});
         this.width = 480;
         this.left = 0; /* room for the labels of the values */
         this.readout = h('span', {class: 'readout'});
@@ -96,11 +96,11 @@ export class Chart {
         });
     }
 
-    /* points: [{at: ms, …}] and marks: [{at: ms, label}], both oldest first */
-    show(points, marks = []) {
+    /* points: [{at: ms, …}] and annotations: [{at: ms, label}], both oldest first */
+    show(points, annotations = []) {
         this.points = points;
-        /* A mark stands at the first point that is not before it, or at the last one. */
-        this.marks = marks.filter((m) => m.at >= points[0]?.at - this.step()).map((m) => {
+        /* An annotation stands at the first point that is not before it, or at the last one. */
+        this.annotations = annotations.filter((m) => m.at >= points[0]?.at - this.step()).map((m) => {
             const i = points.findIndex((point) => point.at >= m.at);
             return {label: m.label, i: i < 0 ? points.length - 1 : i};
         });
@@ -114,10 +114,10 @@ export class Chart {
         return this.points.length > 1 ? this.points[1].at - this.points[0].at : 0;
     }
 
-    /* A line for each mark. A label is left out where it would cover a later one. */
-    markLines() {
+    /* A line for each annotation. A label is left out where it would cover a later one. */
+    annotationLines() {
         let free = Infinity; /* labels end to the left of this */
-        return [...this.marks].reverse().map(({label, i}) => {
+        return [...this.annotations].reverse().map(({label, i}) => {
             const x = this.x(i);
             const shown = short(label, 16);
             const width = LETTER * shown.length + 4;
@@ -166,7 +166,7 @@ export class Chart {
             ...this.scale.ticks.map((v) => this.format(v).length));
         this.plot.setAttribute('viewBox', `0 0 ${this.width} ${HEIGHT}`);
         fill(this.plot, this.axis(values.length > 0), this.series.map((one) =>
-            this.pieces(one).map((piece) => this.stroke(one, piece))), this.markLines());
+            this.pieces(one).map((piece) => this.stroke(one, piece))), this.annotationLines());
         this.cross = s('g');
         this.plot.append(this.cross);
     }
@@ -185,12 +185,12 @@ export class Chart {
 
     axis(some) {
         const right = this.width - PAD.right;
-        const marks = this.scale.ticks.map((v) => [
+        const drawn = this.scale.ticks.map((v) => [
             s('path', {class: 'rule', d: `M${this.left} ${this.y(v).toFixed(1)}H${right}`}),
             s('text', {x: this.left - 6, y: this.y(v) + 4, 'text-anchor': 'end'},
                 this.format(v))]);
         if (!some)
-            return [marks, s('text', {x: (this.left + right) / 2, y: HEIGHT / 2,
+            return [drawn, s('text', {x: (this.left + right) / 2, y: HEIGHT / 2,
                 'text-anchor': 'middle'}, 'no data yet')];
         const last = this.points.length - 1;
         const n = Math.max(2, Math.min(6, Math.floor((right - this.left) / 80)));
@@ -198,11 +198,11 @@ export class Chart {
         for (let k = last > 0 ? 0 : n - 1; k < n; k++) {
             const i = (k / (n - 1)) * last;
             const [a, b] = [this.points[Math.floor(i)].at, this.points[Math.ceil(i)].at];
-            marks.push(s('text', {x: this.x(i), y: HEIGHT - 5,
+            drawn.push(s('text', {x: this.x(i), y: HEIGHT - 5,
                 'text-anchor': k === 0 ? 'start' : k === n - 1 ? 'end' : 'middle'},
             tick(a + (b - a) * (i % 1), span)));
         }
-        return marks;
+        return drawn;
     }
 
     words(point) {
@@ -210,7 +210,7 @@ export class Chart {
             const v = one.get(point);
             const told = v === null || v === undefined ? '–' : this.format(v);
             return this.series.length > 1 ? `${one.label} ${told}` : told;
-        }).concat(this.marks.filter((m) => this.at >= 0 && this.points[m.i] === point)
+        }).concat(this.annotations.filter((m) => this.at >= 0 && this.points[m.i] === point)
             .map((m) => `release ${m.label}`)).join(' · ');
     }
 

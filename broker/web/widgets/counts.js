@@ -26,15 +26,15 @@ const UNSUCCESSFUL = ['failed', 'timeout', 'stopped', 'expired'];
 /* Returns the last count of a group's ended tasks. Counting reads them, so it is repeated only
  * if one more has ended without completing, or an ended one has left. */
 async function countEnded(g, known, signal) {
-    const mark = `${sum(g, ...UNSUCCESSFUL)} ${sum(g, 'completed') - g.retained}`;
-    let last = known.get(g.group_name) ?? {mark, complete: true, rest: 0};
-    if (sum(g, ...UNSUCCESSFUL) > 0 && (!last.at || last.mark !== mark) && Date.now() >= last.rest) {
+    const sums = `${sum(g, ...UNSUCCESSFUL)} ${sum(g, 'completed') - g.retained}`;
+    let last = known.get(g.group_name) ?? {sums, complete: true, rest: 0};
+    if (sum(g, ...UNSUCCESSFUL) > 0 && (!last.at || last.sums !== sums) && Date.now() >= last.rest) {
         const told = await get('/counts', {group_name: g.group_name}, signal);
-        last = {...told.counts[0], mark: ages.has(told) ? null : mark, at: madeAt(told),
+        last = {...told.counts[0], sums: ages.has(told) ? null : sums, at: madeAt(told),
             rest: restUntil(told.scanned)};
         known.set(g.group_name, last);
     }
-    return last.mark === mark ? {...last, at: Infinity} : last;
+    return last.sums === sums ? {...last, at: Infinity} : last;
 }
 
 /* Sets `kept` of each group, and of `totals`: the tasks that are there now, by status. */

@@ -27,7 +27,7 @@ function join(into, point) {
     }
 }
 
-/* {step_s, points: [{at: ms, …}], marks: [{at: ms, label}]}, oldest first. The marks
+/* {step_s, points: [{at: ms, …}], annotations: [{at: ms, label}]}, oldest first. The annotations
  * say when each release first appeared. */
 export async function history(groups, span, signal) {
     const all = await Promise.all(groups.map((name) =>
@@ -42,8 +42,8 @@ export async function history(groups, span, signal) {
         }
     }
     const {releases} = await get('/releases', null, signal);
-    const marks = releases.map((r) => ({at: Date.parse(r.first_seen), label: r.release})).reverse();
-    return {step_s: step, marks, points: [...by.values()].sort((a, b) => a.at - b.at)};
+    const annotations = releases.map((r) => ({at: Date.parse(r.first_seen), label: r.release})).reverse();
+    return {step_s: step, annotations, points: [...by.values()].sort((a, b) => a.at - b.at)};
 }
 
 /* The five charts, and show(history). */
@@ -72,7 +72,7 @@ export function charts() {
         node: h('div', {class: 'grid two gap'}, all.map((c) => c.node)),
         show(told) {
             step = told.step_s || 1;
-            all.forEach((c) => c.show(told.points, told.marks));
+            all.forEach((c) => c.show(told.points, told.annotations));
         },
     };
 }

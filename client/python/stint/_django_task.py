@@ -101,12 +101,12 @@ def options_of(one: Any, defaults: Mapping[str, Any],
     options = of_tasks({**defaults, **getattr(one, "stint_options", {})})
     options.update(group_name=one.queue_name,
                    priority=int(one.priority) or None)
-    marks = [] if alias == "default" else [BACKEND + alias]
+    own_tags = [] if alias == "default" else [BACKEND + alias]
     if one.run_after is not None:
         at = one.run_after.astimezone()  # Django has set the process's zone
         options["start_time"] = at + timedelta(
             microseconds=-at.microsecond % 1000)
-        marks.append(DEFERRED)
-    if marks:
-        options["tags"] = [*(options.get("tags") or ()), *marks]
+        own_tags.append(DEFERRED)
+    if own_tags:
+        options["tags"] = [*(options.get("tags") or ()), *own_tags]
     return options

@@ -23,9 +23,9 @@
 -- Messages about the old life may still be under way then.
 --
 -- The rule that must not break: news about one life never affects another. So all news for a
--- child carries the child's *mark*. The mark is the child's waiting_since, the time when it began
--- to wait, which differs in each life. Also, when a parent begins a new life, its waiting
--- children are still told how the old life ended.
+-- child carries the child's waiting_since, the time when it began to wait, which differs in each
+-- life. Also, when a parent begins a new life, its waiting children are still told how the old life
+-- ended.
 local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
@@ -110,12 +110,12 @@ function dependencies.post(w, now, kind, to, from, word)
     w.posted = true
 end
 
--- Returns the score in :children for a child that has not been told of its parent's end. `mark`
+-- Returns the score in :children for a child that has not been told of its parent's end. `since`
 -- is the child's waiting_since, and the score is that number with a minus sign. A child that an
 -- older version has queued has no waiting_since. It gets the score 0, and accepts news about any
 -- of its lives.
-function dependencies.untold(mark)
-    return mark and '-' .. mark or '0'
+function dependencies.untold(since)
+    return since and '-' .. since or '0'
 end
 
 -- Tells the parent `ref` that the task `id` waits for it. A parent in another part learns that
@@ -215,7 +215,7 @@ end
 -- Tells the task `id` that its parent `from` has ended. The task then fails, waits for its
 -- other parents, or enters its queue. If the task has heard this before, nothing changes.
 --
--- `word` is "STATUS[~REQUEUE][@MARK]". MARK is the child's waiting_since, and says for which
+-- `word` is "STATUS[~REQUEUE][@SINCE]". SINCE is the child's waiting_since, and says for which
 -- life of the child the news is meant. A batch adds ~REQUEUE (see decide in
 -- features/links/batch_home.lua), and so does end_word(). `cache` holds the records that this call has read, by id.
 function dependencies.parent_ended(w, id, from, word, now, cache)
@@ -230,7 +230,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         r = records.decode(r)
         cache[id] = r
     end
-    local status, requeue, mark = match(word, '^([^@~]*)(~?%d*)@?(.*)$')
+    local status, requeue, since = match(word, '^([^@~]*)(~?%d*)@?(.*)$')
     local key = w.base .. keys.PARENTS_OF .. id
     r.heard_from = r.heard_from or {}
     if r.listens then
@@ -240,7 +240,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         -- pcall ignores a key of the wrong type, which fsck reports.
         or redis.pcall('SISMEMBER', key, from) ~= 1 then
         return
-    elseif mark ~= '' and mark ~= r.waiting_since then
+    elseif since ~= '' and since ~= r.waiting_since then
         -- The news is for an earlier life of this task, so ignore it. But a parent that is linked
         -- by messages may now believe that it has told this child, and would never tell it again.
         -- So send that parent a new link. The exception is a link that requeue_task is still
@@ -328,8 +328,8 @@ end
 -- Tells one child that its parent `from` has ended. `score` is the child's score in
 -- :children.
 local function tell_child(w, child, score, from, status, now, cache)
-    local mark = -score
-    local word = mark > 0 and status .. '@' .. format('%d', mark) or status
+    local since = -score
+    local word = since > 0 and status .. '@' .. format('%d', since) or status
     local own = dependencies.own_group(w.base)
     if find(child, own .. '/', 1, true) == 1 then
         dependencies.parent_ended(w, sub(child, #own + 2), from, word, now, cache)

@@ -29,11 +29,11 @@ local call_stops = {}
 
 -- Stops the task `id` for that life of the workflow `from`, unless it has ended, has another caller,
 -- or was requeued after its announcement at the time `at`. A workflow that waits for the end passes
--- its waiting_since as `mark`. If that workflow `is_ending`, a task that has failed undoes its work.
+-- its waiting_since as `since`. If that workflow `is_ending`, a task that has failed undoes its work.
 --
 -- Returns the work that this has taken. Unless the task will tell the workflow of its end, this also
 -- returns the word with which it would have done so.
-function call_stops.stop(w, id, from, life, at, now, mark, is_ending)
+function call_stops.stop(w, id, from, life, at, now, since, is_ending)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
     if not callers.is_called_by(r, from, life) or r.detached or w.gone[id]
         or tonumber(at) < tonumber(r.called_at or 0) then
@@ -47,10 +47,10 @@ function call_stops.stop(w, id, from, life, at, now, mark, is_ending)
         + math.floor(#task / BYTES_PER_UNIT) + (r.life and WORKFLOW_COST or 0)
     if not stopping.stop(w, id, r, task, now) then
         return cost, 'STOPPED'
-    elseif mark then
+    elseif since then
         r.has_children = '1'
         moves.save(w, id, r)
-        put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. id, dependencies.untold(mark), from)
+        put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. id, dependencies.untold(since), from)
     end
     return cost
 end
@@ -66,15 +66,15 @@ local function stop_member(w, s, member, now)
         or waiter and redis.call('SISMEMBER', parents, ref) == 1 then
         return 1
     end
-    local cost, word, mark = 1, nil, waiter and waiter.waiting_since
+    local cost, word, since = 1, nil, waiter and waiter.waiting_since
     local is_ending = waiter and waiter.ending
     at = waiter and num(math.max(at + 0, waiter.stop)) or at
     if part == dependencies.own_group(w.base) then
-        cost, word = call_stops.stop(w, task, s.ref, s.life, at, now, mark, is_ending)
+        cost, word = call_stops.stop(w, task, s.ref, s.life, at, now, since, is_ending)
     else
         dependencies.post(w, now, 'stop', ref, s.ref,
-                          format(is_ending and '%s@%s@%s@ending' or mark and '%s@%s@%s' or '%s@%s',
-                                 s.life, at, mark))
+                          format(is_ending and '%s@%s@%s@ending' or since and '%s@%s@%s' or '%s@%s',
+                                 s.life, at, since))
     end
     if word ~= 'GONE' and (waiter or part == dependencies.own_group(w.base)) then
         w.stopped[ref] = s.ref

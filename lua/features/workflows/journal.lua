@@ -1,7 +1,7 @@
 -- Stores the steps of a workflow. features/workflows/workflows.lua says what they mean.
 --
 -- The hash :journal:ID has these fields for each step:
---   =NAME   "INDEX KIND STATUS ATTEMPTS START STOP UNTIL[ MARK]"
+--   =NAME   "INDEX KIND STATUS ATTEMPTS START STOP UNTIL[ EXTRA]"
 --   INDEX   "OFFSET NAME". OFFSET is how many bytes the journal had before the step was added
 --   vINDEX  its value, if it has one. Scripts pass it on as bytes
 --   cINDEX  its children, if it is a part that names any
@@ -15,8 +15,8 @@
 -- deleted when a new step takes its index.
 --
 -- A decoded step is a table with index, name, kind, status, attempts, start, stop, deadline (the
--- word UNTIL) and mark, and perhaps with its value and children as texts. The mark depends on the
--- status. REQUEUES and ROUND are what the record had when the mark was made.
+-- word UNTIL) and extra, and perhaps with its value and children as texts. EXTRA depends on the
+-- status. REQUEUES and ROUND are what the record had when it was written.
 --   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how many of its
 --                   failures since the last requeue count against its retries
 --   WAITING (call)  "REQUEUES". So one addition to r.requeues makes all open calls REQUEUED
@@ -53,24 +53,24 @@ end
 
 -- Returns the step whose field =NAME has this text, or nil if the text is missing or malformed.
 local function decode(r, name, text)
-    local index, kind, status, attempts, start, stop, deadline, mark = match(
+    local index, kind, status, attempts, start, stop, deadline, extra = match(
         text or '', '^(%d+) (%l+) (%u+) (%d+) (%d+) (%d+) (%d+) ?(.*)$')
-    if not index or kind ~= 'signal' and mark ~= '' and not match(mark, '^[%d.]+$') then
+    if not index or kind ~= 'signal' and extra ~= '' and not match(extra, '^[%d.]+$') then
         return nil
     end
     local step = {index = index, name = name, kind = kind, status = status, attempts = attempts + 0,
                   start = start + 0, stop = stop + 0, deadline = deadline + 0,
-                  mark = mark ~= '' and mark or nil}
+                  extra = extra ~= '' and extra or nil}
     if status == 'FAILED' and r.requeues then
-        local requeues, round = match(mark, '^(%d+)%.(%d+)$')
+        local requeues, round = match(extra, '^(%d+)%.(%d+)$')
         if requeues and requeues ~= r.requeues and round + 0 >= tonumber(r.requeued_round or 0) then
             step.status = kind == 'call' and 'WAITING' or 'RETRYING'
-            step.stop, step.mark = 0, kind == 'call' and requeues or nil
+            step.stop, step.extra = 0, kind == 'call' and requeues or nil
         end
     end
-    if kind == 'call' and step.status == 'WAITING' and step.mark ~= r.requeues then
+    if kind == 'call' and step.status == 'WAITING' and step.extra ~= r.requeues then
         step.status = 'REQUEUED'
-        step.attempts = step.attempts + math.max((r.requeues or 0) - (step.mark or 0), 0)
+        step.attempts = step.attempts + math.max((r.requeues or 0) - (step.extra or 0), 0)
     end
     return step
 end
@@ -88,7 +88,7 @@ end
 -- Returns how many of its tries a step has used, and the fence of the run that last failed it, or
 -- nil.
 function journal.tries(r, step)
-    local fence, requeues, tries = match(step.mark or '', '^(%d+)%.(%d+)%.(%d+)$')
+    local fence, requeues, tries = match(step.extra or '', '^(%d+)%.(%d+)%.(%d+)$')
     return requeues == (r.requeues or '0') and tries + 0 or 0, fence
 end
 
@@ -214,7 +214,7 @@ end
 function journal.save(w, id, step)
     step.text = encode(step)
     put(w, 'HSET', journal.key(w.base, id), '=' .. step.name,
-        step.mark and format('%s %s', step.text, step.mark) or step.text)
+        step.extra and format('%s %s', step.text, step.extra) or step.text)
 end
 
 -- Sets the stop of a step that ends. A replay orders the steps by stop and then by index, and that

@@ -66,7 +66,7 @@ function open_calls.add(w, id, r, new)
 end
 
 -- Gives `state` to the OPEN calls that `fits` accepts. Returns true if there were any.
-function open_calls.mark(w, id, r, state, fits)
+function open_calls.set_state(w, id, r, state, fits)
     local all, has_changed = open_calls.read(w.base, id, r), false
     for _, call in ipairs(all) do
         if call.state == open_calls.OPEN and fits(call) then

@@ -6,7 +6,7 @@
 --
 -- Fields of a record: named_sent gives each signal its number, and named_kept counts the lines.
 --
--- A step waits for the signal with its name, or else for those that its mark lists: "done|error".
+-- A step waits for the signal with its name, or else for those that step.extra lists: "done|error".
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local put = require('base.writer').put
@@ -27,12 +27,12 @@ end
 
 -- Returns the signals for which a WAITING step waits, as a text such as "done|error".
 function signals.name_for(step)
-    return step.mark or string.match(step.name, '^[^#]*')
+    return step.extra or string.match(step.name, '^[^#]*')
 end
 
 -- Returns the set of the names of these signals.
 function signals.names_for(step)
-    local names, pattern = {}, step.mark and '[^|]+' or '.+'
+    local names, pattern = {}, step.extra and '[^|]+' or '.+'
     for name in string.gmatch(signals.name_for(step), pattern) do
         names[name] = true
     end
@@ -42,8 +42,8 @@ end
 -- Returns the value of a WAITING step, with its list as the member `signals` unless that is its name.
 -- Code that does not give the wait that name, as after a rollback, knows it by the list.
 function signals.with_list(step, value)
-    local is_named = step.mark and step.mark ~= string.match(step.name, '^[^#]*')
-    return is_named and payloads.with_member(value or '{}', 'signals', step.mark) or value
+    local is_named = step.extra and step.extra ~= string.match(step.name, '^[^#]*')
+    return is_named and payloads.with_member(value or '{}', 'signals', step.extra) or value
 end
 
 local function read_lines(base, id, r)
@@ -171,7 +171,7 @@ function signals.take(w, id, r, step)
             put(w, 'HSET', key, 'named', sub(lines, 1, signal.from - 1) .. sub(lines, signal.after))
             r.named_kept = #all > 1 and num(#all - 1) or nil
             local data = redis.call('HGET', key, signal.field)
-            return data and step.mark
+            return data and step.extra
                 and payloads.with_member(data, 'signal_name', signal.name) or data or nil
         end
     end

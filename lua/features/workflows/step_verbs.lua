@@ -70,13 +70,13 @@ end
 -- Ends the step of the call with `status` and `value`. That is progress for the task.
 function step_verbs.finish(c, status, value)
     local step, r = c.step, c.r
-    step.status, step.mark = status, nil
+    step.status, step.extra = status, nil
     journal.set_stop(c.w, c.id, step, c.now)
     if step.kind == 'step' then
         step.deadline = 0
     end
     if status == 'FAILED' then
-        step.mark = string.format('%s.%s', r.requeues or '0', r.round or '0')
+        step.extra = string.format('%s.%s', r.requeues or '0', r.round or '0')
         r.open_failure = num(math.min(step.index + 0, tonumber(r.open_failure or step.index)))
     end
     journal.set_value(c.w, c.id, c.r, step, value)

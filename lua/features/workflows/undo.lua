@@ -204,7 +204,7 @@ function undo.before_end(w, id, r, status)
             put(w, 'HSET', journal.key(w.base, id), 'undos', r.undos)
         end
         r.undos = nil
-        if open_calls.mark(w, id, r, open_calls.STOPPED, function() return true end) then
+        if open_calls.set_state(w, id, r, open_calls.STOPPED, function() return true end) then
             callers.stop_all(w, id, r.life)
         end
     elseif callers.STOPPING[status] and not r.is_cleared then

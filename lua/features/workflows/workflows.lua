@@ -165,7 +165,7 @@ workflows.ENDINGS = {flow = workflows.pause, next = workflows.go_on, left = leav
 -- Stops the children of the open calls that `fits` accepts, which get `state`. Returns true if
 -- there were any. For a task that waits, call moves.follow_expiry afterwards.
 function workflows.stop_calls(w, id, r, state, fits)
-    local has_any = open_calls.mark(w, id, r, state, fits)
+    local has_any = open_calls.set_state(w, id, r, state, fits)
     if has_any then
         callers.stop_all(w, id, r.life)
     end

@@ -82,8 +82,8 @@ function verb.apply(c)
     if is_new then
         step.status, step.attempts, step.deadline = 'WAITING', 1, c.detail.deadline
     end
-    local is_changed = is_new or step.mark ~= c.detail.listed
-    step.mark = c.detail.listed
+    local is_changed = is_new or step.extra ~= c.detail.listed
+    step.extra = c.detail.listed
     local rival = journal.at(c.w.base, c.id, c.r, c.detail.rival)
     local came = rival and rival.status == 'WAITING'
         and signals.came_after(c.w.base, c.id, c.r, step, rival)

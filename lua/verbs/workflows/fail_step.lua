@@ -101,7 +101,7 @@ end
 local function retry(c, tries, due)
     local r, step = c.r, c.step
     step.status, step.stop, step.deadline = 'RETRYING', math.max(c.now, step.start), due
-    step.mark = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
+    step.extra = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
     journal.set_value(c.w, c.id, r, step, c.value)
     journal.save(c.w, c.id, step)
     if c.detail.own then

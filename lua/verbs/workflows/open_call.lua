@@ -63,7 +63,7 @@ function verb.apply(c)
         return
     end
     list_call(c, step)
-    step.status, step.attempts, step.mark = 'WAITING', math.max(step.attempts, 1), r.requeues
+    step.status, step.attempts, step.extra = 'WAITING', math.max(step.attempts, 1), r.requeues
     if r.failed_step == step.index then
         r.failed_step = nil
     end

@@ -141,7 +141,7 @@ function groupOfPart(name) {
 
 const LIMIT_RULE =
     `NAME or NAME/KEY, with a NAME of A-Za-z0-9_.- and any KEY of up to ${KEY_BYTES_MAX} bytes`;
-const MARK = '\x7f'; // begins an encoded unique key
+const ENCODED = '\x7f'; // begins an encoded unique key
 
 /** @param {unknown} v */
 function isKey(v) {
@@ -174,12 +174,12 @@ function limitsShown(stored) {
 
 /** @param {string} key */
 function uniqueStored(key) {
-    return /^[!-~]{0,128}$/.test(key) ? key : MARK + encoded(key);
+    return /^[!-~]{0,128}$/.test(key) ? key : ENCODED + encoded(key);
 }
 
 /** @param {string} stored */
 function uniqueShown(stored) {
-    return stored.startsWith(MARK) ? unescape(stored.slice(1)) : stored;
+    return stored.startsWith(ENCODED) ? unescape(stored.slice(1)) : stored;
 }
 
 module.exports = {GROUP, LIMIT_RULE, RELAY, customerOf, groupOfPart, idFor, idJoin, idMake, idMakeFor,

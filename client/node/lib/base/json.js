@@ -72,14 +72,14 @@ function plain(v, key) {
 }
 
 // JSON.stringify refuses BigInts, and writes very large and very small reals in another way than the
-// C library. It gets these as strings that begin with MARK, which never leaves the process.
-const MARK = randomBytes(12).toString('hex');
-const MARKED = new RegExp(`"${MARK}([^"]*)"`, 'g');
+// C library. It gets these as strings that begin with PREFIX, which never leaves the process.
+const PREFIX = randomBytes(12).toString('hex');
+const PREFIXED = new RegExp(`"${PREFIX}([^"]*)"`, 'g');
 
 // Walks a value once before JSON.stringify writes it, and refuses what JSON cannot hold. It copies
 // only the objects in which it replaces something.
 class Walk {
-    #hasMarks = false;
+    #hasPrefixes = false;
     #length = 0; // The JSON has about so many characters, or more.
     /** @type {object[]} the objects that hold the current value */
     #holders = [];
@@ -123,18 +123,18 @@ class Walk {
             if (!Number.isFinite(v))
                 throw new JsonError(`holds ${v}`);
             if (Math.abs(v) > Number.MAX_SAFE_INTEGER || (Math.abs(v) < 1e-4 && v !== 0))
-                return this.#marked(realWrite(v));
+                return this.#prefixed(realWrite(v));
         } else if (typeof v === 'bigint') {
-            return this.#marked(bigintWrite(v));
+            return this.#prefixed(bigintWrite(v));
         }
         return typeof v === 'function' ? undefined : v;
     }
 
     /** @param {string} number */
-    #marked(number) {
-        this.#hasMarks = true;
+    #prefixed(number) {
+        this.#hasPrefixes = true;
         this.#length += number.length;
-        return MARK + number;
+        return PREFIX + number;
     }
 
     /** @param {unknown[]} array */
@@ -169,8 +169,8 @@ class Walk {
         const checked = this.#value(v, '');
         lengthCheck(this.#length);
         let text = JSON.stringify(checked);
-        if (this.#hasMarks)
-            text = text.replace(MARKED, '$1');
+        if (this.#hasPrefixes)
+            text = text.replace(PREFIXED, '$1');
         lengthCheck(text?.length ?? 0);
         return text?.includes('\\u') ? text.replace(/\\(?:u(....)|.)/g, onEscape) : text;
     }
@@ -244,18 +244,18 @@ function jsonSorted(v, shapes = [], depth = 0) {
 const MANY_DIGITS = new RegExp(`${'\\d'.repeat(17)}|9${'\\d'.repeat(15)}`);
 const MAY_BE_UNSAFE = /(?:^|[:,[\s-])(?:9\d{15}|\d{17})/;
 
-// Works like JSON.parse, but integers beyond 2^53 become BigInts. It marks them
+// Works like JSON.parse, but integers beyond 2^53 become BigInts. It prefixes them
 // as strings with a random prefix first.
 function jsonRead(text) {
     if (!MANY_DIGITS.test(text) || !MAY_BE_UNSAFE.test(text))
         return JSON.parse(text);
-    const mark = randomUUID();
-    const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g,
+    const prefix = randomUUID();
+    const prefixed = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g,
         (token) => /^-?[1-9]\d{15,}$/.test(token) &&
-            !Number.isSafeInteger(Number(token)) ? `"${mark}${token}"` : token);
-    return JSON.parse(marked, (key, v) =>
-        typeof v === 'string' && v.startsWith(mark)
-            ? BigInt(v.slice(mark.length)) : v);
+            !Number.isSafeInteger(Number(token)) ? `"${prefix}${token}"` : token);
+    return JSON.parse(prefixed, (key, v) =>
+        typeof v === 'string' && v.startsWith(prefix)
+            ? BigInt(v.slice(prefix.length)) : v);
 }
 
 // Replaces what JSON of the worker cannot hold: NUL and halves of surrogate

@@ -45,7 +45,7 @@ const {deliver, parentsAreFar, parentsOrder} = require('../queueing/parents.js')
 const {cronStart, taskMake, taskSeal, taskTrace} = require('../queueing/record.js');
 const {flightQueue} = require('../queueing/send.js');
 const {Gatherer, resume} = require('../queueing/send_together.js');
-const {marksGuarded} = require('../runs/held_objects.js');
+const {masksGuarded} = require('../runs/held_objects.js');
 const {hooksQueue} = require('../runs/hooks.js');
 const {traceQueue} = require('../runs/tracing.js');
 const {checksAdd} = require('./arguments.js');
@@ -449,7 +449,7 @@ class Client {
             const {result, locked, evidence} = outcomeRead(outcome);
             // A job knows the errors, and waits again for a task that somebody has requeued.
             results.push(state.startsWith('COMPLETED ') && isThere(text) && !locked && !evidence?.result_bytes &&
-                         lostRead(result) === undefined ? marksGuarded(result, `the result of task ${id}`)
+                         lostRead(result) === undefined ? masksGuarded(result, `the result of task ${id}`)
                 : await new Job(this, bareId(id), where.get(id)).result(
                     {timeout: Math.max(0, until - performance.now()) / 1000, signal}));
         }

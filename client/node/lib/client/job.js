@@ -9,7 +9,7 @@ const {memory} = require('../connection/testing_switch.js');
 const {withResult} = require('../control/large_values.js');
 const {valueRead} = require('../functions/typed_values.js');
 const {currentRun} = require('../runs/current.js');
-const {marksGuarded} = require('../runs/held_objects.js');
+const {masksGuarded} = require('../runs/held_objects.js');
 
 const YOUNG_MS = 10; // a task that was queued so recently has hardly ended
 const RECEIPT_MS = 3600000; // for which Redis keeps the receipt of a row at least
@@ -101,7 +101,7 @@ class Job {
             throw new StintError('INVALID', `task ${this.id} has completed, but its result could not be ` +
                                  `kept: it ${loss}`);
         if (this.#schema === undefined)
-            return marksGuarded(ended.result, `the result of task ${this.id}`);
+            return masksGuarded(ended.result, `the result of task ${this.id}`);
         return valueRead(this.#schema, 'the result', ended.result).catch((err) => {
             throw new StintError('INVALID', `task ${this.id}: ${err.message}`, {cause: err});
         });

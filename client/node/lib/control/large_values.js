@@ -4,7 +4,7 @@
 const {StintError} = require('../base/errors.js');
 const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {jsonRead} = require('../base/json.js');
-const {PIECE_MARK, unseal} = require('../queueing/encryption.js');
+const {PIECE_PREFIX, unseal} = require('../queueing/encryption.js');
 
 // How the member "sealed" of a reference begins.
 const REFERENCE = '999999999.';
@@ -42,7 +42,7 @@ class Joiner {
     add([, n, piece, digest, reference]) {
         [this.#n, this.#digest] = [Number(n), digest];
         this.reference ||= reference;
-        const opened = piece.startsWith(PIECE_MARK) ? {piece: piece.slice(1)}
+        const opened = piece.startsWith(PIECE_PREFIX) ? {piece: piece.slice(1)}
             : unseal(piece, contextOf(this.#id, this.#place, digest, this.#texts.length, this.#n));
         if (opened.piece === undefined)
             throw new StintError('INVALID', `task ${this.#id}: its value is ${opened.locked ?? 'damaged'}`);

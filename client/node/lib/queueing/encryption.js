@@ -14,7 +14,7 @@ const {fileRead} = require('../base/secret_files.js');
  * @typedef {{id: string, secrets: Map<string, Buffer>, unique: Buffer}} Keys */
 
 const NONCE = Buffer.alloc(12); // no AES key is used twice
-const PIECE_MARK = '='; // begins a piece of a large value
+const PIECE_PREFIX = '='; // begins a piece of a large value
 const DAMAGED = {locked: 'encrypted, but damaged or the key is wrong'};
 
 /** @param {Buffer} secret @param {string} head @param {Buffer | string} rest */
@@ -71,10 +71,10 @@ function boxOpen(secret, box, context) {
         mac(secret, 'key ', box.subarray(0, 16)), NONCE, {authTagLength: 16});
     aes.setAAD(Buffer.from(context)).setAuthTag(box.subarray(-16));
     const body = Buffer.concat([aes.update(box.subarray(16, -16)), aes.final()]);
-    const isPlain = ['{', PIECE_MARK].includes(body.toString('latin1', 0, 1));
+    const isPlain = ['{', PIECE_PREFIX].includes(body.toString('latin1', 0, 1));
     const json = (isPlain ? body : decompress(body)).toString();
     return json.startsWith('{') ? jsonRead(json)
-        : json.startsWith(PIECE_MARK) ? {piece: json.slice(1)} : DAMAGED;
+        : json.startsWith(PIECE_PREFIX) ? {piece: json.slice(1)} : DAMAGED;
 }
 
 /** Returns the members in `sealed`, or {locked: why they cannot be read}. Throws
@@ -126,4 +126,4 @@ function decompress(frame) {
     return zstdDecompressSync(frame, {maxOutputLength: SEAL_BYTES_MAX});
 }
 
-module.exports = {PIECE_MARK, keysLoad, seal, sealDigest, unseal};
+module.exports = {PIECE_PREFIX, keysLoad, seal, sealDigest, unseal};

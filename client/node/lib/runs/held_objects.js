@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Keeps credentials out of steps and results. The object of an SDK holds its client, and a function
 // returns it by accident. So in an object that is a field of an instance, a string with the name of a
-// credential becomes a mark. Plain data, rows in lists, what toJSON returns and the rows of an ORM are
+// credential becomes a mask. Plain data, rows in lists, what toJSON returns and the rows of an ORM are
 // what the user has chosen.
 'use strict';
 const {isDeepStrictEqual} = require('node:util');
@@ -16,10 +16,10 @@ const UNSTORED = '(not stored)';
 const CREDENTIALS = new Set(['apiKey', 'password', 'secret', 'secretAccessKey', 'privateKey',
                              'authorization', 'Authorization']);
 const MEMBERS_MAX = 32 << 20; // jsonWrite refuses a value with more
-/** @type {WeakMap<object, string>} the errors of marks, with a text behind "it" */
+/** @type {WeakMap<object, string>} the errors of masks, with a text behind "it" */
 const refusals = new WeakMap();
-/** @type {WeakSet<Function>} the getters that stand for marks */
-const markGetters = new WeakSet();
+/** @type {WeakSet<Function>} the getters that stand for masks */
+const maskGetters = new WeakSet();
 
 /** Jest has classes Object of its own, so only the depth of the prototypes tells.
  * @param {object} value */
@@ -48,10 +48,10 @@ const isHolder = (value) => isUndeclared(value) && isInstance(value);
 /** @param {string} key @param {unknown} one */
 const isCredential = (key, one) => typeof one === 'string' && CREDENTIALS.has(key);
 
-/** Returns a member. For a credential that is marked already, it returns the mark.
+/** Returns a member. For a credential that is masked already, it returns the mask.
  * @param {any} owner @param {string} key */
 const memberOf = (owner, key) => CREDENTIALS.has(key) &&
-    markGetters.has(Object.getOwnPropertyDescriptor(owner, key)?.get) ? UNSTORED : owner[key];
+    maskGetters.has(Object.getOwnPropertyDescriptor(owner, key)?.get) ? UNSTORED : owner[key];
 
 /** Returns the value itself, or a copy in which `replace` has changed what instances hold. A value
  * that has no JSON comes back as it is, and whoever writes it says why.
@@ -110,34 +110,34 @@ function copyOf(value) {
     return isHolder(value) ? Object.setPrototypeOf(copy, Object.getPrototypeOf(value)) : copy;
 }
 
-/** Returns the value itself, or a copy with a mark for each credential.
+/** Returns the value itself, or a copy with a mask for each credential.
  * @param {unknown} value @param {(error: any) => unknown} [replaceError] */
-const heldMarked = (value, replaceError) => withoutHeld(value, (one, place, isHeld) =>
+const heldMasked = (value, replaceError) => withoutHeld(value, (one, place, isHeld) =>
     isHeld && isCredential(place.at(-1), one) ? UNSTORED : one, replaceError);
 
-/** Returns what a task stores of its result: it has marks, and the JSON of its errors' copies.
+/** Returns what a task stores of its result: it has masks, and the JSON of its errors' copies.
  * @param {unknown} value */
-const resultStored = (value) => heldMarked(value, errorJson);
+const resultStored = (value) => heldMasked(value, errorJson);
 
-/** Returns JSON itself, or a copy in which each mark throws when it is read, as any copy of its
+/** Returns JSON itself, or a copy in which each mask throws when it is read, as any copy of its
  * object does.
  * @param {any} json @param {string} whose such as "the value of step pay"
- * @param {boolean} [isAnywhere] The steps of 0.4.0 have marks under any name. */
-function marksGuarded(json, whose, isAnywhere = false) {
+ * @param {boolean} [isAnywhere] The steps of 0.4.0 have masks under any name. */
+function masksGuarded(json, whose, isAnywhere = false) {
     if (json === null || typeof json !== 'object')
         return json;
     let copy;
     for (const key of Object.keys(json)) {
-        const one = json[key], isMark = one === UNSTORED && (isAnywhere || CREDENTIALS.has(key));
-        const value = marksGuarded(one, whose, isAnywhere);
-        if (isMark || value !== one)
-            Object.defineProperty(copy ??= copyOf(json), key, isMark ? {get: markGetter(key, whose)} : {value});
+        const one = json[key], isMask = one === UNSTORED && (isAnywhere || CREDENTIALS.has(key));
+        const value = masksGuarded(one, whose, isAnywhere);
+        if (isMask || value !== one)
+            Object.defineProperty(copy ??= copyOf(json), key, isMask ? {get: maskGetter(key, whose)} : {value});
     }
     return copy ?? json;
 }
 
 /** @param {string} key @param {string} whose */
-function markGetter(key, whose) {
+function maskGetter(key, whose) {
     const get = () => {
         const err = new TypeError(`${key} of ${whose} was not stored, because an object within an ` +
             'instance of a class may be a client with credentials. Return plain data, or give the ' +
@@ -145,23 +145,23 @@ function markGetter(key, whose) {
         refusals.set(err, `lacks ${key} of ${whose}, which was not stored`);
         throw markFinal(err);
     };
-    markGetters.add(get);
+    maskGetters.add(get);
     return get;
 }
 
-/** Returns the parents of a run. Reading a result that is lost throws, as reading a mark does.
+/** Returns the parents of a run. Reading a result that is lost throws, as reading a mask does.
  * @param {Record<string, any>} parents */
 function parentsGuarded(parents) {
     return Object.fromEntries(Object.entries(parents).map(([id, parent]) => {
         const loss = lostRead(parent?.result);
-        return [id, loss === undefined ? marksGuarded(parent, `the result of task ${id}`) : {
+        return [id, loss === undefined ? masksGuarded(parent, `the result of task ${id}`) : {
             ...parent, get result() {
                 throw markFinal(new TypeError(`the result of task ${id} could not be kept: it ${loss}`));
             }}];
     }));
 }
 
-/** Returns a text behind "it" if reading a mark has caused the error, and otherwise undefined.
+/** Returns a text behind "it" if reading a mask has caused the error, and otherwise undefined.
  * @param {any} err */
 const refusedLoss = (err) => refusals.get(err);
 
@@ -184,5 +184,5 @@ async function declaredWrite(schema, what, value) {
     return isSame ? rest : json;
 }
 
-module.exports = {declaredWrite, heldMarked, isHolder, isInstance, marksGuarded, parentsGuarded,
+module.exports = {declaredWrite, heldMasked, isHolder, isInstance, masksGuarded, parentsGuarded,
                   refusedLoss, resultStored};

@@ -4,7 +4,7 @@
 const {createHash} = require('node:crypto');
 
 const {Joiner, REFERENCE, contextOf} = require('../control/large_values.js');
-const {PIECE_MARK, keysLoad, seal} = require('../queueing/encryption.js');
+const {PIECE_PREFIX, keysLoad, seal} = require('../queueing/encryption.js');
 
 const PIECE_BYTES = 192 * 1024 - 128;
 
@@ -28,7 +28,7 @@ class Pieces {
         for (let at = 0, end; at < data.length; at = end) {
             for (end = at + PIECE_BYTES; (data[end] & 0xc0) === 0x80;) // within a character
                 end--;
-            pieces.push(PIECE_MARK + data.toString('utf8', at, end));
+            pieces.push(PIECE_PREFIX + data.toString('utf8', at, end));
         }
         for (const [k, piece] of pieces.entries())
             this.#call('PUT_PIECE', this.#name, place, digest, k, pieces.length, data.length, keys

@@ -13,7 +13,7 @@ const {moduleName, sourceChecksum} = require('../functions/origin.js');
 const {registry} = require('../functions/registry.js');
 const {dutiesStart} = require('../outbox/outbox.js');
 const {current} = require('../runs/current.js');
-const {programsEnd, programsGone, programsMark} = require('../runs/leftovers.js');
+const {programsEnd, programsGone, programsBrand} = require('../runs/leftovers.js');
 const {failureFrame, traceback} = require('../runs/outcome.js');
 const {sharedUseForget, sharedWatch} = require('../runs/shared_callbacks.js');
 const {allsWatch} = require('../workflows/branches/failed_alls.js');
@@ -118,7 +118,7 @@ class Child {
         this.#socket = socket;
         this.#host = host;
         outputWatch();
-        programsMark(host.isGuest);
+        programsBrand(host.isGuest);
         sharedWatch(socket);
         siblingsWatch();
         racesWatch();

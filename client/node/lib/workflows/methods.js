@@ -122,13 +122,13 @@ class Steps {
                                     "run.patched('mail', {before: 'ship'})");
             namesCheck(options, ['before']);
             const {flow} = this, {journal} = flow, next = flow.names.nextOf(options.before);
-            const mark = [`patched:${name}`, ...next.split('#').slice(1)].join(' '); // one for each round
-            const store = () => flow.begin('step', mark, async (counted) => {
+            const stepName = [`patched:${name}`, ...next.split('#').slice(1)].join(' '); // one for each round
+            const store = () => flow.begin('step', stepName, async (counted) => {
                 if (!journal.steps.has(counted))
                     await journal.complete(counted, 0, 'true');
                 return true;
             });
-            const answer = () => journal.steps.has(next) && !journal.steps.has(mark)
+            const answer = () => journal.steps.has(next) && !journal.steps.has(stepName)
                 ? Promise.resolve(false) : store();
             return flow.replay === undefined || journal.isLoaded ? answer() : flow.load().then(answer, store);
         });

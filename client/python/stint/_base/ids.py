@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 LIMIT_RULE = ("NAME or NAME/KEY, with a NAME of A-Za-z0-9_.- and any KEY of up "
               "to %d bytes" % KEY_BYTES_MAX)
-_MARK = "\x7f"  # begins an encoded unique key
+_ENCODED = "\x7f"  # begins an encoded unique key
 _NAME = re.compile(r"[A-Za-z0-9_.-]{1,128}")
 _SHORT_ID = re.compile(r"[A-Za-z0-9_.:-]{1,123}")
 _PLAIN = re.compile(r"[!-~]{1,128}")
@@ -53,11 +53,11 @@ def limits_shown(stored: str) -> list[str]:
 
 
 def unique_stored(key: str) -> str:
-    return key if _PLAIN.fullmatch(key) or not key else _MARK + _encoded(key)
+    return key if _PLAIN.fullmatch(key) or not key else _ENCODED + _encoded(key)
 
 
 def unique_shown(stored: str) -> str:
-    return unquote(stored[1:]) if stored.startswith(_MARK) else stored
+    return unquote(stored[1:]) if stored.startswith(_ENCODED) else stored
 
 
 _DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"

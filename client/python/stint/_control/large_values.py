@@ -9,7 +9,7 @@ from typing import Any
 
 from .._base.errors import Error, NotFound
 from .._connection.routing import Link
-from .._queueing.encryption import PIECE_MARK, unseal
+from .._queueing.encryption import PIECE_PREFIX, unseal
 
 #: How the member "sealed" of a reference begins.
 REFERENCE = "999999999."
@@ -30,7 +30,7 @@ def joined(get_piece: Callable[[str, str, str], list[Any]], id: str, place: str,
         _, count, piece, digest, found = get_piece(place, digest,
                                                    str(len(texts)))
         n, reference = int(count), reference or found
-        opened = ({"piece": piece[1:]} if piece[:1] == PIECE_MARK else unseal(
+        opened = ({"piece": piece[1:]} if piece[:1] == PIECE_PREFIX else unseal(
             piece, context_of(id, place, digest, len(texts), n)))
         if "piece" not in opened:
             raise Error("task %s: its value is %s"

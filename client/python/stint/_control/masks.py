@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Node.js stores a mark for a credential within a result, and another for a
+"""Node.js stores a mask for a credential within a result, and another for a
 result that JSON cannot hold. Reading either raises."""
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from typing import Any
 from .._base.errors import Error
 from .._base.stored_error import TAG
 
-MARK = "(not stored)"
+MASK = "(not stored)"
 _CREDENTIALS = ("apiKey", "password", "secret", "secretAccessKey", "privateKey",
                 "authorization", "Authorization")
 
 
-class _Marked(dict[str, Any]):
+class _Masked(dict[str, Any]):
     """`lacks` has a message for each key whose value is not stored."""
 
     lacks: dict[str, str] = {}
@@ -28,8 +28,8 @@ class _Marked(dict[str, Any]):
         return self[key] if key in self else default
 
 
-def _marked(members: dict[str, Any], lacks: dict[str, str]) -> dict[str, Any]:
-    made = _Marked(members)
+def _masked(members: dict[str, Any], lacks: dict[str, str]) -> dict[str, Any]:
+    made = _Masked(members)
     made.lacks = lacks
     return made
 
@@ -42,27 +42,27 @@ def _guarded(id: str, v: Any) -> Any:
     members = {key: _guarded(id, one) for key, one in v.items()}
     lacks = {key: "%s of the result of task %s was not stored, because it may "
              "be a credential" % (key, id)
-             for key in _CREDENTIALS if v.get(key) == MARK}
-    return _marked(members, lacks) if lacks else members
+             for key in _CREDENTIALS if v.get(key) == MASK}
+    return _masked(members, lacks) if lacks else members
 
 
-def _may_have_mark(result: Any) -> bool:
+def _may_have_mask(result: Any) -> bool:
     """marshal looks at all members much sooner than a walk in Python does."""
     try:
-        return MARK.encode() in marshal.dumps(result, 2)
+        return MASK.encode() in marshal.dumps(result, 2)
     except ValueError:  # It has an instance of a subclass.
         return True
 
 
 def result_guarded(id: str, result: Any) -> Any:
-    """Returns a result whose marks raise. Raises Error if it is lost."""
+    """Returns a result whose masks raise. Raises Error if it is lost."""
     if not isinstance(result, (dict, list)):
         return result
     tag = result.get(TAG) if isinstance(result, dict) else None
     if isinstance(tag, list) and tag[:1] == ["lost"]:
         raise Error("task %s has completed, but its result could not be "
                     "kept: it %s" % (id, tag[-1]), "INVALID")
-    return _guarded(id, result) if _may_have_mark(result) else result
+    return _guarded(id, result) if _may_have_mask(result) else result
 
 
 def parent_guarded(id: str, parent: Any) -> Any:
@@ -72,4 +72,4 @@ def parent_guarded(id: str, parent: Any) -> Any:
     try:
         return {**parent, "result": result_guarded(id, parent["result"])}
     except Error as why:
-        return _marked(parent, {"result": str(why)})
+        return _masked(parent, {"result": str(why)})

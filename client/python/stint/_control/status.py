@@ -17,7 +17,7 @@ from .._base.time import span, time_write
 from .._connection.routing import Link
 from .._queueing.encryption import unseal
 from . import large_values
-from .marks import result_guarded
+from .masks import result_guarded
 from .queued_kinds import kind_of
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")

@@ -17,7 +17,7 @@ from .._base.generated import KEYRING_MAX, SEAL_BYTES_MAX, SEAL_PLAIN_BYTES
 
 _ID = "[1-9][0-9]{0,8}"
 _NONCE = bytes(12)  # no AES key is used twice
-PIECE_MARK = "="  # begins a piece of a large value
+PIECE_PREFIX = "="  # begins a piece of a large value
 _DAMAGED = "encrypted, but damaged or the key is wrong"
 
 
@@ -128,7 +128,8 @@ def unseal(sealed: str, context: str) -> dict[str, Any]:
         body = keys.cipher(id, box[:16]).decrypt(_NONCE, box[16:],
                                                  context.encode())
         text = (body if body[:1] in b"{=" else _decompress(body)).decode()
-        o = {"piece": text[1:]} if text[:1] == PIECE_MARK else json.loads(text)
+        o = ({"piece": text[1:]} if text[:1] == PIECE_PREFIX
+             else json.loads(text))
     except (ValueError, forged):
         o = None
     return o if isinstance(o, dict) else {"locked": _DAMAGED}

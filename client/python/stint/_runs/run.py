@@ -21,7 +21,7 @@ from .._base.errors import Error
 from .._base.generated import COST_MAX
 from .._base.ids import is_limit
 from .._base.own_threads import to_own_thread
-from .._control.marks import parent_guarded
+from .._control.masks import parent_guarded
 from .._control.state_and_signals import state_copy, value_copy
 from .._functions.untyped_values import without_models
 from .._queueing.record import CARRIED

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any
 
 from .._control.large_values import REFERENCE, context_of, joined
-from .._queueing.encryption import PIECE_MARK, keys_load
+from .._queueing.encryption import PIECE_PREFIX, keys_load
 from .fake_redis import Server
 
 _PIECE_BYTES = 192 * 1024 - 128
@@ -27,7 +27,7 @@ class Pieces:
         while at < len(data):  # A character that is cut goes to the next piece.
             pieces.append(data[at:at + _PIECE_BYTES].decode(errors="ignore"))
             at += len(pieces[-1].encode())
-        for k, piece in enumerate(PIECE_MARK + one for one in pieces):
+        for k, piece in enumerate(PIECE_PREFIX + one for one in pieces):
             context = context_of(self._id, place, digest, k, len(pieces))
             stored = keys.seal(context, self._id, piece) if keys else piece
             self._server.call("PUT_PIECE", self._name, place, digest, k,

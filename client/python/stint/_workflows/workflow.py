@@ -198,7 +198,7 @@ class Workflow:
             if not (isinstance(one, str) and _is_name(one)):
                 raise _wrong_name(one)
         patch = Patch(self.journal, name, self.names.next_of(before))
-        return self.begin("step", patch.mark, patch, is_async)
+        return self.begin("step", patch.step_name, patch, is_async)
 
     def _note_branch(self, task: Any, kind: str, name: str) -> None:
         self._open = self._open or OpenBranches(self.run)

@@ -2,12 +2,12 @@
 """Does one run of a Celery task.
 
 Stint gives a task another run whenever one does not end by itself. A task of
-Celery may not be safe to run twice. So a run saves a mark before it calls the
-function, and a run that finds a mark does what Celery's worker does when it has
-lost a process. A task that a worker had only taken in advance has no mark.
+Celery may not be safe to run twice. So a run saves its id before it calls the
+function, and a run that finds an id does what Celery's worker does when it has
+lost a process. A task that a worker had only taken in advance has none.
 
 The saved state has these keys, all optional:
-    started   the mark: the id of the run that has called the function
+    started   the id of the run that has called the function
     lost      how many runs in a row have not ended by themselves
     retry     the message that Task.retry has sent, in place of the task's own
     again     the message is delivered again, as after Reject(requeue=True)
@@ -313,11 +313,11 @@ class Delivery:
         raised = (run["evidence"] or {}).get("error_class", "")
         return "FINAL" if raised.endswith(".NoRetry") else status, why
 
-    def _is_settled(self, mark: str) -> bool:
+    def _is_settled(self, started: str) -> bool:
         """Returns False if the function has to be called, and True if it has
         succeeded before. Otherwise it ends the run."""
         close_databases()
-        status, why = self._end_of(mark)
+        status, why = self._end_of(started)
         if status == "FINAL":
             return False
         if self._has_succeeded():

@@ -29,7 +29,7 @@ const {keysLoad} = require('../../queueing/encryption.js');
 const {valuesRead} = require('../../queueing/options.js');
 const {taskMake} = require('../../queueing/record.js');
 const {current} = require('../../runs/current.js');
-const {marksGuarded} = require('../../runs/held_objects.js');
+const {masksGuarded} = require('../../runs/held_objects.js');
 const {markFinal} = require('../../runs/outcome.js');
 const {Trouble, WAITS} = require('../journal/journal.js');
 const {stepKey} = require('../steps/keys.js');
@@ -100,7 +100,7 @@ function missWarn(name, field) {
  * @param {number[]} [places] of the outcomes among the items */
 async function returned(flow, name, callee, outcomes, isMap, cause, places) {
     const values = await Promise.all(outcomes.map((one, i) => Array.isArray(one)
-        ? decoded(flow, callee.result, name, callee.result ? one[0] : marksGuarded(one[0], `the value of step ${name}`),
+        ? decoded(flow, callee.result, name, callee.result ? one[0] : masksGuarded(one[0], `the value of step ${name}`),
                   {lost: lostRead(one[0])}, `${name}##${i}`)
         : null));
     const results = [...values];

@@ -11,7 +11,7 @@ const {Job} = require('../../client/job.js');
 const {isLarge} = require('../../control/large_values.js');
 const {filledIn, toStore} = require('../../functions/schema_defaults.js');
 const {valueRead} = require('../../functions/typed_values.js');
-const {declaredWrite, heldMarked, isInstance, marksGuarded} = require('../../runs/held_objects.js');
+const {declaredWrite, heldMasked, isInstance, masksGuarded} = require('../../runs/held_objects.js');
 const {markFinal, resultText} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 const {warn: warnOfRun, warnOfValue} = require('../warn.js');
@@ -100,7 +100,7 @@ function eachMember(whole, change) {
 /** @param {string} name @param {unknown} json @param {Beside} beside */
 function plainRead(name, json, {tagged, unstored, errors}) {
     const whole = tagged ? withoutTags(json) : json;
-    const value = unstored ? marksGuarded(whole, `the value of step ${name}`, true) : whole;
+    const value = unstored ? masksGuarded(whole, `the value of step ${name}`, true) : whole;
     return errors === undefined ? value : withErrors(
         value, errors, (field) => warnOnce(`an error that a step returns lacks the field ${field}`));
 }
@@ -258,7 +258,7 @@ function errorsText(run, name, value, text) {
     const errors = [], rest = withoutErrors(value, errors);
     if (errors.length === 0 || !hasRoomBeside(text, errors))
         return undefined;
-    const [own, beside] = markedText(run, name, rest);
+    const [own, beside] = maskedText(run, name, rest);
     return [own, beside?.lost === undefined ? {...beside, errors} : beside];
 }
 
@@ -266,14 +266,14 @@ function errorsText(run, name, value, text) {
  * @param {import('../../worker/run.js').Run} run @param {string} name @param {unknown} value
  * @returns {[string, Beside?]} */
 function plainText(run, name, value) {
-    const marked = heldMarked(value), [text, beside] = markedText(run, name, marked);
-    return [text, Object.is(marked, value) ? beside : {...beside, unstored: true}];
+    const masked = heldMasked(value), [text, beside] = maskedText(run, name, masked);
+    return [text, Object.is(masked, value) ? beside : {...beside, unstored: true}];
 }
 
-/** Does what plainText does, for a value that has its marks.
+/** Does what plainText does, for a value that has its masks.
  * @param {import('../../worker/run.js').Run} run @param {string} name @param {unknown} value
  * @returns {[string, Beside?]} */
-function markedText(run, name, value) {
+function maskedText(run, name, value) {
     if (value === undefined)
         return ['null'];
     const warn = lossWarner(run, name);

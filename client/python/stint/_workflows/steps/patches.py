@@ -14,10 +14,10 @@ class Patch:
         self._journal, self._before = journal, before
         count = before.partition("#")[2]
         #: The name of its step. Each round of a loop has its own.
-        self.mark = "patched:" + name + (" " + count if count else "")
+        self.step_name = "patched:" + name + (" " + count if count else "")
 
     def is_passed(self, steps: Container[str]) -> bool:
-        return self._before in steps and self.mark not in steps
+        return self._before in steps and self.step_name not in steps
 
     async def __call__(self, manner: Manner, name: str) -> bool:
         if name not in self._journal.steps:
