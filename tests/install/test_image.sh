@@ -24,6 +24,10 @@ export PATH=$tmp/tools:$PATH npm_config_cache=$tmp/npm XDG_CACHE_HOME=$tmp/cache
     XDG_DATA_HOME=$tmp/data XDG_STATE_HOME=$tmp/state pnpm_config_minimum_release_age=$age \
     YARN_ENABLE_TELEMETRY=0
 dockerfile=deploy-stint/Dockerfile
+if [ -n "${PIP_CONSTRAINT:-}" ]; then # The projects pin a Django of their own.
+    grep -v '^django==' "$PIP_CONSTRAINT" >"$tmp/constraints"
+    PIP_CONSTRAINT=$tmp/constraints
+fi
 
 # project_enter NAME PACKAGE: a project that has secrets of its own, and keeps them from git
 # and Docker. It also keeps archives from Docker.
