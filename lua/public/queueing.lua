@@ -239,9 +239,11 @@ local function pick_tasks(q)
         local key = id and place.key_of(home, form.task.group_name or home.group, id)
         if key and key ~= home.base then
             pick.elsewhere = pick.elsewhere or key
-        elseif id and form.task.caller and q.is_made[i] and not is_away(q)
+        elseif id and q.is_made[i] and (form.task.caller or find(rules, 'dup=2', 1, true)) and not is_away(q)
             and redis.call('HSTRLEN', key .. keys.TASK, id) > 0 then
-            pick.ids[i], pick.last = id, i -- An earlier run has queued this child, perhaps with other arguments.
+            -- An earlier run has queued this child, perhaps with other arguments. Or this call is repeated,
+            -- and its task must not replace itself.
+            pick.ids[i], pick.last = id, i
         elseif not id or not take(q, i, form, id, rules, pick) then
             q.next = not pick[1] and not pick.elsewhere and q.next or nil
             break

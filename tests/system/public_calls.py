@@ -150,6 +150,17 @@ class Add(unittest.TestCase):
                          ["once"] * 2)
         self.assertRegex(refusal(add, "t", id="once", args=[2]), "^EXISTS id")
 
+    def test_a_repeated_call_does_not_replace_its_own_task(self):
+        task = [json.dumps({"function": "long", "unique": "repeated",
+                            "on_duplicate": "replace"}), "0" * 26, "", ""]
+        first = fcall("queue", "main", "{}", *task)
+        id = json.loads(first)["ids"][0]
+        self.addCleanup(stint, "stop-task", id)
+        wait_for(id, lambda task: task["status"] == "RUNNING")
+        self.assertEqual(fcall("queue", "main", "{}", *task), first)
+        self.assertNotIn("origin=", redis.command("HGET", "{stint:main}:state",
+                                                  id))
+
     def test_a_unique_task_is_found_from_the_command_line(self):
         args = [1.5e-7, {"b": "ü\n", "a": [10.0, None]}]
         id = add("t", args=args, unique=True)
