@@ -43,7 +43,9 @@ set(long_tests
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
   # These do not fit into the 45 minutes of tests/run --all.
   install/test_tools python/test_celery_move hosted/urls model/spin
-  system/test_workflow_requeues "sim/(fleet|busy)_more"
+  system/test_workflow_requeues "sim/((fleet|busy|workflows)_more|twice|idle|shrink)"
+  "system/test_(nestjs|python_apps)" "torture/(busy_day|outbox)"
+  "hosted/(aiven|azure|dragonfly|elasticache|elasticache_serverless|heroku|upstash)"
   # Most other tests use these drivers, too.
   python/redis-py-new "node/.*_drivers-new"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
@@ -58,8 +60,8 @@ set(long_tests
 # tests/run --all runs these again with the sanitizers for addresses and undefined
 # behaviour. They do their work in one process, which a sanitizer can watch.
 set(sanitized_tests "(unit|script|library|fuzz)/.*")
-# tests/run --long does the same with these, which start the program.
-set(sanitized_long_tests "(system|sim|torture)/.*")
+# Only tests/run --long does so with these, which start the program or are slow.
+set(sanitized_long_tests "(system|sim|torture)/.*" "library/test_(nomem|wire)")
 
 # Both leave out these. Of a test with the form NAME_both, that form is enough, and the
 # others show a sanitizer nothing new.

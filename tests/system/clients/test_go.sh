@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # The package for Go: its linters and tests, its README as a user follows it, and one
-# workflow across TypeScript, Python and Go. It is one test, and all of it uses the
-# race detector, so that Go's libraries are compiled only once.
+# workflow across TypeScript, Python and Go. It is one test, so that Go's libraries are
+# compiled only once. MANY=1 adds the race detector, which compiles them again.
 . "$(dirname "$0")/../lib.sh"
 . "$here/nodes.sh"
 . "$here/doc_lib.sh"
@@ -10,10 +10,10 @@
 root=$(cd "$here/../.." && pwd)
 cache=$root/build/fetched/go-cache
 export GOCACHE=$cache/build GOMODCACHE=$cache/modules STATICCHECK_CACHE=$cache/staticcheck
-export GOTOOLCHAIN=local GOFLAGS="-trimpath -modcacherw -buildvcs=false"
+export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS="-trimpath -modcacherw -buildvcs=false"
 staticcheck=$("$here/../fetch" staticcheck)/bin/staticcheck || exit
 typescript=$("$here/../fetch" node-tools)/node_modules || exit
-export CGO_ENABLED=1 CC=gcc GOFLAGS="-race $GOFLAGS"
+[ -z "${MANY:-}" ] || export CGO_ENABLED=1 CC=gcc GOFLAGS="-race $GOFLAGS"
 doc_start ../client/go/README.md
 doc_clients
 
