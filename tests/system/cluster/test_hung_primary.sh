@@ -33,7 +33,7 @@ bind 127.0.0.1
 dir $tmp
 unixsocket $tmp/sentinel.sock
 sentinel monitor orders 127.0.0.1 ${ports[0]} 1
-sentinel down-after-milliseconds orders 1000
+sentinel down-after-milliseconds orders 600000
 CONF
 start_redis "$tmp/sentinel.sock" "$tmp/sentinel.conf" --sentinel
 until_true 20 "the sentinel knows both" has ^127.0.0.1: 2 SENTINEL REPLICAS orders
@@ -53,8 +53,12 @@ feeders_go_on
 equal "the primary holds writes back" OK "$(cli 0 CLIENT PAUSE 2000 WRITE)"
 equal "and has sent the earlier ones" PONG "$(cli 0 PING)"
 kill -STOP "$primary_pid"
+# Before and after the hang, a busy machine must not cause a failover, which may lose tasks.
+down_after() { equal "a server is down after $1 ms" OK "$(cli 2 SENTINEL SET orders down-after-milliseconds "$1")"; }
+down_after 1000
 until_true 30 "a replica takes its place" has master 1 ROLE
 sleep "${HANG:-2}"
+down_after 600000
 kill -CONT "$primary_pid"
 until_true 60 "the old one hears of it" has slave 0 ROLE
 feeders_go_on
