@@ -264,6 +264,13 @@ static void answer_check(const struct ask *a)
     step->start_ms = head.start_ms;
 }
 
+/* Only a group of one part can tell, so the reply may also be OK. */
+static int names_lost_child(struct sim *s, const struct sim_call_view *c)
+{
+    return strcmp(c->verb, "store_part") == 0 && c->argc > 5 &&
+           !sim_task_find(s, strchr(c->argv[c->argc - 1], '/') + 1)->exists;
+}
+
 static void step_follow(struct sim *s, const struct sim_call_view *c,
                         const struct verb *verb)
 {
@@ -273,9 +280,13 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
              (int)(strrchr(c->argv[1], ' ') - c->argv[1]), c->argv[1]);
     const struct sim_run *r = sim_run_find(s, c->argv[0], ticket);
     const char *word = reply_str(c->reply, 1, &len);
-    if ((r->fate == FATE_NONE) != (strcmp(word, "OK") == 0))
+    int is_ok = strcmp(word, "OK") == 0;
+    int may_go_on =
+        r->fate == FATE_NONE &&
+        strtol(strrchr(c->argv[1], ' '), NULL, 10) <= r->task->steps.journal.n;
+    if (may_go_on != is_ok && (is_ok || !names_lost_child(s, c)))
         sim_fail(s, "%s of %s is answered %s", c->verb, c->argv[0], word);
-    if (r->fate != FATE_NONE)
+    if (!is_ok)
         return;
     if (strcmp(c->argv[2], "run" FLOW_UNDO) == 0)
         return; /* It is not stored. */

@@ -376,7 +376,8 @@ static json_t *wait_do(struct flow *f, const struct line *l)
 
 /* ---- Calls --------------------------------------------------------------- */
 
-static void child_queue(struct flow *f, const struct sim_task *t)
+/* Returns -1 if Redis says that the workflow lacks the call. */
+static int child_queue(struct flow *f, const struct sim_task *t)
 {
     const struct sim_kind *k = sim_task_kind(f->s, t);
     struct stint_task_options o = k->options;
@@ -397,8 +398,11 @@ static void child_queue(struct flow *f, const struct sim_task *t)
            sim_client_again(f->c, &err))
         continue;
     stint_task_free(task);
+    if (err.code == STINT_STATE && strstr(err.text, "no such call") != NULL)
+        return -1;
     if (err.code != STINT_OK && err.code != STINT_EXISTS)
         sim_fail(f->s, "the child %s is refused: %s", t->id, err.text);
+    return 0;
 }
 
 enum fate { CHILD_OPEN, CHILD_COMPLETED, CHILD_FAILED };
@@ -436,7 +440,12 @@ static int children_queue(struct flow *f, const struct line *l,
             continue;
         for (int i = from; i < call->n && i < from + FLOW_CHUNK; i++) {
             const struct sim_task *t = &call->children[i];
-            child_queue(f, t);
+            if (child_queue(f, t) < 0) { /* The packages then fail the call. */
+                if (step_send(f, STEP_OP_FAIL, l->name, "0 never", call->key,
+                              NULL) != NULL)
+                    sim_fail(f->s, "a live run cannot queue %s", t->id);
+                return -1;
+            }
             ref_add(refs, sim_groups[t->named], t->id);
         }
         if (step_send(f, STEP_OP_PART, name, "", 0, refs) == NULL)
