@@ -73,7 +73,10 @@ static void switch_end(struct fiber *f, int inward)
 #endif
 
 #if __has_feature(thread_sanitizer)
-static void switch_begin(struct fiber *f, int inward)
+/* A call would begin in one fiber and return in the other, whose record of calls
+ * then underflows. */
+[[gnu::always_inline]] static inline void switch_begin(struct fiber *f,
+                                                       int inward)
 {
     if (inward)
         f->resumer_tsan = __tsan_get_current_fiber();
