@@ -73,20 +73,15 @@ static void share_count(struct worker_group *g, int n)
     g->head->share.turn = g->share.part_turn = ++g->worker->groups.n_turns;
 }
 
-void assigned_refund(struct worker_group *g)
+/* A prefetched task goes back if it is changed, or has waited too long behind
+ * others. If we prefetched it again, that could happen again and again, and we
+ * would never start it. So we prefetch nothing until we have asked its group for a
+ * task to start at once. */
+void assigned_lose(struct worker_group *g)
 {
     struct served_groups *groups = &g->worker->groups;
     g->head->share.used -= group_share_cost(g, 1);
     groups->used = MIN(groups->used, g->head->share.used);
-    g->share.part_turn = g->share.start_turn;
-}
-
-/* A change of a prefetched task puts it back into its queue. If changes come
- * faster than slots, we would prefetch it again and again, and never start it. So
- * we prefetch nothing until we have asked its group for a task to start at once. */
-void assigned_lose(struct worker_group *g)
-{
-    assigned_refund(g);
     g->lost_prefetched = g->is_hungry = 1;
 }
 

@@ -41,10 +41,8 @@ struct held_given assigned_read(const struct redisReply *reply, size_t i);
  * broadcast. */
 int assigned_take(struct worker_group *g, struct config *config,
                   struct held_given given);
-/* Takes an ASSIGNED task that will not start out of its group's share, and gives
- * its part the turn back. */
-void assigned_refund(struct worker_group *g);
-/* Call it when Redis has taken back a prefetched task of the group. */
+/* Call it when an ASSIGNED task of the group goes back to its queue. The task does
+ * not count against the group's share. */
 void assigned_lose(struct worker_group *g);
 /* Adds the names of the functions that have at least this room, also with each
  * of our encryption keys. The caller frees the result after the call. */

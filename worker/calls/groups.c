@@ -41,7 +41,7 @@ static struct worker_group *group_add(struct worker *w, const char *group,
     g->count.left = -1;
     g->must_list = part > 0; /* the worker runs already */
     /* Workers go through the parts in different orders. */
-    g->share.part_turn = g->share.start_turn =
+    g->share.part_turn =
         -((part + 1) * (w->record.pid % 65520 + 1) * 40503 % 65521);
     return g;
 }

@@ -68,7 +68,7 @@ static int64_t assigned_release(struct worker *w, int64_t now_ms)
         if (lacks_process(w, h))
             type_of(w, h)->rest_mono_ms = w->rooms.rest_mono_ms =
                 now_ms + REST_MS;
-        assigned_refund(h->group);
+        assigned_lose(h->group);
         w->slots.are_slow |= h->group->has_others;
         held_move(&w->held, h, HELD_DONE);
         worker_wake(w);

@@ -81,8 +81,6 @@ int held_follows_lost_run(const struct worker *w, const struct held *h)
 
 void held_begin(struct worker *w, struct held *h)
 {
-    if (!h->is_cast)
-        h->group->share.start_turn = ++w->groups.n_turns;
     h->follows_lost_run = held_follows_lost_run(w, h);
     if (h->follows_lost_run || held_lacks_step(h) ||
         (h->record.parents > 0 && h->run.parents == NULL)) {

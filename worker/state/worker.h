@@ -239,8 +239,7 @@ struct worker_group {
     int64_t cast_ms;
     int has_casts; /* Runs of broadcasts wait for us. */
     int has_more;  /* The last assign was full, and has left tasks. */
-    /* Redis has taken back a task that we had prefetched: see
-     * assigned_lose. */
+    /* A task that we had prefetched has gone back: see assigned_lose. */
     int lost_prefetched;
     /* When the last assign's tasks were due, or INT64_MAX if it left none. */
     int64_t due_mono_ms;
@@ -266,7 +265,6 @@ struct worker_group {
         int64_t used, planned;
         int64_t turn; /* groups.n_turns when the group last brought tasks */
         int64_t part_turn;   /* the same for this part */
-        int64_t start_turn;  /* and for when one of its tasks last started */
         int slots, prefetch; /* how many tasks this part is to ask for now */
     } share;
 
