@@ -116,13 +116,14 @@ function reads.look_up(base, id)
 end
 
 -- Like look_up, for a task that a user wants to change. Returns nil, nil and an error
--- reply if the task is missing, has ended, or is the copy of a broadcast.
-function reads.live_task(base, id)
+-- reply if the task is missing, has ended, or is the copy of a broadcast. A task that a call with
+-- `mark` has changed is returned even after its end, so that the repeated call succeeds.
+function reads.live_task(base, id, mark)
     local r, task = reads.look_up(base, id)
     if not r or r.copy_of then
         return nil, nil, redis.error_reply('NOTFOUND no such task')
     end
-    if records.ENDED[r.status] then
+    if records.ENDED[r.status] and not (mark and r.action_mark == mark) then
         return nil, nil, redis.error_reply('STATE it is ' .. r.status)
     end
     return r, task

@@ -50,6 +50,20 @@ TEST(test_a_mark_makes_a_task_due_once)
     }
 }
 
+TEST(test_a_mark_is_known_after_the_end)
+{
+    static const char *const ends[] = {"COMPLETED", "FAILED"};
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        rules_queue_at("a", "f", "+60000", "", "");
+        EXPECT("QUEUED", "run_now", "a", "7");
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        rules_report("a", ends[i]);
+        ASSERT_NO_WRITE(EXPECT("AGAIN", "run_now", "a", "7"));
+        EXPECT(rules_text("-STATE it is %s", ends[i]), "run_now", "a", "8");
+    }
+}
+
 TEST(test_held_back)
 {
     rules_queue_at("p", "f", "+5000", "", "");

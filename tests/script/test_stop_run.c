@@ -23,6 +23,16 @@ TEST(test_a_mark_stops_one_run_only)
     EXPECT("OK", "stop_run", "a", "8");
 }
 
+TEST(test_a_mark_is_known_after_the_end)
+{
+    rules_queue("a", "");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    EXPECT("OK", "stop_run", "a", "7");
+    rules_report("a", "STOPPED");
+    ASSERT_NO_WRITE(EXPECT("AGAIN", "stop_run", "a", "7"));
+    EXPECT("-STATE it is STOPPED", "stop_run", "a", "8");
+}
+
 TEST(test_the_next_run_follows_however_the_run_ends)
 {
     static const char *const ends[] = {"STOPPED", "FAILED", "COMPLETED"};

@@ -676,6 +676,34 @@ class Faults(WithServer):
             c = self.client_on(LosesReplies(self.server.redis, verb))
             getattr(c, verb)("a", *args)
 
+    def test_a_lost_reply_of_an_action_whose_task_then_ends(self):
+        own, key = self.server.redis, "{stint:main}:state"
+
+        class Ends(LosesReplies):
+            """The id of a task says how it ends."""
+
+            def execute_command(self, *args):
+                try:
+                    return super().execute_command(*args)
+                except redis.ConnectionError:
+                    rest = own.hget(key, self.id).partition(b" ")[2]
+                    status = self.id.partition("-")[0].encode()
+                    own.hset(key, self.id, status + b" " + rest)
+                    raise
+
+        for verb in "enable_task", "resume_task", "run_now":
+            for status in "COMPLETED", "EXPIRED":
+                target = Ends(own, verb)
+                id = target.id = f"{status}-{verb}"
+                with self.subTest(id):
+                    self.client.queue_task("f", id=id, repeats=2,
+                                           disabled=verb == "enable_task")
+                    if verb == "resume_task":
+                        self.client.stop_task(id)
+                    getattr(self.client_on(target), verb)(id)
+                    with self.assertRaisesRegex(stint.StateError, status):
+                        getattr(self.client, verb)(id)
+
     def test_a_lost_reply_of_a_command_for_a_worker_that_goes(self):
         own = self.server.redis
         own.hset("{stint}:workers", mapping={"a": "{}", "b": "{}"})

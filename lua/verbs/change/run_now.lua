@@ -35,7 +35,7 @@ return function(KEYS, ARGV)
     if mark and not records.is_mark(mark) then
         return redis.error_reply('INVALID a mark is a number of up to 15 digits')
     end
-    local r, task, refusal = reads.live_task(base, id)
+    local r, task, refusal = reads.live_task(base, id, mark)
     if refusal then
         return refusal
     elseif mark and r.action_mark == mark then

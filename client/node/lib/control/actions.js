@@ -19,7 +19,7 @@ const ACTIONS = {
     },
     'resume': {
         verb: 'resume_task',
-        doneIn: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        doneIn: ['QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT', 'EXPIRED'],
     },
     'delete': {
         verb: 'delete_task',
@@ -27,7 +27,7 @@ const ACTIONS = {
     },
     'enable': {
         verb: 'enable_task',
-        doneIn: ['COMPLETED', 'FAILED', 'TIMEOUT'],
+        doneIn: ['COMPLETED', 'FAILED', 'TIMEOUT', 'EXPIRED'],
     },
     'disable': {
         verb: 'disable_task',

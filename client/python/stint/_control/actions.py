@@ -21,11 +21,12 @@ ACTIONS = {
     'requeue': Action(
         'requeue_task', ('QUEUED', 'ASSIGNED', 'RUNNING')),
     'resume': Action(
-        'resume_task', ('QUEUED', 'ASSIGNED', 'RUNNING')),
+        'resume_task', ('QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED',
+        'TIMEOUT', 'EXPIRED')),
     'delete': Action(
         'delete_task', ('GONE',)),
     'enable': Action(
-        'enable_task', ('COMPLETED', 'FAILED', 'TIMEOUT')),
+        'enable_task', ('COMPLETED', 'FAILED', 'TIMEOUT', 'EXPIRED')),
     'disable': Action(
         'disable_task', ()),
     'priority': Action(
