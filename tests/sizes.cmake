@@ -128,5 +128,5 @@ set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
 # These compile all of Stint, or compute for minutes, while other tests run.
 set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing "browser/.*"
-  system/test_python_apps system/test_go system/test_go_many python/test_agents_many)
+  "system/test_(go|python_apps|reproducible)" ".*_many" "sim/.*_long")
 set(slow_properties TIMEOUT 2400)
