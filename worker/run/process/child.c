@@ -111,7 +111,7 @@ static int child_main(void *arg)
     child_run(s, &step);
     s->report->step = step;
     s->report->code = errno;
-    _exit(127);
+    return 127;
 }
 
 /* CLONE_VFORK: we wait until the program runs, even without CLONE_VM. */
@@ -191,7 +191,7 @@ pid_t child_start(const struct child *c, const char **step)
 static int probe_main(void *arg)
 {
     (void)arg;
-    _exit(0);
+    return 0; /* At _exit, the address sanitizer would warn about the stack. */
 }
 
 int child_gets_pid_fd(void)
