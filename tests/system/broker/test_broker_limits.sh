@@ -6,10 +6,7 @@
 . "$(dirname "$0")/../broker.sh"
 ulimit -n 4096 2>/dev/null
 
-# The address sanitizer would keep 256 MiB of freed memory, and give free pages
-# back only every five seconds. Neither is the broker's memory.
-ASAN_OPTIONS=${ASAN_OPTIONS:-}:quarantine_size_mb=16:allocator_release_to_os_interval_ms=0 \
-    broker limits
+broker limits
 python3 "$here/broker/broker_limits.py" "$url" "$broker_pid" </dev/null \
     >"$tmp/limits.out" 2>&1 || fail "$(tail -n 5 "$tmp/limits.out")"
 ok "$(grep -c '^ok' "$tmp/limits.out") checks"
