@@ -56,6 +56,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:retries", "group", KEY_LIVE},
         {"{stint:*}:failed", "group", KEY_STORED},
         {"{stint:*}:unarchived", "group", KEY_STORED},
+        {"{stint:*}:rounds", "group", KEY_KEPT},
         {"{stint:*}:schedules", "group", KEY_STORED},
         {"{stint:*}:tags", "task", KEY_STORED},
         {"{stint:*}:tagged", "task", KEY_STORED},

@@ -24,6 +24,7 @@ known_keys.GROUP = {
     {keys.RETRIES, 'zset'},
     {keys.FAILED, 'zset'},
     {keys.UNARCHIVED, 'zset'},
+    {keys.ENDED_ROUNDS, 'zset'},
     {keys.SCHEDULES, 'zset'},
     {keys.TAGS, 'zset'},
     {keys.TAGGED, 'hash'},
