@@ -264,6 +264,7 @@ add_executable(stint-cli
   core/task/keyring.c
   core/task/limit_settings.c
   core/task/option_table.c
+  core/task/run_frame.c
   core/task/seal.c
   core/task/task_kind.c
   core/task/unique_key.c

@@ -7,6 +7,7 @@ target_sources(stint-cli PRIVATE
 
 add_subdirectory(archive)
 add_subdirectory(bench)
+add_subdirectory(check)
 add_subdirectory(commands)
 add_subdirectory(completion)
 add_subdirectory(init)

@@ -11,6 +11,7 @@ target_sources(stintcore PRIVATE
   keyring.c
   large.c
   option_table.c
+  run_frame.c
   seal.c
   step_value.c
   task.c

@@ -17,6 +17,7 @@ const item = task('item', (run, n) => n);
 const slowItem = task('slow_item', (run) => run.waitFor('approve'));
 
 order('adds_step', (run) => step(run, 'pay').then(() => NEW && step(run, 'mail')));
+order('adds_undo', async (run) => [NEW && run.undo('pay', item, 1), await step(run, 'pay')]);
 order('adds_wait', (run) => step(run, 'pay').then(() => NEW && run.waitFor('review')));
 order('adds_poll', async (run) => [NEW && await run.waitFor('news', {timeout: 0}), await step(run, 'pay')]);
 order('removes_step', async (run) => [NEW || await step(run, 'hold'), await step(run, 'pay')]);

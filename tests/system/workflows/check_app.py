@@ -57,6 +57,7 @@ def slow_item(n: int) -> None:
 
 
 order("adds_step", lambda run: (step("pay"), NEW and step("mail")))
+order("adds_undo", lambda run: (NEW and run.undo("pay", item, 1), step("pay")))
 order("adds_wait", lambda run: (step("pay"), NEW and run.wait_for("review")))
 order("adds_poll", lambda run: (NEW and run.wait_for("news", 0), step("pay")))
 order("removes_step", lambda run: (NEW or step("hold"), step("pay")))

@@ -22,6 +22,7 @@ adds_poll - COMPLETED ship
 adds_signal - COMPLETED
 adds_step runs_step:mail COMPLETED mail ship
 adds_timeout - COMPLETED
+adds_undo - COMPLETED ship
 adds_wait waits:review QUEUED
 branches - COMPLETED
 large - COMPLETED ship

@@ -19,6 +19,7 @@
 #include "run/process/reap.h"
 #include "run/result.h"
 #include "task/journal.h"
+#include "task/run_frame.h"
 #include "task/step_value.h"
 #include "text/utf8.h"
 
@@ -94,12 +95,8 @@ void pool_run_end_soon(struct pool_run *e)
 static int head_write(struct buf *frame, const char *name,
                       const struct run *run, int64_t later_ms)
 {
-    return buf_printf(frame,
-                      "{\"type\":\"run\",\"run\":\"%s\",\"timeout\":%" PRId64
-                      ".%03d,\"deadline\":%" PRId64 ",\"task\":",
-                      name, run->timeout_ms / 1000,
-                      (int)(run->timeout_ms % 1000),
-                      run->deadline_wall_ms + later_ms);
+    return run_frame_begin(frame, name, run->timeout_ms,
+                           run->deadline_wall_ms + later_ms);
 }
 
 /* Writes the task of a collection, and its "runs". It leaves out the runs that
@@ -133,15 +130,10 @@ static int run_write(const struct pool_run *e, struct buf *frame)
         return -1;
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
-    if (rc == 0 && run->collection == NULL)
-        rc = buf_add_str(frame,
-                         ",\"emits\":true,\"step_clock\":true,"
-                         "\"steps\":true,\"undos\":true,\"workflows\":true");
-    if (rc == 0 && e->is_concurrent)
-        rc = buf_add_str(frame, ",\"drafts\":true,\"concurrent\":true");
-    if (rc == 0 && run->must_leave)
-        rc = buf_add_str(frame, ",\"leave\":true");
-    return rc < 0 || buf_add_str(frame, "}") < 0 ? -1 : frame_end(frame);
+    struct run_frame f = {.is_collection = run->collection != NULL,
+                          .is_concurrent = e->is_concurrent,
+                          .must_leave = run->must_leave};
+    return rc < 0 || run_frame_end(frame, f) < 0 ? -1 : frame_end(frame);
 }
 
 static void cancel_send(struct pool_run *e, const char *name,

@@ -1,12 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The commands that run, show and control workers and brokers.
 target_sources(stint-cli PRIVATE
-  check_child.c
-  check_replay.c
-  check_report.c
-  check_tasks.c
   cmd_broker.c
-  cmd_check.c
   cmd_fleet.c
   cmd_healthy.c
   cmd_releases.c

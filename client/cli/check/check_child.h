@@ -21,6 +21,8 @@ struct check_child {
 int check_child_start(struct check_child *c);
 /* Takes the frame. Returns -1 if the process is gone or the frame too large. */
 int check_child_send(struct check_child *c, json_t *frame);
+/* Does the same with the JSON text of a frame, which it borrows. */
+int check_child_send_text(struct check_child *c, const char *text, size_t len);
 /* Returns the next frame, or NULL if the process has ended, has broken the
  * protocol, or is silent until that time of clock_mono_ms. */
 json_t *check_child_read(struct check_child *c, int64_t until_ms);

@@ -109,10 +109,8 @@ static int bytes_write(int fd, const char *at, size_t len)
     return 0;
 }
 
-int check_child_send(struct check_child *c, json_t *frame)
+int check_child_send_text(struct check_child *c, const char *text, size_t len)
 {
-    char *text = frame != NULL ? json_write(frame, JSON_COMPACT) : NULL;
-    size_t len = text != NULL ? strlen(text) : 0;
     char *bytes = memory_new(HEAD + len, 1);
     for (int i = 0; i < HEAD; i++)
         bytes[i] = (char)(len >> (8 * (HEAD - 1 - i)) & 0xff);
@@ -122,6 +120,13 @@ int check_child_send(struct check_child *c, json_t *frame)
         rc = bytes_write(c->fd, bytes, HEAD + len);
     }
     free(bytes);
+    return rc;
+}
+
+int check_child_send(struct check_child *c, json_t *frame)
+{
+    char *text = frame != NULL ? json_write(frame, JSON_COMPACT) : NULL;
+    int rc = text != NULL ? check_child_send_text(c, text, strlen(text)) : -1;
     free(text);
     json_decref(frame);
     return rc;

@@ -9,6 +9,7 @@
 
 #include "bounds.h"
 #include "look/replay.h"
+#include "task/run_frame.h"
 #include "text/json_text.h"
 #include "time/clock.h"
 
@@ -133,10 +134,27 @@ static int step_answer(struct replay *r, const json_t *frame)
 
 /* ---- One run ---------------------------------------------------------------- */
 
-/* Sends a frame, and returns the one that ends its run, or NULL. */
-static json_t *run_serve(struct replay *r, json_t *first)
+static int run_send(const struct replay *r)
 {
-    int n_saved = 0, rc = check_child_send(r->child, first);
+    struct buf frame;
+    buf_init(&frame, LARGE_FRAME_BYTES_MAX);
+    char *task = json_write(r->task, JSON_COMPACT);
+    bool has_failed =
+        task == NULL ||
+        run_frame_begin(&frame, RUN, r->timeout_ms,
+                        clock_wall_ms() + r->timeout_ms) < 0 ||
+        buf_add_str(&frame, task) < 0 ||
+        run_frame_end(&frame, (struct run_frame){.must_leave = true}) < 0 ||
+        check_child_send_text(r->child, frame.data, frame.len) < 0;
+    free(task);
+    buf_close(&frame);
+    return has_failed ? -1 : 0;
+}
+
+/* Returns the frame that ends the run, or NULL. */
+static json_t *run_serve(struct replay *r)
+{
+    int n_saved = 0, rc = 0;
     for (int n = 0; rc == 0 && n < FRAMES_MAX; n++) {
         json_t *frame =
             check_child_read(r->child, clock_mono_ms() + r->timeout_ms);
@@ -195,8 +213,9 @@ static struct replay replay_begin(struct check_child *c, const json_t *task,
 void check_arguments(struct check_child *c, json_t *task, struct verdict *v)
 {
     struct replay r = replay_begin(c, task, v);
-    json_t *last = run_serve(&r, json_pack("{s:s, s:s, s:O}", "type", "check",
+    int rc = check_child_send(c, json_pack("{s:s, s:s, s:O}", "type", "check",
                                            "run", RUN, "task", task));
+    json_t *last = rc == 0 ? run_serve(&r) : NULL;
     failure_note(&r, last, VERDICT_ARGUMENTS);
     json_decref(last);
 }
@@ -229,12 +248,7 @@ void check_replay(struct check_child *c, stint *s, json_t *workflow,
         json_t *step = json_array_get(r.steps, i);
         json_object_set(r.by_name, check_text(step, "name"), step);
     }
-    json_t *last = run_serve(
-        &r, json_pack("{s:s, s:s, s:O, s:f, s:I, s:b, s:b, s:b, s:b, s:b}",
-                      "type", "run", "run", RUN, "task", task, "timeout",
-                      (double)r.timeout_ms / 1000, "deadline",
-                      (json_int_t)clock_wall_ms() + r.timeout_ms, "leave", 1,
-                      "steps", 1, "workflows", 1, "step_clock", 1, "emits", 1));
+    json_t *last = run_send(&r) == 0 ? run_serve(&r) : NULL;
     /* Steps that wait for their limits are not stored, and the record names only
      * the first. It encodes a name that is not plain. */
     const char *place = *r.wanted_by == '\0' ? place_of(workflow)

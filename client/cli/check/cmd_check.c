@@ -10,7 +10,7 @@
 
 #include "check_report.h"
 #include "check_tasks.h"
-#include "worker_application.h"
+#include "commands/fleet/worker_application.h"
 
 const char cmd_check_usage[] =
     "usage: stint check [options] [-- PROGRAM [ARGUMENT...]]\n"
