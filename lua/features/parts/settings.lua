@@ -1,6 +1,6 @@
 -- Keeps the settings of a group the same in all of its parts. The settings are in the hash
--- :settings: the pause, the retention, the archive, how many events are kept, and when breakers open.
--- The limits without a key go with them (features/parts/limit_copies.lua).
+-- :settings: the pause, the retention, the archive, how many events are kept, when breakers open,
+-- and whether workers stand back. The limits without a key go with them (features/parts/limit_copies.lua).
 --
 -- Part 0 has the original. No script sees two parts, so every other part has a copy. A
 -- client reads the settings of part 0 as text, and passes that to the verb set_parts of each
@@ -21,7 +21,8 @@ local find, match = string.find, string.match
 
 local settings = {}
 
-local SETTINGS = {'paused', 'events', 'breaker', 'window', 'retention', 'archive', 'version'}
+local SETTINGS = {'paused', 'events', 'breaker', 'window', 'retention', 'archive', 'standback',
+                  'version'}
 
 -- Returns the settings that are set, as text such as "paused=1795476318834 events=1000".
 -- It leaves out the limits. A change of these changes the version, too.
