@@ -7,6 +7,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local recent = require 'task.recent'
 local hooks = require 'features.hooks'
 local archive = require 'features.retention.archive'
@@ -39,7 +40,7 @@ end
 -- Returns a true value if the action's narrow meaning leaves the task out. A purge that took a
 -- workflow's children would fail the workflow that it leaves.
 local function is_skipped(c, id, r)
-    if c.name == 'delete' and records.owes_undos(r) and not c.f.now then
+    if c.name == 'delete' and phases.owes_undos(r) and not c.f.now then
         return true
     elseif c.f.purge then
         return r.status == 'QUEUED' and not c.f.kind

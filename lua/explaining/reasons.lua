@@ -11,6 +11,7 @@ local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local records = require 'base.records'
 local texts = require 'base.texts'
+local phases = require 'task.phases'
 local callers = require 'features.workflows.callers'
 local journal = require 'features.workflows.journal'
 local limit_order = require 'features.limits.limit_order'
@@ -418,26 +419,26 @@ end
 
 -- Says what a workflow has made of its undos. Returns true if that says where it stands.
 local function explain_undos(e)
-    local r, has_ended = e.r, records.ENDED[e.r.status]
+    local r, phase = e.r, phases.of(e.r)
     local failed = r.ending and journal.at(e.t.base, e.t.id, r, r.failed_step)
     if r.unclean_child then
         say(e, 'child_is_unclean', {child = r.unclean_child})
     end
-    if r.has_undone then
+    if phase == 'undone' then
         say(e, 'has_undone')
-    elseif r.undos and r.is_waived then
+    elseif r.undos and (phase == 'waived' or phase == 'aborting') then
         say(e, 'undos_waived')
-    elseif r.undos and has_ended and r.ending then
+    elseif phase == 'stuck' then
         say(e, 'undo_has_failed')
-    elseif r.undos and has_ended then
+    elseif phase == 'owing' then
         say(e, 'owes_undos')
-    elseif r.undos and r.ending then
+    elseif r.undos and phases.is_ending(r) then
         say(e, 'undoing', {status = r.ending})
     end
     if failed and string.find(failed.name, '#undo$') then
         explain_failure(e, failed)
     end
-    return r.has_undone or r.ending
+    return phases.has_turned_back(r)
 end
 
 -- Says where a workflow stands, unless an earlier reason has done so.

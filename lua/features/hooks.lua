@@ -13,6 +13,7 @@ local payloads = require 'base.payloads'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local outcomes = require 'task.outcomes'
+local phases = require 'task.phases'
 local recent = require 'task.recent'
 local archive = require 'features.retention.archive'
 local batch_mail = require 'features.links.batch_mail'
@@ -188,7 +189,7 @@ function hooks.instead_of_end(w, id, r, status, now, outcome, next_match)
         return true
     elseif (r.step_count or r.clears) and undo.puts_off(w, id, r, status, now, outcome) then
         return true
-    elseif r.undos and status ~= 'COMPLETED' and not r.is_waived then -- Another run would drop them.
+    elseif status ~= 'COMPLETED' and phases.owes_undos(r) then -- Another run would drop them.
         r.stops_run, r.restart_at = nil, nil
     elseif r.stops_run and stopping.go_on(w, id, r, status, now, outcome, next_match) then
         return true -- Only this run of the schedule has ended.
@@ -286,7 +287,7 @@ function hooks.on_erase(w, id, r)
     if w.archives ~= false then
         archive.forget(w, id)
     end
-    if r.undos and not r.is_waived then
+    if phases.owes_undos(r) then
         w.owing = w.owing or {}
         table.insert(w.owing, id)
     end

@@ -5,6 +5,7 @@ local time_in_id = require('base.queued').time_in_id
 local records = require 'base.records'
 local texts = require 'base.texts'
 local kind = require 'task.kind'
+local phases = require 'task.phases'
 local large = require 'features.retention.large'
 local costs = require 'features.limits.costs'
 local options = require 'public.options'
@@ -59,7 +60,7 @@ end
 
 -- Returns JSON. `failure` is the JSON of the last run's error, if there is one.
 function status.reason(r, fn, failure, now)
-    if r.ending and r.undos and not records.ENDED[r.status] then
+    if r.undos and phases.is_ending(r) then
         return '"undoing"'
     elseif records.is_overdue(r, now) then
         return '"its stop_time has passed, so it will not run; it becomes EXPIRED when a worker or '

@@ -8,11 +8,11 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
-local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local batches = require 'features.links.batches'
 local callers = require 'features.workflows.callers'
 local dependencies = require 'features.links.dependencies'
@@ -61,7 +61,7 @@ end
 local function drop(c, id, is_meant)
     local r, task = reads.look_up(c.base, id)
     c.budget = c.budget - 1 - math.floor(#(task or '') / BYTES_PER_UNIT)
-    if not r or not is_meant(r) or ENDED[r.status] and records.owes_undos(r) then
+    if not r or not is_meant(r) or ENDED[r.status] and phases.owes_undos(r) then
         return
     end
     local w = hooks.writer(c.base, 'delete_task')

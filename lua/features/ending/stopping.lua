@@ -11,10 +11,10 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
-local records = require 'base.records'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local series = require 'task.series'
 local events = require 'features.observing.events'
 local signals = require 'features.workflows.signals'
@@ -26,7 +26,7 @@ local stopping = {}
 
 -- Marks a RUNNING task as stopping, and tells its worker. A broadcast has no worker of its own.
 local function stop_running(w, id, r, task, now, only_run)
-    local is_gentle = records.owes_undos(r) and (r.lets_step_end or not r.stopping) and '1' or nil
+    local is_gentle = phases.owes_undos(r) and (r.lets_step_end or not r.stopping) and '1' or nil
     if r.stopping and is_gentle == r.lets_step_end
         and (only_run or not r.restart_at and not r.stops_run) then
         return
@@ -43,7 +43,8 @@ end
 
 -- Stops a task or the copy of a broadcast. Returns true if it has yet to end.
 local function stop_one(w, id, r, task, now, only_run)
-    if r.ending and not r.is_waived then
+    local phase = phases.of(r)
+    if phase == 'clearing' or phase == 'undoing' then
         undo.stop_again(w, id, r, only_run)
         return true
     elseif r.status == 'RUNNING' then
@@ -57,7 +58,7 @@ local function stop_one(w, id, r, task, now, only_run)
     end
     r.stops_run = nil
     moves.finish(w, id, r, 'STOPPED', now)
-    return r.status == 'QUEUED' and r.ending ~= nil
+    return phases.is_ending(r)
 end
 
 -- Stops a task that has not ended, and all its copies. With `only_run`, a RUNNING task goes on with

@@ -37,6 +37,7 @@ local writer = require 'base.writer'
 local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local placement = require 'task.placement'
 local dooms = require 'features.ending.dooms'
 
@@ -82,15 +83,9 @@ function dependencies.describe_end(ref, status)
     return dependencies.shown(ref) .. ', which ended ' .. status
 end
 
--- Returns a true value if the ended task is a workflow that has failed to undo its work, or has
--- stopped such a one.
-function dependencies.is_unclean(r)
-    return r.unclean_child or r.ending and not r.is_waived
-end
-
 -- Returns the word that tells the children of an ended task how it has ended.
 function dependencies.end_word(r)
-    return r.step_count and dependencies.is_unclean(r) and format('%s~0', r.status) or r.status
+    return r.step_count and phases.is_unclean(r) and format('%s~0', r.status) or r.status
 end
 
 -- Notes in the record of a workflow if such a word says that its called task `ref` is unclean.

@@ -7,10 +7,10 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
-local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local recent = require 'task.recent'
 local declared = require 'features.schedules.declared'
 local functions = require 'features.fleet.functions'
@@ -184,9 +184,9 @@ function declarations.replace(w, id, task, new, now, now_us)
         and (has_same_rules(r, new) or has_same_rules(functions.own(r), functions.own(new)))
     local waits_already = described and described.is_comparable and described.fingerprint == r.pending
     local restarts = is_same and declarations.restarts(r.status, new, now)
-    if records.owes_undos(r) and not described and (new.has_other_work or ENDED[r.status]) then
+    if phases.owes_undos(r) and not described and (new.has_other_work or ENDED[r.status]) then
         if not is_same then -- The change would drop the steps.
-            return {num(now_us), '0', 'STATE', 'id', format('belongs to a workflow, and %s', records.OWES_UNDOS)}
+            return {num(now_us), '0', 'STATE', 'id', format('belongs to a workflow, and %s', phases.OWES_UNDOS)}
         end
         restarts = false
     end

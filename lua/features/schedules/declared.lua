@@ -286,7 +286,7 @@ function declared.begin_anew(w, id, r, status, now, outcome)
         signals.drop_unread(w, id, r)
     end
     series.reset_failures(r, status)
-    r.times_run, r.renew_at = r.repeats == '0' and r.times_run or nil, r.restart_at
+    r.times_run, r.renew_at, r.is_waived = r.repeats == '0' and r.times_run or nil, r.restart_at, nil
     moves.requeue(w, id, r, now)
 end
 

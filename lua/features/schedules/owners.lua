@@ -25,6 +25,7 @@ local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local declared = require 'features.schedules.declared'
@@ -174,7 +175,7 @@ end
 -- Returns true if the schedule cannot leave yet. The run of a workflow is under way also while it
 -- has paused. A saved state does not move, so a move also waits for the last step of any other run.
 function owners.is_busy(r)
-    return r.status == 'RUNNING' or r.undos and not r.is_waived
+    return r.status == 'RUNNING' or phases.owes_undos(r)
         or (r.step_count or r.awaits and r.leaves_for ~= NOWHERE) and not ENDED[r.status]
 end
 

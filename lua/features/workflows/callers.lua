@@ -22,6 +22,7 @@ local num = require('base.numbers').num
 local records = require 'base.records'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local placement = require 'task.placement'
 local dependencies = require 'features.links.dependencies'
 local open_calls = require 'features.workflows.open_calls'
@@ -99,7 +100,7 @@ end
 
 -- Takes what find() has returned. Returns true if that workflow wants no called task to run.
 function callers.is_over(r)
-    return not r or r.status == 'COMPLETED' or callers.STOPPING[r.status] or r.ending or r.has_undone
+    return not r or r.status == 'COMPLETED' or callers.STOPPING[r.status] or phases.has_turned_back(r)
 end
 
 -- For such a workflow, returns the lowest score of the tasks that it still has to stop.

@@ -5,13 +5,13 @@
 -- An undo is the part NAME#owed of the journal. The runs of a workflow that undoes do not call its
 -- function. They do a step NAME#undo for each undo, newest first (worker/PROTOCOL.md).
 --
--- Fields of a record:
+-- clearing.lua has the wait for the children. task/phases.lua names the phases that follow from these
+-- fields of a record:
 --   undos       how many undos the journal has, until the workflow has completed or undone them. When
 --               it completes, the journal's field `undos` takes the number
 --   ending      the status with which the workflow will end. It stays if the workflow ends before
 --               it has undone all, so that a requeue goes on. The journal's field `ending` has the
 --               outcome that belongs to it
---   clears      see features/workflows/call_stops.lua
 --   is_waived   a user has stopped the workflow at once, so it owes nothing until it is requeued
 --   has_undone  all undos have run, so the stored steps stand for nothing any more
 --   undo_fence  the fence of the last run whose process has said that it undoes. Any other run
@@ -19,67 +19,22 @@
 --   undo_lacks  the function that such a run has lacked, or "-" if it could not undo at all
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local records = require 'base.records'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local batches = require 'features.links.batches'
 local callers = require 'features.workflows.callers'
-local dependencies = require 'features.links.dependencies'
+local clearing = require 'features.workflows.clearing'
 local journal = require 'features.workflows.journal'
 local measures = require 'features.observing.measures'
 local open_calls = require 'features.workflows.open_calls'
 local unique = require 'features.limits.unique'
 
-local format, match = string.format, string.match
-
-local LOOK_MAX = 20     -- how many children has_work() reads before it assumes that one has work
-local LACK_MS = 5000    -- the pause after a run that could not undo
+local LACK_MS = 5000 -- the pause after a run that could not undo
 
 local undo = {}
-
--- ---- Waiting for the children -----------------------------------------------------
-
--- Returns a true value if the ended task is a workflow that has failed and kept its undos or its
--- children for a requeue.
-local function has_kept_work(r)
-    return (r.undos or r.life) and (r.status == 'FAILED' or r.status == 'TIMEOUT')
-        and not (r.ending or r.has_undone or r.is_waived)
-end
-
--- Returns false if all children of that life are known to have ended cleanly.
-local function has_work(base, id, life)
-    local members = redis.call('ZRANGE', callers.key(base, id, life), callers.SETTLED, '+inf',
-                               'BYSCORE', 'LIMIT', '0', num(LOOK_MAX + 1))
-    for _, member in ipairs(members) do
-        local part, child = match(member, '^([^/ ]+)/([^/ ]+)')
-        if part ~= dependencies.own_group(base) or #members > LOOK_MAX then
-            return true
-        end
-        local text = redis.call('HGET', base .. keys.STATE, child)
-        local r = text and records.decode(text)
-        if r and (not records.ENDED[r.status] or dependencies.is_unclean(r) or has_kept_work(r)) then
-            return true
-        end
-    end
-    return false
-end
-
--- Prepares a workflow that is about to be queued to wait for the children of that life. The flush
--- stops them, and counts those that do not end at once.
-local function wait_for_children(w, id, r, life, now)
-    r.clears, r.open_parents, r.joins, r.has_paused = life, '0', '1', true
-    r.waiting_since = num(math.max(now * 1000, tonumber(r.fence), tonumber(r.waiting_since or 0)) + 1)
-    callers.stop_all(w, id, life)
-end
-
--- Called when a workflow starts over, after it has dropped the journal of `life`.
-function undo.wait_for_round(w, id, r, life, now)
-    if has_work(w.base, id, life) then
-        wait_for_children(w, id, r, life, now)
-    end
-end
 
 -- ---- The end ----------------------------------------------------------------------
 
@@ -90,27 +45,14 @@ local function take_ending(w, id, r)
     put(w, 'HDEL', key, 'ending')
     r.ending, r.undo_fence, r.is_cleared = nil, nil, true
     if r.unclean_child and callers.STOPPING[status] then
-        outcome = format('{"error":"its child %s has not undone all of its work"}', r.unclean_child)
+        outcome = string.format('{"error":"its child %s has not undone all of its work"}', r.unclean_child)
     end
     return status, outcome
 end
 
 -- Queues a workflow that has left its set, and has r.ending.
 function undo.go_on(w, id, r, now)
-    local life = r.clears or r.life
-    if r.open_parents then
-        put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
-        batches.drop_held(w, id, r)
-    end
-    r.open_parents, r.batch_requeue_mark, r.joins, r.clears = nil, nil, nil, nil
-    if life and has_work(w.base, id, life) then
-        wait_for_children(w, id, r, life, now)
-    else
-        r.waiting_since = nil
-        if life then -- That marks them as settled.
-            callers.stop_all(w, id, life)
-        end
-    end
+    clearing.before_end(w, id, r, now)
     r.parked, r.doomed_until, r.stop = nil, nil, now
     moves.requeue(w, id, r, now)
 end
@@ -147,7 +89,7 @@ function undo.puts_off(w, id, r, status, now, outcome)
     if not r.undos then -- A task that goes on with another run stops them without waiting.
         is_due = life and not (r.stops_run or r.restart_at or r.has_outdated_state)
             and (is_due or r.gives_up and open_calls.read(w.base, id, r)[1])
-            and has_work(w.base, id, life)
+            and clearing.has_work(w.base, id, life)
     end
     if is_due then
         undo.begin(w, id, r, status, now, outcome)
@@ -170,7 +112,7 @@ end
 -- Called for an ended child of a workflow that is ending. If the child has kept work for a requeue, it
 -- now stops its own children and runs its undos, and then ends as it did before. Returns true if so.
 function undo.follow_caller(w, id, r, now)
-    if not has_kept_work(r) or not r.undos and not has_work(w.base, id, r.life) then
+    if not phases.has_kept_work(r) or not r.undos and not clearing.has_work(w.base, id, r.life) then
         return false
     end
     local status = recent.is_schedule(r) and 'STOPPED' or r.status
@@ -188,7 +130,7 @@ end
 -- Called when the last child for which a workflow with r.clears waits has ended.
 function undo.after_children(w, id, r, now)
     moves.leave(w, id, r)
-    r.clears, r.open_parents, r.joins, r.waiting_since = nil, nil, nil, nil
+    clearing.end_wait(r)
     if r.ending and not r.undos then
         local status, outcome = take_ending(w, id, r)
         moves.finish(w, id, r, status, now, outcome)

@@ -39,7 +39,9 @@ local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
+local phases = require 'task.phases'
 local callers = require 'features.workflows.callers'
+local clearing = require 'features.workflows.clearing'
 local declared = require 'features.schedules.declared'
 local dependencies = require 'features.links.dependencies'
 local journal = require 'features.workflows.journal'
@@ -48,7 +50,6 @@ local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
 local step_waits = require 'features.limits.step_waits'
 local steps = require 'features.workflows.steps'
-local undo = require 'features.workflows.undo'
 
 local workflows = {}
 
@@ -145,7 +146,7 @@ local function start_over(w, id, r, result, now, json)
     r.is_starting_over = true
     steps.restart(w, id, r)
     if life then
-        undo.wait_for_round(w, id, r, life, now)
+        clearing.before_round(w, id, r, life, now)
     end
     local fn = payloads.function_of(redis.call('HGET', w.base .. keys.TASK, id))
     declared.store_task(w, id, r, string.format('%s %s', fn, json))
@@ -256,7 +257,7 @@ end
 
 -- Deletes the step with this name, and all later ones. Returns an error reply or nil.
 function workflows.repeat_from(w, id, r, name)
-    if r.has_undone or r.ending then
+    if phases.has_turned_back(r) then
         return redis.error_reply('STATE from_step: it has undone earlier steps, so requeue it '
             .. 'without that option')
     end

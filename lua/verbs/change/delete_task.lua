@@ -25,9 +25,9 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
+local phases = require 'task.phases'
 local callers = require 'features.workflows.callers'
 local deleting = require 'features.ending.deleting'
 local hooks = require 'features.hooks'
@@ -45,9 +45,9 @@ return function(KEYS, ARGV)
     end
     if r.status == 'ASSIGNED' or r.status == 'RUNNING' then
         return redis.error_reply('STATE stop it first: it is ' .. r.status)
-    elseif records.owes_undos(r) and ARGV[4] ~= 'now' then
+    elseif phases.owes_undos(r) and ARGV[4] ~= 'now' then
         return ARGV[4] and {num(now_us), 'NEEDED'}
-            or redis.error_reply(string.format('STATE %s', records.OWES_UNDOS))
+            or redis.error_reply(string.format('STATE %s', phases.OWES_UNDOS))
     end
 
     local w = hooks.writer(base, 'delete_task')

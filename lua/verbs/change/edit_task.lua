@@ -32,6 +32,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
+local phases = require 'task.phases'
 local task_rules = require 'task.rules'
 local declared = require 'features.schedules.declared'
 local functions = require 'features.fleet.functions'
@@ -105,8 +106,8 @@ return function(KEYS, ARGV)
         return {num(now_us), 'UNCHANGED'}
     elseif r.ending then
         return redis.error_reply('STATE it is being stopped')
-    elseif new.has_other_work and records.owes_undos(r) then
-        return redis.error_reply(format('STATE %s', records.OWES_UNDOS))
+    elseif new.has_other_work and phases.owes_undos(r) then
+        return redis.error_reply(format('STATE %s', phases.OWES_UNDOS))
     end
 
     -- If the edit changes the start or the stop time, forget what was declared for that time. The

@@ -70,6 +70,7 @@ local writer = require 'base.writer'
 local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local series = require 'task.series'
 local batches = require 'features.links.batches'
 local callers = require 'features.workflows.callers'
@@ -267,7 +268,7 @@ return function(KEYS, ARGV)
     local refusal = check_arguments(ARGV)
         or is_barred and redis.error_reply('STATE it is ' .. r.status)
         or check_parents_read(ARGV, r)
-        or ARGV[4] == '1' and records.owes_undos(r) and redis.error_reply(format('STATE %s', records.OWES_UNDOS))
+        or ARGV[4] == '1' and phases.owes_undos(r) and redis.error_reply(format('STATE %s', phases.OWES_UNDOS))
         or find(ARGV[4], '^=') and workflows.repeat_from(w, id, r, sub(ARGV[4], 2))
         or r.unique and unique.take_again(w, id, r, now)
     if refusal then

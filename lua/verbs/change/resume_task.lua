@@ -13,9 +13,9 @@
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local batches = require 'features.links.batches'
@@ -24,7 +24,7 @@ local hooks = require 'features.hooks'
 local steps = require 'features.workflows.steps'
 
 local function refusal_of(r, task, now)
-    if (r.stopping or r.ending and not ENDED[r.status]) and not r.stops_run then
+    if phases.is_stopping(r) and not r.stops_run then
         return 'STATE it is still stopping: try again when its run has ended'
     elseif r.status ~= 'STOPPED' then
         return 'STATE it is ' .. r.status

@@ -18,6 +18,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local callers = require 'features.workflows.callers'
 local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
@@ -26,12 +27,12 @@ local undo = require 'features.workflows.undo'
 
 -- Queues a workflow that has failed, so that it runs the undos that it still owes.
 local function undo_failed(w, id, r, now, now_us)
-    local status = r.status
+    local status, phase = r.status, phases.of(r)
     undo.reopen(w, id, r, now)
     if r.caller then
         callers.announce_again(w, id, r, now)
     end
-    if r.ending then
+    if phase == 'stuck' then
         undo.go_on(w, id, r, now)
     else
         undo.begin(w, id, r, 'STOPPED', now)
@@ -47,7 +48,7 @@ return function(KEYS, ARGV)
     local r, task = reads.look_up(base, id)
     if not r or r.copy_of then
         return redis.error_reply('NOTFOUND no such task')
-    elseif records.ENDED[r.status] and not records.owes_undos(r) then
+    elseif records.ENDED[r.status] and not phases.owes_undos(r) then
         return redis.error_reply('STATE it is ' .. r.status)
     end
     local w, is_running = hooks.writer(base, 'stop_task'), true

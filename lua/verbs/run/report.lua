@@ -57,6 +57,7 @@ local is_limit = require('base.texts').is_limit
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local outcomes = require 'task.outcomes'
+local phases = require 'task.phases'
 local retention = require 'task.retention'
 local recent = require 'task.recent'
 local series = require 'task.series'
@@ -280,7 +281,7 @@ local function end_run(c, id, r, result, outcome)
     if result.gives_up and not r.retry_at then
         r.gives_up = true -- a note for features/workflows/undo.lua
     end
-    if (r.stopping or r.gives_up) and records.owes_undos(r) and not r.ending then
+    if (r.stopping or r.gives_up) and r.undos and phases.of(r) == 'working' then
         undo.begin(w, id, r, r.stopping and 'STOPPED' or status, now, status ~= 'COMPLETED' and outcome)
         return
     end
