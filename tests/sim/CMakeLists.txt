@@ -15,7 +15,7 @@ endif()
 add_executable(sim_fleet
   act_bulk.c act_change.c act_command.c act_group.c act_limit.c act_queue.c act_trim.c
   busy_answers.c busy_fleet.c busy_idle.c busy_ledger.c busy_load.c busy_turns.c
-  act_flow.c flow_children.c flow_journal.c flow_limits.c flow_run.c flow_undo.c flow_waits.c
+  act_flow.c flow_children.c flow_journal.c flow_limits.c flow_phases.c flow_run.c flow_undo.c flow_waits.c
   sim.c sim_actions.c sim_batch.c sim_bounds.c sim_bulk.c sim_cast.c sim_check.c sim_client.c sim_draw.c sim_events.c
   sim_collect.c sim_declare.c sim_deploy.c sim_functions.c sim_seal.c
   sim_executor.c sim_family.c sim_faults.c sim_fleet.c sim_group.c sim_index.c sim_inputs.c sim_judge.c sim_kinds.c sim_limits.c sim_record.c

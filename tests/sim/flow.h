@@ -8,6 +8,7 @@
  *   flow_waits.c     when a workflow goes on, if one or several steps wait
  *   flow_children.c  the tasks that workflows call: who is stopped, who is kept
  *   flow_undo.c      workflows that end late, and undo their work
+ *   flow_phases.c    which fields of a record may exist in which phase
  *   flow_limits.c    the limits of steps: who has slots, and who waits for them
  *   act_flow.c       clients send named signals, and requeue from a step */
 #ifndef STINT_TESTS_SIM_FLOW_H
@@ -228,6 +229,9 @@ void flow_undo_stored(struct sim *s, struct sim_task *t, const char *name);
  * all tasks judge that move. flow_undo_changed takes this back. */
 void flow_undo_disguise(struct sim_task *t, const char *text);
 void flow_undo_changed(struct sim *s, struct sim_task *t);
+
+/* flow_phases.c */
+void flow_phase_check(struct sim *s, const struct sim_task *t);
 
 /* flow_limits.c */
 struct flow_wish flow_wish_draw(struct sim *s, uint64_t *dice);

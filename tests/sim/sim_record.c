@@ -601,6 +601,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     int stays = is_late_parent(c, t, text) || is_late_end(t, text) ||
                 flow_child_is_moved(s, c, t);
     memcpy(t->text, text, len + 1);
+    flow_phase_check(s, t);
     flow_limits_changed(s, t);
     if (!stays && !is_family(c, t) && !is_cast(t) && !fails_with_parent(c, t))
         check_move(s, c, t);

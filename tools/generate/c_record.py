@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The members of struct task_state, and the table that fills them."""
+"""The members of struct task_state, the table that fills them, and the phases
+of the fields for the simulator."""
 import prose
 import record
 from source import Source
@@ -19,3 +20,9 @@ def members(source: Source) -> str:
 def table(source: Source) -> str:
     return ''.join(f'    STATE_FIELD("{f.key}", {f.kind.upper()}, {f.c}),\n'
                    for f in record.load(source) if f.c)
+
+
+def phases(source: Source) -> str:
+    rows = ''.join(f'    {{" {f.key}=", " {" ".join(f.phases)}"}},\n'
+                   for f in record.load(source) if f.phases)
+    return f'    /* clang-format off */\n{rows}    /* clang-format on */\n'

@@ -50,6 +50,7 @@ OUTPUTS: list[Output] = [
     Output('core/task/task_fields.h', c_options.members, 'options'),
     Output('core/task/task_state.h', c_record.members, 'fields'),
     Output('core/task/task_state.c', c_record.table, 'fields'),
+    Output('tests/sim/flow_phases.c', c_record.phases, 'fields'),
     Output('core/task/public_json.c', c_status.task_json, 'task'),
     Output('core/task/public_json.c', c_status.run_json, 'run'),
     Output('client/lib/look/status.c', c_status.counts, 'counts'),

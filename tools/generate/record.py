@@ -16,6 +16,9 @@ TOPICS = {
     'steps': 'Steps', 'declarations': 'Declarations', 'schedules': 'Schedules',
     'broadcasts': 'Broadcasts'}
 CHANGERS = ('edit', 'declaration', 'own code')
+# The phases of a workflow, as in lua/task/phases.lua.
+PHASES = ('working', 'restarting', 'clearing', 'undoing', 'aborting',
+          'owing', 'stuck', 'waived', 'undone', 'ended')
 
 
 @dataclasses.dataclass(frozen=True)
@@ -30,6 +33,7 @@ class Field:
     handed: bool = False
     changed_by: str | None = None
     c: str | None = None
+    phases: list[str] | None = None
 
 
 def fault_of(field: Field, fields: list[Field]) -> str | None:
@@ -47,6 +51,8 @@ def fault_of(field: Field, fields: list[Field]) -> str | None:
         return 'a rule must be a number or a flag'
     if (field.rule or field.changed_by) and field.changed_by not in CHANGERS:
         return 'changed_by must be one of: ' + ', '.join(CHANGERS)
+    if not set(field.phases or ()) <= set(PHASES):
+        return 'phases must be some of: ' + ', '.join(PHASES)
     return None
 
 
