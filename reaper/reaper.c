@@ -289,7 +289,14 @@ static void reaper_on_duty(const struct redisReply *reply,
         return;
     }
     if (g->doing == SCRIPT_SAMPLE) {
-        g->is_counting = reply_i64(reply, 2) == 1;
+        size_t len;
+        const char *ids = reply_str(reply, SAMPLE_REPLY_OWING, &len);
+        if (len > 0)
+            log_warn(r->log, log_event("undos_owed"),
+                     log_text("group", g->name), log_long("ids", ids),
+                     log_text("text", "these workflows have failed, and owe "
+                                      "undos. Requeue or stop them"));
+        g->is_counting = reply_i64(reply, SAMPLE_REPLY_MORE) == 1;
         if (g->is_counting) {
             g->sample_mono_ms = g->idle_mono_ms = now_ms + SAMPLE_AGAIN_MS;
             if (g->sample_mono_ms < g->look_mono_ms)
@@ -304,13 +311,6 @@ static void reaper_on_duty(const struct redisReply *reply,
         r->n_reaped += moved;
     if (g->doing == SCRIPT_PRUNE)
         reaper_warn_of_failed(g, reply_i64(reply, PRUNE_REPLY_FAILED), now_ms);
-    size_t len;
-    const char *dropped = reply_str(reply, PRUNE_REPLY_DROPPED, &len);
-    if (g->doing == SCRIPT_PRUNE && len > 0)
-        log_warn(r->log, log_event("undos_dropped"), log_text("group", g->name),
-                 log_long("ids", dropped),
-                 log_text("text", "retention has deleted failed workflows that "
-                                  "still owed undos"));
     if (g->doing == SCRIPT_FIRE && moved == 0)
         g->fire_mono_ms = now_ms + FIRE_AGAIN_MS;
     if (g->doing == SCRIPT_RECOVER && moved == 0)

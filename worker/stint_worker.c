@@ -114,6 +114,7 @@ static int options_read(stint_worker *sw, const struct stint_worker_options *o,
         return err_set(err, STINT_INVALID,
                        "directory must be an absolute path");
     w->drain.is_wanted = o->drain;
+    w->drain.began_mono_ms = clock_mono_ms();
     if (o->max_empty_runs < 0)
         return err_set(err, STINT_INVALID, "max_empty_runs must be >= 0");
     w->empty.max = o->max_empty_runs;

@@ -47,12 +47,20 @@ json_t *api_filter_json(const struct stint_search_options *o)
         if (text)
             json_put(filter, texts[i].name, json_of_text(text));
     }
+    if (o->owing)
+        json_put(filter, "owing", json_true());
     return filter;
 }
 
 static bool empty_refuse(struct http_call *c, const char *name)
 {
     return input_refuse(c, name, "has no value, and would match every task");
+}
+
+static bool flag_read(struct http_call *c, const char *name, int *flag)
+{
+    return query_flag(c, name, flag) &&
+           (*flag || !call_query(c, name) || empty_refuse(c, name));
 }
 
 bool api_filter_query(struct http_call *c, struct stint_search_options *o)
@@ -64,9 +72,8 @@ bool api_filter_query(struct http_call *c, struct stint_search_options *o)
         text_set(o, i, text);
     }
     return query_time(c, "from") && query_time(c, "until") &&
-           query_flag(c, "scheduled", &o->scheduled) &&
-           (o->scheduled || !call_query(c, "scheduled") ||
-            empty_refuse(c, "scheduled"));
+           flag_read(c, "scheduled", &o->scheduled) &&
+           flag_read(c, "owing", &o->owing);
 }
 
 static bool filter_check(struct http_call *c, const json_t *filter)
@@ -134,5 +141,6 @@ bool api_filter_body(struct http_call *c, const json_t *filter,
             return false;
         text_set(o, i, text);
     }
-    return member_flag(c, filter, "scheduled", &o->scheduled);
+    return member_flag(c, filter, "scheduled", &o->scheduled) &&
+           member_flag(c, filter, "owing", &o->owing);
 }

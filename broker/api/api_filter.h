@@ -8,7 +8,7 @@
 /* The names, with blanks between them. */
 /* begin generated: filter */
 /* clang-format off */
-#define API_FILTER "status kind group_name function id id_prefix task_name tag batch error text from until scheduled limit_key waits_for error_digest"
+#define API_FILTER "status kind group_name function id id_prefix task_name tag batch error text from until scheduled owing limit_key waits_for error_digest"
 /* clang-format on */
 /* end generated: filter */
 

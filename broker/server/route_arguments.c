@@ -15,7 +15,7 @@ const struct route_arguments route_arguments[] = {
     {"GET", "/api/v1/tasks/{id}/wait", "timeout group_name output runs", NULL},
     {"POST", "/api/v1/tasks/results", "", "ids timeout group_name"},
     {"GET", "/api/v1/tasks/{id}/follow", "after group_name", NULL},
-    {"GET", "/api/v1/tasks", "status kind group_name function id id_prefix task_name tag batch error text from until scheduled limit_key waits_for error_digest limit cursor", NULL},
+    {"GET", "/api/v1/tasks", "status kind group_name function id id_prefix task_name tag batch error text from until scheduled owing limit_key waits_for error_digest limit cursor", NULL},
     {"GET", "/api/v1/tasks/{id}/why", "group_name", NULL},
     {"GET", "/api/v1/tasks/{id}/graph", "group_name limit", NULL},
     {"GET", "/api/v1/events", "group_name id after limit", NULL},

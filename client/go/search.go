@@ -31,6 +31,7 @@ type Filter struct {
 	From        time.Time `json:"from,omitzero"`
 	Until       time.Time `json:"until,omitzero"`
 	Scheduled   bool      `json:"scheduled,omitempty"`
+	Owing       bool      `json:"owing,omitempty"`
 }
 
 // Find yields the tasks that fit the filter, without their results. Redis cannot search the texts of a

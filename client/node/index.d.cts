@@ -1214,6 +1214,8 @@ export interface Filter extends OfGroup {
     until?: Time;
     /** It has a cronline, or repeats. */
     scheduled?: boolean;
+    /** It is a workflow that has failed, and owes undos. */
+    owing?: boolean;
     /** It names this limit: NAME/KEY, or NAME with any key. */
     limit_key?: string;
     /** It is QUEUED, and waits for this. `function` is a worker that can run it, and

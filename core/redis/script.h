@@ -91,6 +91,7 @@ enum script_id {
     SCRIPT_MEASURES,
     SCRIPT_HISTORY,
     SCRIPT_EVENTS,
+    SCRIPT_UNDOS,
     SCRIPT_EVENT_FUNCTIONS,
     SCRIPT_PARAMETERS,
     SCRIPT_SCHEDULES,
@@ -190,6 +191,18 @@ enum {
     STATS_REPLY_ARCHIVE_LAG = 33,
 };
 
+/* The positions in the reply of undos. */
+enum {
+    UNDOS_REPLY_OWING = 1,
+    UNDOS_REPLY_IDS = 2,
+    UNDOS_REPLY_LACKING = 3,
+    UNDOS_REPLY_LACKED = 4,
+    UNDOS_REPLY_WORKFLOW = 5,
+    UNDOS_REPLY_FUNCTION = 6,
+    UNDOS_REPLY_LIMIT = 7,
+    UNDOS_REPLY_HOMES = 8,
+};
+
 /* The positions in the reply of wake. */
 enum {
     WAKE_REPLY_EXPIRE = 1,
@@ -209,7 +222,6 @@ enum {
     PRUNE_REPLY_HANDLED = 1,
     PRUNE_REPLY_MORE = 2,
     PRUNE_REPLY_FAILED = 3,
-    PRUNE_REPLY_DROPPED = 4,
 };
 
 /* The positions in the reply of trim. */
@@ -225,6 +237,13 @@ enum {
     TRIM_REPLY_ASKED = 9,
     TRIM_REPLY_EXPIRING = 10,
     TRIM_REPLY_OWED = 11,
+};
+
+/* The positions in the reply of sample. */
+enum {
+    SAMPLE_REPLY_WRITTEN = 1,
+    SAMPLE_REPLY_MORE = 2,
+    SAMPLE_REPLY_OWING = 3,
 };
 /* end generated: positions */
 

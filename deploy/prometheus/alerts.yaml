@@ -165,13 +165,19 @@ groups:
           description: >-
             They stay, so Redis fills up, and then refuses new tasks. Start stint
             archive, or release them with stint group GROUP --archive off.
+      - alert: StintUndosOwed
+        expr: max by (group) (stint_trouble{job="stint",code="undos_owed"})
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: failed workflows owe undos"
+          description: stint list --owing lists them. Requeue or stop each.
       # All warnings that have no rule above or in schedules.yaml.
       - alert: StintTrouble
         expr: >-
           max by (code, shard, group) (stint_trouble{job="stint",severity="warning",
           code!~"group_.*|workers_behind|function_unserved|breaker_open|limit_clogged",
           code!~"runs_failing|release_failing|worker_dead|worker_impaired|results_waiting",
-          code!~"archive_behind|no_workers|runs_lost|schedule_(failing|late|overdue)"})
+          code!~"archive_behind|no_workers|runs_lost|undos_owed|schedule_(failing|late|overdue)"})
         for: 5m
         labels: {severity: ticket}
         annotations:

@@ -17,6 +17,7 @@ local journal = require 'features.workflows.journal'
 local limit_order = require 'features.limits.limit_order'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
+local undo_waits = require 'features.workflows.undo_waits'
 local facts = require 'explaining.facts'
 
 local PARKED_FOR_WORKER = '1' -- the field `parked` of a task that no worker could run
@@ -434,6 +435,10 @@ local function explain_undos(e)
         say(e, 'owes_undos')
     elseif r.undos and phases.is_ending(r) then
         say(e, 'undoing', {status = r.ending})
+    end
+    local fn, limit, homes = undo_waits.foreign_limit(e.t.base, e.t.id, r)
+    if fn then
+        say(e, 'undo_elsewhere', {fn = fn, limit = limit, homes = homes})
     end
     if failed and string.find(failed.name, '#undo$') then
         explain_failure(e, failed)

@@ -21,6 +21,7 @@ sentences.BY_NAME = {
     undoing = 'It is undoing its work, and then ends as {status}.',
     undo_needs_function = 'Its next undo needs the function {fn}, which the last worker has lacked. It is tried again every few seconds.',
     undo_needs_release = 'Its undos need a worker and a package of 0.5 or later, and are tried again every few seconds.',
+    undo_elsewhere = 'Its undo {fn} cannot run here, because limit {limit} belongs to group {homes}. Write an undo without limits that queues that function there, with an id made from step_key.',
     undo_has_failed = 'It has not undone all of its work. Fix the cause, and requeue it to go on undoing.',
     owes_undos = 'It has not run its undos. Requeue it to go on, or stop it to undo its work.',
     undos_waived = 'It was stopped at once, without its undos.',

@@ -189,7 +189,7 @@ function hooks.instead_of_end(w, id, r, status, now, outcome, next_match)
         return true
     elseif (r.step_count or r.clears) and undo.puts_off(w, id, r, status, now, outcome) then
         return true
-    elseif status ~= 'COMPLETED' and phases.owes_undos(r) then -- Another run would drop them.
+    elseif r.undos and status ~= 'COMPLETED' and phases.owes_undos(r) then -- Another run drops them.
         r.stops_run, r.restart_at = nil, nil
     elseif r.stops_run and stopping.go_on(w, id, r, status, now, outcome, next_match) then
         return true -- Only this run of the schedule has ended.
@@ -286,10 +286,6 @@ function hooks.on_erase(w, id, r)
     end
     if w.archives ~= false then
         archive.forget(w, id)
-    end
-    if phases.owes_undos(r) then
-        w.owing = w.owing or {}
-        table.insert(w.owing, id)
     end
     if r.life then
         callers.abandon(w, id, r)

@@ -314,6 +314,9 @@ end
 -- Returns true if the sets of that row of KINDS may hold tasks that fit.
 local function is_wanted(call, row)
     local f, sets = call.f, WAITS_IN[call.f.waits_for or '']
+    if f.waits_for == 'function' and redis.call('EXISTS', call.base .. keys.LACKING) == 1 then
+        sets = nil -- A workflow that lacks the function of an undo waits in any queue.
+    end
     if sets and not sets[row[1]] or call.pass == 'fresh' and row[1] ~= keys.QUEUED then
         return false
     end

@@ -10,6 +10,7 @@ local ENDED = require('base.records').ENDED
 local texts = require 'base.texts'
 local failures = require 'task.failures'
 local kind_of = require('task.kind').of
+local phases = require 'task.phases'
 local tags = require 'features.observing.tags'
 local members = require 'finding.members'
 local names = require 'public.names'
@@ -67,7 +68,7 @@ local READERS = {
     group = NAME, ['function'] = NAME, id = NAME, id_prefix = NAME, tag = NAME, batch = NAME,
     task_name = TEXT, error = TEXT, text = TEXT,
     from = {read_time, 'a time'}, ['until'] = {read_time, 'a time'},
-    scheduled = {read_flag, 'true'}, workflows = {read_flag, 'true'},
+    scheduled = {read_flag, 'true'}, workflows = {read_flag, 'true'}, owing = {read_flag, 'true'},
     limit_key = {texts.limit_stored, 'NAME or NAME/KEY'},
     waits_for = {function(text) return names.WAITS[lower(text)] and lower(text) end,
                  'limit, parent, signal, breaker, function or worker'},
@@ -98,6 +99,8 @@ local function complete(f)
         return 'kind: only QUEUED tasks have a kind'
     elseif f.waits_for and not filter.narrow(f, {QUEUED = true}) then
         return 'waits_for: only QUEUED tasks wait for something'
+    elseif f.owing and not filter.narrow_to_failed(f) then
+        return 'owing: only FAILED or TIMEOUT workflows are owing'
     elseif (f.failed or f.error_digest and not f.kind) and not filter.narrow_to_failed(f) then
         return 'status: must be FAILED or TIMEOUT to look for errors'
     end
@@ -143,7 +146,7 @@ local function waits_for(r, now)
     elseif r.disabled then
         return nil
     elseif r.next > now then
-        return r.awaits == '2' and 'signal'
+        return r.undo_lacks and 'function' or r.awaits == '2' and 'signal'
     elseif r.parked then
         return r.parked == '2' and 'breaker' or 'function'
     end
@@ -194,6 +197,7 @@ function filter.fits_record(f, id, record, score, now)
         and (not f.kind or f.kind[kind_of(record, score, now)])
         and (not f.scheduled or record and is_schedule(record))
         and (not f.workflows or record and find(record, ' steps=', 1, true))
+        and (not f.owing or find(record, ' undos=', 1, true) and phases.owes_undos(records.decode(record)))
         and (not (f.error or f.failing) or filter.may_have_error(record))
         and (not f.batch or not record or match(record, ' batch=(%S+)') == f.batch)
         and (not (f.waits_for or f.limit_key) or fits_decoded(f, record, score, now))

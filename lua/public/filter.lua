@@ -16,7 +16,7 @@ local DIGEST_MAX = 4096 -- the same for the digest of an error
 local WANTED_MAX = 200 -- finding/filter.lua refuses to look for more bytes.
 local BYTES_PER_POINT, BYTES_PER_DIGEST_POINT = 32, 2 -- what takes as long as one point of a budget
 local KNOWN = ' status kind group_name function id id_prefix task_name tag batch error text from until '
-    .. 'scheduled limit_key waits_for error_digest '
+    .. 'scheduled owing limit_key waits_for error_digest '
 
 local filter = {}
 
@@ -24,7 +24,7 @@ local filter = {}
 local function word_of(name, json)
     if name == 'from' or name == 'until' then
         return values.read_time(json), 'a time after 1990, or one such as "-5m"'
-    elseif name == 'scheduled' then
+    elseif name == 'scheduled' or name == 'owing' then
         return json == 'true' and '1' or nil, 'true'
     elseif (name == 'status' or name == 'kind') and find(json, '^%[') then
         local words = syntax.split(json, {})

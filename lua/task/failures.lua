@@ -4,10 +4,12 @@
 -- keys.FAILED has these tasks, each with the time of its end. They stand in keys.FINISHED, too. The
 -- index may lack tasks that an older version has stored. So the record decides whether a task is
 -- protected, and the index only serves to count and to find failed tasks.
+-- keys.OWING has those of them that owe undos (features/workflows/owing.lua).
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local records = require 'base.records'
 local put = require('base.writer').put
+local phases = require 'task.phases'
 
 local failures = {}
 
@@ -30,6 +32,9 @@ end
 function failures.index(w, id, r)
     if failures.counts(r) then
         put(w, 'ZADD', w.base .. keys.FAILED, num(r.stop), id)
+        if r.undos and phases.owes_undos(r) then
+            put(w, 'ZADD', w.base .. keys.OWING, num(r.stop), id)
+        end
     end
 end
 
@@ -37,6 +42,9 @@ end
 function failures.unindex(w, id, r)
     if failures.counts(r) then
         put(w, 'ZREM', w.base .. keys.FAILED, id)
+        if r.undos then
+            put(w, 'ZREM', w.base .. keys.OWING, id)
+        end
     end
 end
 

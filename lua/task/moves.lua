@@ -90,6 +90,12 @@ function moves.erase(w, id, record)
     if r.pending then
         put(w, 'HDEL', base .. keys.PENDING, id)
     end
+    if r.undo_lacks then
+        put(w, 'ZREM', base .. keys.LACKING, id)
+    end
+    if r.undos then
+        put(w, 'HDEL', base .. keys.UNDOERS, id)
+    end
     -- end generated: deletion
     if record then
         failures.unindex(w, id, r)

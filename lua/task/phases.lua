@@ -37,6 +37,12 @@ function phases.owes_undos(r)
     return r.undos and not r.is_waived
 end
 
+-- Returns a true value if the workflow is owing or stuck. Its undos then run only if somebody requeues
+-- or stops it.
+function phases.has_failed_owing(r)
+    return ENDED[r.status] and phases.owes_undos(r)
+end
+
 -- The reason with which verbs refuse to delete or replace such a workflow.
 phases.OWES_UNDOS = 'it owes undos: stop it to run them, or stop it with --now to drop them'
 

@@ -982,6 +982,7 @@ static const struct one ones[] = {
      .args = {"-", "10000", "nosuch"}},
     {"events", "the newest", .prepare = events, .args = {"<0", "1000", ""}},
     {"events", "10,000 tasks", .prepare = events, .args = {"-", "10000", ""}},
+    {"undos", "many places", .prepare = places},
     {"parameters", "of one function", .args = {"f"}},
     {"event_functions", "20 of 1 MiB",
      .has = {"q", 20, "-", ":queued", LARGEST, 0}, .id = "q", .n = 20},

@@ -28,15 +28,6 @@ TEST(test_the_defaults_of_the_arguments_need_no_call_and_stay)
     STEP_REFUSED("-INVALID a part needs", "store_part", "c#defaults0", "", "");
 }
 
-TEST(test_prune_names_a_workflow_whose_undos_it_drops)
-{
-    flow_start("");
-    STEP_OK("store_part", "x#owed", "", "{}");
-    ENDS("FAILED");
-    rules_now += 15 * DAY;
-    assert_string_equal(strrchr(ASK("prune", "9", "100"), ' '), " a");
-}
-
 TEST(test_a_requeue_from_a_step_owes_the_undos_of_a_completed_workflow)
 {
     flow_start("");

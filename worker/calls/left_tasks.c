@@ -46,6 +46,7 @@ void call_stats(struct worker *w, struct worker_group *g)
     struct args a;
     args_init(&a);
     args_add_str(&a, "dormant");
+    args_add_i64(&a, w->clock.mono_ms() - w->drain.began_mono_ms);
     g->count.is_asked = 1;
     g->count.left = -1;
     script_call(w->redis.caller, SCRIPT_STATS, g->name, &a, on_stats, g);

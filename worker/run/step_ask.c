@@ -4,6 +4,7 @@
 #include "step_ask.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -180,6 +181,21 @@ static int value_read(struct step_ask *ask, struct frame_text value,
                : 0;
 }
 
+/* Redis needs the function of an undo, but cannot read an encrypted value. */
+static void undo_function_copy(struct step_ask *ask)
+{
+    const char *suffix = strrchr(ask->name, '#');
+    if (ask->op != STEP_OP_PART || ask->value == nullptr ||
+        *ask->detail != '\0' || suffix == nullptr ||
+        strcmp(suffix, "#owed") != 0)
+        return;
+    char name[STINT_NAME_LEN + 1];
+    struct frame_text member = {};
+    member.text = frame_value(ask->value, "function", &member.len);
+    if (string_read(member, name, sizeof(name)) == 0 && *name != '\0')
+        snprintf(ask->detail, sizeof(ask->detail), "function=%s", name);
+}
+
 void step_ask_close(struct step_ask *ask)
 {
     free(ask->rest);
@@ -238,8 +254,10 @@ int step_ask_read(struct step_ask *ask, const char *json,
     ask->is_brief =
         ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';
     if (value_read(ask, all[VALUE], all[LARGE], err) == 0 &&
-        children_read(ask, all[CHILDREN], err) == 0)
+        children_read(ask, all[CHILDREN], err) == 0) {
+        undo_function_copy(ask);
         return 0;
+    }
     step_ask_close(ask);
     return -1;
 }

@@ -440,7 +440,8 @@ struct worker_record {
 
 /* decide/drain.c */
 struct drain {
-    int is_wanted; /* The worker ends when nothing is left to do. */
+    int is_wanted;         /* The worker ends when nothing is left to do. */
+    int64_t began_mono_ms; /* when the worker has started */
     enum { DRAIN_RESTS, DRAIN_COUNTS, DRAIN_LOOKS } stage;
     int64_t next_mono_ms; /* when DRAIN_RESTS ends */
     /* Since when the looks have found nothing, or 0 if the last one has found

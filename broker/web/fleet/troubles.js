@@ -28,6 +28,7 @@ function linkOf({code, group_name: group, subject, name, filter}) {
         release_failing: errors({release: subject}),
         runs_failing: errors({function: name}),
         failed_kept: errors(),
+        undo_elsewhere: ['Workflow', `#/tasks/${seg(group)}/${seg(name)}`],
         workflow_stranded: ['Workflow', `#/tasks/${seg(group)}/${seg(name)}`],
     }[code] ?? (group && ['Group', `#/groups/${seg(group)}`]);
 }

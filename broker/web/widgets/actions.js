@@ -23,7 +23,7 @@ const moment = (text) => (/^\d{4}-/.test(text) ? `${time(text)} ${zone()}` : tex
 const FILTER_WORDS = {group_name: 'Group', function: 'Function', limit_key: 'Limit', status: 'State',
     kind: 'Kind', waits_for: 'Waiting for', error_digest: 'Error', error: 'Error contains',
     text: 'Contains', id: 'Id', id_prefix: 'Id begins with', task_name: 'Label', tag: 'Tag',
-    batch: 'Batch', scheduled: 'Schedules', from: 'From', until: 'Until'};
+    batch: 'Batch', scheduled: 'Schedules', owing: 'Owing undos', from: 'From', until: 'Until'};
 
 /* The actions by name, in the order of their buttons. */
 export const ACTIONS = {
@@ -118,6 +118,7 @@ export function act(action, task, {dependents, dry_run, ...extra} = {}) {
 function filterList(filter, error) {
     const words = {...filter, group_name: filter.group_name ?? 'all groups',
         status: filter.status?.replaceAll(',', ', '), scheduled: filter.scheduled && 'only',
+        owing: filter.owing && 'only',
         error_digest: filter.error_digest && (error || `the one with the digest ${filter.error_digest}`),
         from: filter.from && moment(filter.from), until: filter.until && moment(filter.until)};
     return h('ul', {'aria-label': 'Filter'}, Object.entries(FILTER_WORDS).filter(([name]) => words[name])
@@ -318,6 +319,7 @@ export async function actOnAll(action, filter, error = null) {
     const body = {action, filter: {...filter}};
     if (Object.keys(filter).length === 0) body.filter.from = '0'; /* every task */
     if (filter.scheduled) body.filter.scheduled = true;
+    if (filter.owing) body.filter.owing = true;
     let extra = null;
     if (action === 'priority') { /* those that have it already do not count */
         extra = await ask(action, 'all that match', true);

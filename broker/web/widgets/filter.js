@@ -9,8 +9,9 @@ import {STATES, field, select} from './parts.js';
 import {suggestions} from './suggestions.js';
 import {day, fromWall, toWall, zone} from '../base/zone.js';
 
+const FLAGS = ['scheduled', 'owing'];
 const WORDS = ['status', 'kind', 'text', 'group_name', 'function', 'id', 'id_prefix', 'task_name',
-    'tag', 'batch', 'error', 'error_digest', 'limit_key', 'waits_for', 'from', 'until', 'scheduled'];
+    'tag', 'batch', 'error', 'error_digest', 'limit_key', 'waits_for', 'from', 'until', ...FLAGS];
 /* The kinds of a QUEUED task, and what each says of it. */
 export const KINDS = {
     /* begin generated: kinds */
@@ -32,7 +33,7 @@ export function read(query) {
     const filter = {};
     for (const name of WORDS) {
         const value = name === 'status' ? query.getAll(name).join(',') : query.get(name);
-        if (value) filter[name] = name === 'scheduled' ? 1 : value;
+        if (value) filter[name] = FLAGS.includes(name) ? 1 : value;
     }
     return filter;
 }
@@ -133,7 +134,7 @@ export function filterForm(change) {
         set(filter) {
             if (JSON.stringify(filter) === told) return;
             told = '';
-            kept = filter.scheduled ? {scheduled: 1} : {};
+            kept = Object.fromEntries(FLAGS.filter((name) => filter[name]).map((name) => [name, 1]));
             for (const control of form.querySelectorAll('[name]')) {
                 const value = filter[control.name] ?? '';
                 if (control.tagName === 'SELECT'

@@ -21,6 +21,7 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
         {"from", OPTION_TIME, &o->from},
         {"until", OPTION_TIME, &o->until},
         {"scheduled", OPTION_FLAG, &o->scheduled},
+        {"owing", OPTION_FLAG, &o->owing},
         {"limit-key", OPTION_FILTER, &o->limit_key},
         {"waits-for", OPTION_FILTER, &o->waits_for},
         {"error-digest", OPTION_FILTER, &o->error_digest},
@@ -47,8 +48,8 @@ bool filter_is_given(const struct stint_search_options *o)
     /* clang-format off */
     return o->status || o->kind || o->group || o->function || o->id ||
            o->id_prefix || o->task_name || o->tag || o->batch || o->error ||
-           o->text || o->from || o->until || o->scheduled || o->limit_key ||
-           o->waits_for || o->error_digest;
+           o->text || o->from || o->until || o->scheduled || o->owing ||
+           o->limit_key || o->waits_for || o->error_digest;
     /* clang-format on */
     /* end generated: given */
 }

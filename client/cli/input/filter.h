@@ -6,7 +6,7 @@
 #include "cli.h"
 
 /* begin generated: filter */
-enum { FILTER_ROWS = 17 };
+enum { FILTER_ROWS = 18 };
 /* end generated: filter */
 
 /* Fills FILTER_ROWS rows, which store into *o, and returns that number. Set *o
@@ -52,6 +52,7 @@ bool filter_is_given(const struct stint_search_options *o);
     "  --until T         Only those at this time or earlier.\n"                \
     "  --timezone Z      The zone of such a time that has no offset.\n"        \
     "  --scheduled       Only tasks with a cronline, or repeats other than\n"  \
-    "                    1.\n"
+    "                    1.\n"                                                 \
+    "  --owing           Only workflows that have failed, and owe undos.\n"
 
 #endif

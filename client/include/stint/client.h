@@ -595,6 +595,8 @@ struct stint_search_options {
     int workflows;
     /* Only tasks whose ids begin with this text. */
     const char *id_prefix;
+    /* With 1, only workflows that have failed, and owe undos. */
+    int owing;
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -610,6 +612,7 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      100,                                                                      \
+     0,                                                                        \
      0,                                                                        \
      0,                                                                        \
      0,                                                                        \

@@ -18,6 +18,7 @@ target_sources(stintcore PRIVATE
   trouble_schedules.c
   trouble_shards.c
   trouble_table.c
+  trouble_undos.c
   trouble_waits.c
   trouble_workers.c
   trouble_workflows.c

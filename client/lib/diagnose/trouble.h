@@ -62,6 +62,8 @@ enum trouble_code {
     TROUBLE_OUTBOX_UNRELAYED,
     TROUBLE_CELERY_UNMOVED,
     TROUBLE_WORKFLOW_STRANDED,
+    TROUBLE_UNDOS_OWED,
+    TROUBLE_UNDO_ELSEWHERE,
     TROUBLE_UNCHECKED,
     TROUBLE_CODES
 };
@@ -195,5 +197,11 @@ int trouble_look_schedules(struct trouble_look *l,
                            const struct trouble_group *g);
 int trouble_look_workflows(struct trouble_look *l,
                            const struct trouble_group *g);
+int trouble_look_undos(struct trouble_look *l, const struct trouble_group *g);
+/* If `to` is empty and an undo waits for its function, writes a sentence about
+ * that. */
+void trouble_name_lacked_undo(struct trouble_look *l,
+                              const struct trouble_group *g, char *to,
+                              size_t cap);
 
 #endif

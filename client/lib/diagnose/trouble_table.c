@@ -262,6 +262,15 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "a workflow waits for a child that cannot go on",
         "workflow {group}/{name} is stranded{detail}",
         "remove the cause, or stop the child, so that its step fails. `stint list --waits-for parent` lists all that wait"},
+    [TROUBLE_UNDOS_OWED] = {"undos_owed", WARNING, "workflows",
+        "failed workflows owe undos",
+        "group {group} keeps failed workflows that owe undos: {n}[, such as {detail}]",
+        "`stint list --group {group} --owing` lists them. Fix the cause, and let each go on with `stint requeue-task ID`, or undo its work with `stint stop-task ID`"},
+    [TROUBLE_UNDO_ELSEWHERE] = {"undo_elsewhere", WARNING, "workflows",
+        "an undo needs a limit that belongs to another group",
+        "workflow {group}/{name} owes the undo {detail}. That undo cannot run, and blocks the earlier ones",
+        "write an undo without limits that queues that function in the limit's group, with an id made from step_key. "
+        "For the undos that are stored already, give it the name of the old function, and rename that"},
 
     [TROUBLE_UNCHECKED] = {"unchecked", WARNING, "data",
         "some problems may be hidden, because data cannot be read",

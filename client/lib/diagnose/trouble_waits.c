@@ -255,6 +255,7 @@ static void functions_judge(struct trouble_look *l,
     o.status = "QUEUED";
     if (search_open(&k.q, l->s, &o, keyed_see, &k, &ignored) == 0)
         (void)search_page(&k.q, &ignored);
+    trouble_name_lacked_undo(l, g, k.text, sizeof(k.text));
     f.of = f.of > 0 ? f.of : g->stats.unknown;
     f.detail = k.text;
     trouble_tell(l, &f);

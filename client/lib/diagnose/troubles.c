@@ -42,7 +42,8 @@ static const char *cause_of(const struct trouble_look *l,
 static int has_filter(const struct trouble_facts *f)
 {
     const struct stint_search_options *o = &f->filter;
-    return o->status || o->kind || o->waits_for || o->limit_key || o->id;
+    return o->status || o->kind || o->waits_for || o->limit_key || o->id ||
+           o->owing;
 }
 
 void trouble_tell(struct trouble_look *l, const struct trouble_facts *given)
@@ -226,6 +227,7 @@ static const struct {
     {"archive", archive_look},
     {"schedules", trouble_look_schedules},
     {"workflows", trouble_look_workflows},
+    {"undos", trouble_look_undos},
 };
 
 static int group_look(struct trouble_look *l, const struct trouble_group *g)

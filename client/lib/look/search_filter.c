@@ -55,6 +55,7 @@ int search_filter_add(json_t *request, const struct stint_search_options *o,
     };
     int rc =
         search_request_add(request, "scheduled", o->scheduled ? "1" : NULL) ||
+        search_request_add(request, "owing", o->owing ? "1" : NULL) ||
         search_request_add(request, "workflows", o->workflows ? "1" : NULL);
     for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
         const char *name = fields[i].name, *value = fields[i].value;

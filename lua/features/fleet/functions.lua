@@ -71,6 +71,12 @@ local function read(base, fn)
     return type(text) == 'string' and functions.parse(text) and text
 end
 
+-- Returns the limits that are written on the function.
+function functions.limits_of(base, fn)
+    local text = read(base, fn)
+    return text and functions.parse(text).limits or {}
+end
+
 -- Like read, but it asks Redis once in a call.
 local function read_once(w, fn)
     w.functions = w.functions or {}

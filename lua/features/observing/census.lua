@@ -11,6 +11,7 @@ local demand = require 'features.limits.demand'
 local limit_totals = require 'features.limits.limit_totals'
 local offers = require 'features.fleet.offers'
 local steps = require 'features.workflows.steps'
+local undo_waits = require 'features.workflows.undo_waits'
 
 local find, match = string.find, string.match
 
@@ -96,7 +97,9 @@ end
 --   live      the workers whose lease has not ended
 --   dormant   with `wants_dormant`: the queued tasks that are dormant
 --             (features/workflows/steps.lua)
-function census.count_tasks(base, now, wants_dormant)
+-- `parked` also has the workflows that lack the function of an undo. With `tried_ms`, those that have not
+-- been tried within that time count as queued.
+function census.count_tasks(base, now, wants_dormant, tried_ms)
     local c = {queued = 0, parked = 0, due = 0, assigned = 0, running = 0,
                limited = 0, due_held = 0}
     local sets, now_text = {base .. keys.QUEUED, base .. keys.SUSPECTS}, num(now)
@@ -179,7 +182,8 @@ function census.count_tasks(base, now, wants_dormant)
     elseif redis.call('ZCARD', workers) > SETS_COUNTED then
         c.running = c.running + uncounted(base, c)
     end
-    c.queued = c.queued + c.limited
+    local n_lacking = math.min(undo_waits.count_lacking(base, now, tried_ms), c.queued + c.limited)
+    c.queued, c.parked = c.queued + c.limited - n_lacking, c.parked + n_lacking
     c.dormant = wants_dormant and count_dormant(base, num(now + steps.DORMANT_MS), sets,
                                                 lines, c.limited - n_held)
     local startable

@@ -5,11 +5,13 @@
 -- (features/workflows/callers.lua);
 -- - by its batch, until the batch and the tasks that wait for it have ended;
 -- - by its group's archive, until an archiver has written it (features/retention/archive.lua);
+-- - by its own undos, if it has failed and owes them;
 -- - by a client that has waited for it, until that client has been woken
 -- (features/observing/watch.lua).
 --
 -- A dependent task that has failed may be requeued, so it counts as not ended until its own time is
 -- over. But it does not keep a user from deleting tasks, nor from setting a group's retention.
+-- One that owes undos counts as not ended for as long as it does.
 --
 -- The tasks that may read a result are its *readers*. They are listed in :children:ID, and those of
 -- a batch in :after:NAME. A reader that is known to have ended has the score DONE there. A reader
@@ -30,6 +32,7 @@ local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local failures = require 'task.failures'
 local kind_of = require('task.kind').of
+local phases = require 'task.phases'
 local retention = require 'task.retention'
 local archive = require 'features.retention.archive'
 local batch_home = require 'features.links.batch_home'
@@ -58,8 +61,9 @@ local function may_read(text, word, now)
     if word == DEPENDENTS and not (text and find(text, ' parents=', 1, true)) then
         return false
     end
-    return is_alive(text) or text and word ~= BY_USER and failures.counts_text(text)
-        and retention.is_owed(records.decode(text), now)
+    local failed = text and failures.counts_text(text) and records.decode(text)
+    return is_alive(text)
+        or failed and (phases.owes_undos(failed) or word ~= BY_USER and retention.is_owed(failed, now))
 end
 
 local function word_of(w)
@@ -140,7 +144,8 @@ end
 -- Returns whether something needs the ended task: see the top of this file. `is_over` says that
 -- the task would otherwise go by its age or by a maximum.
 function needs.of(w, id, r, now, is_over)
-    if archive.needs(w, id) or r.woke and watch.is_unheard(w.base, id, r, now) then
+    if r.undos and phases.owes_undos(r) or archive.needs(w, id)
+        or r.woke and watch.is_unheard(w.base, id, r, now) then
         return 'NEEDED'
     elseif r.caller and callers.must_keep(w, id, r, now) then
         return callers.is_near(w.base, r) and 'NEEDED' or 'ASKED'

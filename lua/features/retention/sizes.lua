@@ -157,6 +157,12 @@ function sizes.of_task(w, id, r)
     if r.pending then
         bytes = bytes + sizes.field(base .. keys.PENDING, id, r, w)
     end
+    if r.undo_lacks then
+        bytes = bytes + sizes.member(base .. keys.LACKING, id, r, w)
+    end
+    if r.undos then
+        bytes = bytes + sizes.field(base .. keys.UNDOERS, id, r, w)
+    end
     bytes = bytes + sizes.tags(base .. keys.TAGS, id, r, w)
     bytes = bytes + sizes.field(base .. keys.TAGGED, id, r, w)
     -- end generated: size

@@ -333,6 +333,16 @@ function journal.forget_wait(w, id, r)
     end
 end
 
+-- Called when a workflow has no undos any more.
+function journal.drop_undos(w, id, r)
+    if r.undos then
+        put(w, 'HDEL', w.base .. keys.UNDOERS, id)
+        put(w, 'ZREM', w.base .. keys.OWING, id)
+        put(w, 'ZREM', w.base .. keys.LACKING, id)
+    end
+    r.undos, r.undo_fence, r.undo_lacks = nil, nil, nil
+end
+
 -- Deletes all steps. The keys of the steps stay the same, and the called tasks go on.
 function journal.clear(w, id, r)
     put(w, 'UNLINK', journal.key(w.base, id))
@@ -343,7 +353,8 @@ function journal.clear(w, id, r)
     r.waits_at, r.wait_until, r.failed_step, r.requeues = nil, nil, nil, nil
     r.open_failure, r.kept_failure, r.round, r.requeued_round = nil, nil, nil, nil
     r.has_branches, r.listens, r.is_waking, r.hurried = nil, nil, nil, nil
-    r.undos, r.has_undone, r.ending, r.unclean_child, r.call_deadline = nil, nil, nil, nil, nil
+    r.has_undone, r.ending, r.unclean_child, r.call_deadline = nil, nil, nil, nil
+    journal.drop_undos(w, id, r)
 end
 
 -- Deletes all steps, because the workflow starts over. This stops the tasks that it has called.

@@ -30,9 +30,8 @@ local clearing = require 'features.workflows.clearing'
 local journal = require 'features.workflows.journal'
 local measures = require 'features.observing.measures'
 local open_calls = require 'features.workflows.open_calls'
+local undo_waits = require 'features.workflows.undo_waits'
 local unique = require 'features.limits.unique'
-
-local LACK_MS = 5000 -- the pause after a run that could not undo
 
 local undo = {}
 
@@ -145,7 +144,7 @@ function undo.before_end(w, id, r, status)
         if r.undos and r.step_count then -- A requeue from one of its steps owes them again.
             put(w, 'HSET', journal.key(w.base, id), 'undos', r.undos)
         end
-        r.undos = nil
+        journal.drop_undos(w, id, r)
         if open_calls.set_state(w, id, r, open_calls.STOPPED, function() return true end) then
             callers.stop_all(w, id, r.life)
         end
@@ -153,6 +152,7 @@ function undo.before_end(w, id, r, status)
         callers.abandon(w, id, r)
     end
     r.ending, r.clears = r.undos and r.ending, nil
+    undo_waits.end_pause(w, id, r)
     r.call_deadline, r.undo_fence, r.undo_lacks = nil, nil, nil
 end
 
@@ -165,13 +165,15 @@ function undo.sends_back(w, id, r, now)
         return false
     end
     r.undo_lacks, r.stop = r.undo_lacks or '-', now
-    moves.requeue(w, id, r, now + LACK_MS)
+    moves.requeue(w, id, r, now + undo_waits.LACK_MS)
+    undo_waits.begin_pause(w, id, r.next)
     return true
 end
 
 -- Called when such a run has completed. Returns the status and the outcome of the workflow.
 function undo.complete(w, id, r)
-    r.undos, r.has_undone, r.failed_step = nil, '1', nil
+    journal.drop_undos(w, id, r)
+    r.has_undone, r.failed_step = '1', nil
     return take_ending(w, id, r)
 end
 

@@ -12,6 +12,7 @@
 --           first waits for its children or runs its undos. With `now`, a workflow does neither.
 -- Refuses: NOTFOUND, STATE
 -- end generated: call
+local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
@@ -60,6 +61,7 @@ return function(KEYS, ARGV)
         is_running = stopping.stop(w, id, r, task, now)
     elseif r.is_waived then
         is_running = false
+        writer.put(w, 'ZREM', base .. keys.OWING, id)
     else
         undo_failed(w, id, r, now, now_us)
     end

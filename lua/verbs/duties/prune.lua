@@ -10,12 +10,10 @@
 --   ARGV[3] most  The call handles at most this many tasks.
 --   ARGV[4] keep  The most failed tasks that the group keeps, and the most other finished tasks.
 --                 With 0, it keeps nothing at all.
--- Reply: <now_us> <handled> <more:0|1> [<failed> [<dropped>]]
+-- Reply: <now_us> <handled> <more:0|1> [<failed>]
 --   handled  How many tasks the call has handled.
 --   more     1 if there may be more to do, so that the caller should call again; otherwise 0.
---   failed   How many failed tasks are kept, if these are four fifths of `keep` or more. It may
---            be 0 if `dropped` follows.
---   dropped  The ids of the deleted workflows that still owed undos, with blanks between them.
+--   failed   How many failed tasks are kept, if these are four fifths of `keep` or more.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -102,8 +100,6 @@ return function(KEYS, ARGV)
         n, has_more = n + trimmed, goes_on
     end
     local n_failed = most_kept > 0 and redis.call('ZCARD', base .. keys.FAILED)
-    local dropped = w.owing and table.concat(w.owing, ' ')
     return {num(now_us), num(n), has_more and '1' or '0',
-            n_failed and n_failed * 100 >= most_kept * WARN_PERCENT and num(n_failed)
-                or dropped and '0', dropped}
+            n_failed and n_failed * 100 >= most_kept * WARN_PERCENT and num(n_failed) or nil}
 end

@@ -7,7 +7,8 @@
 -- and one of indexing the schedules in data of 0.1.0 (features/schedules/old_schedules.lua). After
 -- that, it takes one of putting the stored tasks into the indexes for searches
 -- (features/observing/indexes.lua). At the end of a count, it frees the slots that 0.4.0 has leaked
--- (features/limits/leaked_slots.lua).
+-- (features/limits/leaked_slots.lua). Last, it looks among the tasks that have failed since the last
+-- call for workflows that owe undos (features/workflows/owing.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -16,10 +17,12 @@
 --                        0.4.0 pass it.
 --   ARGV[4] was_cut_off  With 1, the search for schedules that the index lacks begins anew unless
 --                        it has ended. Pass it if Redis may have restarted.
--- Reply: <now_us> <written> [<more>]
+-- Reply: <now_us> <written> [<more> [<owing>]]
 --   written  To how many of the three histories the call has written.
 --   more     1 if the count of the limits' keys or an index needs more steps, so that the caller
 --            should call again soon.
+--   owing    The ids of failed workflows that owe undos, with blanks between them. Only one call
+--            names each failure.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -30,6 +33,7 @@ local indexes = require 'features.observing.indexes'
 local leaked_slots = require 'features.limits.leaked_slots'
 local limit_totals = require 'features.limits.limit_totals'
 local old_schedules = require 'features.schedules.old_schedules'
+local owing = require 'features.workflows.owing'
 local samples = require 'features.observing.samples'
 
 local floor, match = math.floor, string.match
@@ -68,5 +72,7 @@ return function(KEYS, ARGV)
         is_busy = sample or is_counting,
         was_cut_off = ARGV[4] == '1',
     }) or indexes.advance(base, now)
-    return {num(now_us), num(n), (is_counting or is_indexing) and '1' or nil}
+    local ids, has_more_failed = owing.advance(base, now)
+    local has_more = is_counting or is_indexing or has_more_failed
+    return {num(now_us), num(n), has_more and '1' or ids[1] and '0' or nil, ids[1] and table.concat(ids, ' ')}
 end

@@ -2,8 +2,10 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [<extra:dormant|breakers>]
+-- Arguments: [<extra:dormant|breakers> [<tried>]]
 --   ARGV[3] extra  A further count that the reply is to have.
+--   ARGV[4] tried  A worker that drains passes for how many ms it has run. A workflow that has
+--                  lacked a function before that counts as queued.
 -- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
 --        <broadcasts> <paused> <events> [<parts> [<counted> [<breakers> <failed_runs> <due_held>
@@ -12,7 +14,8 @@
 --   queued          How many tasks are QUEUED.
 --   parked          How many due tasks are set aside, because no worker could run them. Those
 --                   whose function a live worker has named in `offer` count as queued and due,
---                   unless the call asks for `dormant`.
+--                   unless the call asks for `dormant`. Workflows whose last run has lacked the
+--                   function of an undo count here, too.
 --   disabled        How many tasks are disabled.
 --   assigned        How many tasks are ASSIGNED.
 --   running         How many tasks are RUNNING.
@@ -83,7 +86,7 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, base)
     local retained = redis.call('ZCARD', base .. keys.FINISHED)
     local has_living = redis.call('HLEN', base .. keys.TASK) ~= retained
-    local counts = has_living and census.count_tasks(base, now, ARGV[3] == 'dormant')
+    local counts = has_living and census.count_tasks(base, now, ARGV[3] == 'dormant', tonumber(ARGV[4] or ''))
         or census.count_none(base, now, ARGV[3] == 'dormant')
     local completed, failed, timeout, stopped, expired, former_parts = unpack(redis.call(
         'HMGET', base .. keys.ENDED, 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED',

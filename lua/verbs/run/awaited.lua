@@ -92,7 +92,8 @@ local function may_end(call, id, record)
         return false -- The task is gone or has ended, so there is nothing more to wait for.
     elseif r and r.status ~= 'QUEUED' then
         return true
-    elseif r and (r.disabled or r.parked == '1' or r.next >= call.now + steps.DORMANT_MS) then
+    elseif r and (r.disabled or r.parked == '1' or r.next >= call.now + steps.DORMANT_MS
+                  or r.undo_lacks and r.next > call.now) then
         return false
     elseif r and r.open_parents then
         add_parents(call, id)

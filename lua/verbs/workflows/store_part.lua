@@ -9,7 +9,8 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the call, `#`, and a word that begins with a letter.
---   ARGV[6] detail  Empty, or for `run#undo` perhaps `lacks=FUNCTION`.
+--   ARGV[6] detail  Empty, or for `run#undo` perhaps `lacks=FUNCTION`, or for an undo
+--                   `function=FUNCTION`.
 --   ARGV[7] value   The value of the part, which may be empty.
 --   ARGV[8] child   `GROUP/ID` of a task. A part may name up to 250.
 -- Reply: <now_us> OK <head> <stored> <children> <caller> [LEAVE]
@@ -26,9 +27,11 @@
 -- Refuses: INVALID, TOOBIG
 -- end generated: call
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local journal = require 'features.workflows.journal'
 local step_verbs = require 'features.workflows.step_verbs'
+local undo_waits = require 'features.workflows.undo_waits'
 
 local verb = {name = 'store_part', kind = 'part'}
 
@@ -40,8 +43,18 @@ end
 -- not stored.
 local function note_undoing(c)
     local lacked = string.match(c.detail, '^lacks=([%w_.:/-]+)$')
+    undo_waits.end_pause(c.w, c.id, c.r)
     c.r.undo_fence, c.r.undo_lacks = not lacked and c.r.fence or nil, lacked and string.sub(lacked, 1, 128)
     c.step = {name = c.name, text = '0 part COMPLETED 1 0 0 0'}
+end
+
+-- A worker passes the function of an undo as the detail, because it may have encrypted the value.
+local function note_owed(c)
+    local fn = string.match(c.detail, '^function=(%S+)$') or payloads.option(c.value, 'function')
+    c.r.undos = num((c.r.undos or 0) + 1)
+    if fn then
+        undo_waits.note_owed(c.w, c.id, fn)
+    end
 end
 
 function verb.apply(c)
@@ -51,7 +64,9 @@ function verb.apply(c)
         return note_undoing(c)
     elseif is_undo or string.find(c.name, '^values#defaults%d+$') then
         if not c.step then
-            c.r.undos = is_undo and num((c.r.undos or 0) + 1) or c.r.undos
+            if is_undo then
+                note_owed(c)
+            end
             step_verbs.step_of(c, 'part', c.now).attempts = 1
             step_verbs.finish(c, 'COMPLETED', c.value)
         end

@@ -28,6 +28,7 @@ tests:
       - {series: 'stint_trouble{job="stint",code="worker_impaired",severity="warning",subject="w"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="results_waiting",severity="warning",subject="w"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="archive_behind",severity="warning",group="j"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="undos_owed",severity="warning",group="k"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="schedule_missing",severity="warning",group="i",subject="s"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="schedule_late",severity="warning",group="i",subject="t"}', values: '1x30'}
     alert_rule_test:
@@ -121,6 +122,13 @@ tests:
               description: >-
                 They stay, so Redis fills up, and then refuses new tasks. Start stint
                 archive, or release them with stint group GROUP --archive off.
+      - eval_time: 1m
+        alertname: StintUndosOwed
+        exp_alerts:
+          - exp_labels: {severity: ticket, group: k}
+            exp_annotations:
+              summary: "k: failed workflows owe undos"
+              description: stint list --owing lists them. Requeue or stop each.
       - eval_time: 12m
         alertname: StintTrouble
         exp_alerts:

@@ -74,13 +74,16 @@ static int row_print(const struct stint_failure *f, void *arg)
     return ferror(stdout);
 }
 
-/* Lost runs are no failures, so the table lacks a task that crashes its
- * application until it has done so too often. */
-static int crash_tell(const struct stint_trouble *t, void *arg)
+/* Prints the problems that the table does not show. Lost runs are no failures, so
+ * it lacks a task that crashes its application until it has done so too often. */
+static int problem_tell(const struct stint_trouble *t, void *arg)
 {
-    (void)arg;
+    const char *group = arg;
     if (strcmp(t->code, "application_ended") == 0)
         message("%s", t->text);
+    else if (strcmp(t->code, "undos_owed") == 0 &&
+             (group == nullptr || strcmp(group, t->group_name) == 0))
+        message("%s. %s", t->text, t->remedy);
     return 0;
 }
 
@@ -104,8 +107,10 @@ static int errors_show(const struct common *common,
         message("there are more errors: choose a --function or a --group");
     struct stint_trouble_options all = STINT_TROUBLE_OPTIONS_INIT;
     if (!failed && !common->json &&
-        stint_troubles(s, &all, crash_tell, NULL, &err))
-        message("cannot look for applications that have crashed: %s", err.text);
+        stint_troubles(s, &all, problem_tell, (void *)(uintptr_t)o->group,
+                       &err))
+        message("cannot look for crashed applications and owed undos: %s",
+                err.text);
     stint_close(s);
     return status;
 }

@@ -27,13 +27,13 @@ const CALLS = {
     "list": {"first": [], "named": {"status": "statuses", "kind": "words", "group": "value",
         "function": "value", "id": "id", "id_prefix": "value", "task_name": "value",
         "tag": "value", "batch": "value", "error": "value", "text": "value", "from": "time",
-        "until": "time", "scheduled": "flag", "limit_key": "value", "waits_for": "value",
-        "error_digest": "value", "limit": "most"}},
+        "until": "time", "scheduled": "flag", "owing": "flag", "limit_key": "value",
+        "waits_for": "value", "error_digest": "value", "limit": "most"}},
     "search": {"first": [], "named": {"status": "statuses", "kind": "words", "group": "value",
         "function": "value", "id": "id", "id_prefix": "value", "task_name": "value",
         "tag": "value", "batch": "value", "error": "value", "text": "value", "from": "time",
-        "until": "time", "scheduled": "flag", "limit_key": "value", "waits_for": "value",
-        "error_digest": "value", "limit": "most"}},
+        "until": "time", "scheduled": "flag", "owing": "flag", "limit_key": "value",
+        "waits_for": "value", "error_digest": "value", "limit": "most"}},
     "why": {"first": ["id"], "named": {"group": "value"}},
     "graph": {"first": ["id"], "named": {"group": "value", "limit": "most"}},
     "events": {"first": [], "named": {"group": "value", "id": "id", "ended": "flag",
@@ -86,7 +86,8 @@ const FILTER = {
     "status": "statuses", "kind": "words", "group": "value", "function": "value", "id": "id",
         "id_prefix": "value", "task_name": "value", "tag": "value", "batch": "value",
         "error": "value", "text": "value", "from": "time", "until": "time", "scheduled": "flag",
-        "limit_key": "value", "waits_for": "value", "error_digest": "value", "ids": "ids"
+        "owing": "flag", "limit_key": "value", "waits_for": "value", "error_digest": "value",
+        "ids": "ids"
 };
 
 /** @type {Record<string, string>} */

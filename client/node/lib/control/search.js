@@ -15,7 +15,7 @@ const {outcomeRead, stateRead, statusMake} = require('./status.js');
 function wordOf(name, value) {
     if ((value ?? '') === '' || value === false)
         return ''; // Redis refuses it.
-    if (name === 'scheduled')
+    if (name === 'scheduled' || name === 'owing')
         return '1';
     if (name === 'from' || name === 'until') {
         const {f, errors} = valuesRead({start_time: value});

@@ -18,14 +18,14 @@ CALLS: dict[str, dict[str, str]] = {
         "function": "value", "id": "id", "id_prefix": "value",
         "task_name": "value", "tag": "value", "batch": "value",
         "error": "value", "text": "value", "from": "time", "until": "time",
-        "scheduled": "flag", "limit_key": "value", "waits_for": "value",
-        "error_digest": "value", "limit": "most"},
+        "scheduled": "flag", "owing": "flag", "limit_key": "value",
+        "waits_for": "value", "error_digest": "value", "limit": "most"},
     "search": {"status": "statuses", "kind": "words", "group": "value",
         "function": "value", "id": "id", "id_prefix": "value",
         "task_name": "value", "tag": "value", "batch": "value",
         "error": "value", "text": "value", "from": "time", "until": "time",
-        "scheduled": "flag", "limit_key": "value", "waits_for": "value",
-        "error_digest": "value", "limit": "most"},
+        "scheduled": "flag", "owing": "flag", "limit_key": "value",
+        "waits_for": "value", "error_digest": "value", "limit": "most"},
     "why": {"id": "id", "group": "value"},
     "graph": {"id": "id", "group": "value", "limit": "most"},
     "events": {"group": "value", "id": "id", "ended": "flag", "after": "cursor",
@@ -67,8 +67,8 @@ CALLS: dict[str, dict[str, str]] = {
         "function": "value", "id": "id", "id_prefix": "value",
         "task_name": "value", "tag": "value", "batch": "value",
         "error": "value", "text": "value", "from": "time", "until": "time",
-        "scheduled": "flag", "limit_key": "value", "waits_for": "value",
-        "error_digest": "value"},
+        "scheduled": "flag", "owing": "flag", "limit_key": "value",
+        "waits_for": "value", "error_digest": "value"},
     "stop_run": {"id": "id", "group": "value"},
     "resume_task": {"id": "id", "group": "value"},
     "delete_task": {"id": "id", "group": "value"},
@@ -78,6 +78,6 @@ CALLS: dict[str, dict[str, str]] = {
 }
 FILTER = [
     "status", "kind", "group", "function", "id", "id_prefix", "task_name",
-        "tag", "batch", "error", "text", "from", "until", "scheduled",
+        "tag", "batch", "error", "text", "from", "until", "scheduled", "owing",
         "limit_key", "waits_for", "error_digest", "ids"]
 ALIASES = {"group_name": "group", "since": "from"}

@@ -17,7 +17,7 @@ Verb = Literal[
     "signal_task", "watch", "stop_run", "resume_task", "declare",
     "sync_schedules", "retire_schedule", "task_status", "list", "find_tasks",
     "why", "family", "waiters", "stats", "backlog", "kinds", "measures",
-    "history", "events", "event_functions", "parameters", "schedules",
+    "history", "events", "undos", "event_functions", "parameters", "schedules",
     "pause_group", "resume_group", "keep_events", "set_retention", "parts",
     "set_parts", "set_limit", "limits", "set_breaker", "close_breaker",
     "breakers", "join_batch", "change_batch", "batches", "relay_outbox",

@@ -43,6 +43,7 @@ class Filter(TypedDict, total=False):
     since: datetime | timedelta | float | str | None
     until: datetime | timedelta | float | str | None
     scheduled: bool | None
+    owing: bool | None
     limit_key: str | None
     waits_for: str | None
     error_digest: str | None
@@ -52,7 +53,7 @@ class Filter(TypedDict, total=False):
 def _word(name: str, value: Any) -> str:
     if value is None or value is False or value == "":
         return ""  # Redis refuses it.
-    if name == "scheduled":
+    if name in ("scheduled", "owing"):
         return "1"
     if name in ("since", "until"):
         try:
