@@ -117,14 +117,16 @@ export interface Run {
         items: Iterable<Item>, options?: {until?: string; timeout?: number | string | Date}): Promise<Result[]>;
     map(name: string, task: string | TaskOptions & {function: string},
         items: Iterable<unknown>, options?: {until?: string; timeout?: number | string | Date}): Promise<any[]>;
-    /** Stores the task that undoes the step with this name. Call it before that step. If the
-     * workflow is stopped, expires, or ends with StepFailed or NoRetry, its undos run, the newest
-     * first. Each is a step with the timeout and the retries of its task. */
+    /** Stores the task that undoes the next step with this name. If the workflow is stopped,
+     * expires, or ends with StepFailed, NoRetry or an error that has one of them as its `cause`, its
+     * undos run, the newest first. Each is a step with the timeout and the retries of its task. */
     undo<Args extends unknown[]>(name: string, task: Queueable<Args, unknown>, ...args: Args): void;
     undo(name: string, task: string, ...args: unknown[]): void;
-    /** Within an undo: the value of the step with its name, unless that step did not complete. */
+    /** Within an undo: the value of its step, unless that step did not complete. Reading it throws
+     * if a step with the undo's name came before the first such undo. */
     readonly undoneValue?: any;
-    /** Within an undo: how that step has ended, unless it has not begun or was cut off. */
+    /** Within an undo: how that step has ended, unless it has not begun or was cut off. Reading it
+     * throws as `undoneValue` does. */
     readonly undoneStatus?: 'COMPLETED' | 'FAILED';
     /** Reports how far the run is, for the dashboard and taskStatus(). It does nothing while
      * a workflow replays. */

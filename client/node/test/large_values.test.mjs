@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 
-import {Blob, Client, defaultClient, setDefaultClient, startWorker, task, testing} from '../index.js';
+import {Blob, Client, StepFailed, defaultClient, setDefaultClient, startWorker, task, testing} from '../index.js';
 import {STINT, Server} from './server.mjs';
 
 const KEYS = fileURLToPath(new URL('../../../tests/vectors/seal.keys', import.meta.url));
@@ -31,6 +31,15 @@ const pipeline = task('pipeline', async (run) => {
     return [blobs[1].size < 100, await blobs[0].get() === text(SIZE), ...await run.call('measure', measure, {blobs})];
 });
 const tooMuch = task('too_much', (run) => run.call('child', write, text(3 * SIZE)));
+const overflows = task('overflows', async (run, size) => {
+    const isRefused = (err) => err instanceof StepFailed && /a quarter of Redis.*more memory$/.test(err.message);
+    await run.step('first', () => text(size));
+    const refused = [await run.step('step', () => text(size)).catch(isRefused),
+                     await run.blob('blob', () => text(size)).catch(isRefused),
+                     await run.call('call', write, size).catch(isRefused)];
+    await run.sleep('rest', 0.01);
+    return refused.map((one) => one === true);
+});
 const PIPELINE = [true, true, true, text(SIZE).length, 'NaN'];
 
 async function rulesCheck() {
@@ -78,6 +87,9 @@ for (const keys of [undefined, KEYS]) {
             await client.close();
             await server.stop();
         });
+        await server.cli('CONFIG', 'SET', 'maxmemory', '20mb');
+        assert.deepEqual(await (await overflows.delay(5 * SIZE)).result(), [true, true, true]);
+        await server.cli('CONFIG', 'SET', 'maxmemory', '0');
         await rulesCheck();
     });
 }

@@ -13,6 +13,7 @@ const unbook = task('unbook', {retry_failed: 2, retry_delay: 30}, (run, what) =>
     if (isBroken)
         throw new Error('cannot undo');
 });
+const refund = task('refund', (run, what) => void done.push(`refund ${what}`));
 const slow = task('slow', async (run, seconds) => {
     await run.sleep('s', seconds);
     return seconds;
@@ -115,12 +116,46 @@ scenario('a requeue goes on with an undo that has failed', async () => {
     assert.deepEqual(done, UNDONE);
 });
 
-scenario('an undo behind its step is refused', async () => {
+scenario('an undo behind its step is stored however the run ends', async () => {
+    const pays = async (run) => run.undo('car', refund, await run.step('car', () => 'car'));
+    for (const handler of [(run) => Promise.all([pays(run), run.waitFor('go')]), async (run) => {
+        await pays(run);
+        run.undo('hotel', refund, 'hotel');
+        throw new TypeError('bug');
+    }]) {
+        done = [];
+        await assert.rejects((await stopped(handler)).result(), /STOPPED/);
+        assert.deepEqual(done, ['refund car']);
+    }
+});
+
+scenario('an undo behind its step warns once, and has no value', async () => {
     const job = await queue(async (run) => {
-        await run.step('car', () => 1);
-        run.undo('car', unbook, 'car');
+        for (const what of ['car', 'hotel']) {
+            run.undo('book', unbook, await run.step('book', () => what));
+            await run.sleep('s', 1);
+        }
+        throw new NoRetry('no visa');
     });
-    await assert.rejects(job.result(), /comes after that step/);
+    await assert.rejects(job.result(), /the undo book#2 has no undoneValue.*use its arguments.*steps are: book, book#2$/);
+    const {runs} = await t.client.taskStatus(job.id, {runs: true});
+    assert.equal(runs.filter(({output}) => output?.includes('Call run.undo first')).length, 1);
+});
+
+scenario('only a cause that has reached the handler gives up', async () => {
+    const wrapped = () => new Error('no', {cause: new NoRetry('no visa')}), cycle = new Error('round');
+    cycle.cause = new Error('about', {cause: cycle});
+    const fails = (err) => (run) => book(run, 'car').then(() => Promise.reject(err));
+    const inStep = () => done.push('try') < 2 && Promise.reject(wrapped());
+    for (const [handler, status, effects] of [
+        [fails(new AggregateError([wrapped()])), 'FAILED', ['car', UNDONE[3]]], [fails(cycle), 'FAILED', ['car']],
+        [(run) => book(run, 'car', inStep), 'COMPLETED', ['try', 'try', 'car']],
+        [() => done.push('plain') && Promise.reject(wrapped()), 'FAILED', ['plain', 'plain']]]) {
+        [done, body] = [[], handler];
+        const job = await flow.options({retry_failed: 1}).delay();
+        await t.advance(600);
+        assert.deepEqual([(await job.status()).status, done], [status, effects]);
+    }
 }, [false]);
 
 scenario('an undo waits for its function', async () => {

@@ -94,6 +94,19 @@ def twice(size):
     return [len(run.step(name, text, size, name)) for name in "ab"]
 
 
+@task
+def overflows(size):
+    run, errors = current_run(), []
+    run.step("first", text, size)
+    for begin, fn in (run.step, text), (run.blob, text), (run.call, write):
+        try:
+            begin("more", fn, size)
+        except stint.StepFailed as e:
+            errors.append(str(e))
+    run.sleep("rest", 0.01)
+    return errors
+
+
 PIPELINE = [True, True, len(text(600 * KIB)), ["Page(body=b'\\x00\\xff')"]]
 
 
@@ -211,7 +224,15 @@ class WithRedis(Rules, WithKeys, WithWorker):
         self.redis.config_set("maxmemory", "20mb")
         self.addCleanup(self.redis.config_set, "maxmemory", "0")
         for job in write.delay(6000 * KIB), twice.delay(3000 * KIB):
-            with self.assertRaisesRegex(stint.TaskFailed, "a quarter of Redis"):
+            with self.assertRaisesRegex(stint.TaskFailed,
+                                        "a quarter of Redis.*more memory$"):
                 job.get()
         self.assertIn("large values of twice in main take 2.9 MiB",
                       self.command("memory"))
+
+    def test_a_step_that_is_too_large_for_this_redis_fails_as_a_step(self):
+        self.redis.config_set("maxmemory", "20mb")
+        self.addCleanup(self.redis.config_set, "maxmemory", "0")
+        errors = overflows.delay(3000 * KIB).get()
+        self.assertEqual([one.endswith("more memory") for one in errors],
+                         [True] * 3, errors)

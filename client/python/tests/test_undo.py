@@ -192,12 +192,72 @@ class Undo(UndoCase):
         self.assertEqual(self.failure(job).status, "STOPPED")
         self.assertEqual(done[:3] + done[6:], UNDONE)
 
-    def test_an_undo_behind_its_step_is_refused(self):
-        job = self.queue(lambda run: [run.step("car", note, "car"),
-                                      run.undo("car", unbook, "car")][0])
-        self.assertIn("comes after that step", self.failure(job).error)
-        self.client.requeue_task(job.id)  # Now an earlier run has stored it.
-        job.get()
+    def test_an_undo_behind_its_step_is_stored_however_the_run_ends(self):
+        async def pays(run):
+            run.undo("car", aunbook, await run.step("car", note, "car"))
+
+        async def pauses(run):
+            await asyncio.gather(pays(run), run.wait_for("go"))
+
+        async def has_bug(run):
+            await pays(run)
+            run.undo("hotel", aunbook, "hotel")
+            raise KeyError("bug")
+
+        for fn in pauses, has_bug:
+            done.clear()
+            job = self.stopped(fn)
+            self.t.run()
+            self.assertEqual((self.status(job), done),
+                             ("STOPPED", ["car", "undo car"]))
+
+    def test_an_undo_behind_its_step_warns_once_and_has_no_value(self):
+        def late(run):
+            for what in "car", "hotel":
+                run.undo("book", unbook, run.step("book", note, what))
+                run.sleep("s", 1)
+            raise NoRetry("no visa")
+
+        job = self.queue(late)
+        self.assertRegex(self.failure(job).error,
+                         "the undo book#2 has no undone_value.*use its "
+                         "arguments.*steps are: book, book#2$")
+        self.assertEqual(self.output(job).count("Call run.undo first"), 1)
+
+    def test_only_a_cause_that_has_reached_the_function_gives_up(self):
+        def wraps(cause, kind=KeyError):
+            raise kind() from cause
+
+        async def in_branch(run):
+            async def branch():
+                wraps(NoRetry())
+
+            await book(run, "car")
+            async with asyncio.TaskGroup() as group:
+                group.create_task(branch())
+
+        def cycle(run):
+            book(run, "car")
+            a, b = KeyError(), KeyError()
+            a.__cause__, b.__cause__ = b, a
+            raise a
+
+        def in_step(_):
+            note("try")
+            if done.count("try") < 2:
+                wraps(NoRetry())
+
+        for fn, status, effects in (
+                (in_branch, "FAILED", ["car", UNDONE[3]]),
+                (cycle, "FAILED", ["car"]),
+                (lambda run: book(run, "car", in_step), "COMPLETED",
+                 ["try", "try"]),
+                (lambda run: [note("plain"), wraps(NoRetry())], "FAILED",
+                 ["plain", "plain"])):
+            done.clear()
+            job = self.queue(fn, retry_failed=1)
+            self.t.advance(600)
+            self.assertEqual((self.status(job), done), (status, effects))
 
     def test_an_undo_waits_for_its_function_and_for_a_package_that_undoes(self):
         for lack, text in (

@@ -204,14 +204,15 @@ end
 
 -- ---- Storing ----------------------------------------------------------------------
 
+-- The worker keeps 190 bytes of an error.
 local function refusal(total, most)
     local advice = 'Keep them in your own storage, and return references'
     if total > large.TASK_MAX then
         return redis.error_reply(format('TOOBIG the large values of this task would have %d bytes '
             .. 'together, more than %d. %s', total, large.TASK_MAX, advice))
     elseif most > 0 and total > most then
-        return redis.error_reply(format('TOOBIG the large values of this task would have %d bytes '
-            .. "together, more than a quarter of Redis's maxmemory. %s, or give Redis more memory",
+        return redis.error_reply(format('TOOBIG the large values of this task would have %d bytes, '
+            .. "more than a quarter of Redis's maxmemory. %s, or give Redis more memory",
             total, advice))
     end
 end

@@ -13,6 +13,7 @@ const {CAUSES_MAX, cut, isError, SECRET, storedOf} = require('../base/stored_err
 const ADVICE = Symbol.for('stint.retry'); // see base/errors.js
 
 const ERRORS_MAX = 5; // of an AggregateError
+const CHAIN_MAX = 20; // Causes may form a cycle.
 
 const finals = new WeakSet(), unruns = new WeakSet();
 
@@ -55,12 +56,27 @@ function isFinal(thrown, retryOn) {
         (retryOn !== undefined && !retryOn.some(fits));
 }
 
-/** Tells whether a workflow that ends so has its undos run. Any other error may be a bug, also one
- * that Stint throws in a replay.
- * @param {any} thrown */
-function givesUp(thrown) {
-    return thrown instanceof StepFailed || thrown?.[ADVICE] === 'never' ||
-        (thrown instanceof AggregateError && thrown.errors.length > 0 && thrown.errors.every(givesUp));
+/** Tells whether a workflow that ends so has its undos run: the error or a cause is a StepFailed or a
+ * NoRetry. Any other error may be a bug, also one that Stint throws in a replay.
+ * @param {any} thrown @param {unknown} [retried] the error of a step that will be tried again */
+function givesUp(thrown, retried) {
+    const isOne = (err) => err instanceof StepFailed || err?.[ADVICE] === 'never';
+    const areAll = (err, test) => err instanceof AggregateError && err.errors.length > 0 &&
+        err.errors.every((one) => test(one) || areAll(one, test));
+    const does = (err) => {
+        for (let n = 0; n < CHAIN_MAX && err && err !== retried; n++, err = err.cause) {
+            if (isOne(err) || areAll(err, isOne))
+                return true;
+            if (err[ADVICE] !== undefined) // a Retry
+                break;
+        }
+        return false;
+    };
+    try {
+        return does(thrown) || (thrown !== retried && areAll(thrown, does));
+    } catch { // a getter of the error threw
+        return false;
+    }
 }
 
 // To capture and format a stack takes longer than all else that a failed run does.

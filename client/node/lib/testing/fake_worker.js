@@ -82,7 +82,7 @@ class Held {
         this.#payload = objectRead(text, fn);
         [this.#timeout, this.#deadline] = [task.timeout, start + task.timeout * 1000];
         this.run = new Run(
-            {run: task.run_id, task, steps, workflows: steps, step_clock: steps, emits: steps, undos: steps,
+            {run: task.run_id, task, steps, workflows: steps, step_clock: steps, emits: steps,
              check: replays, timeout: task.timeout, deadline: this.#deadline},
             (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
             (run, value) => this.end(jsonRead(answerFrame(run, value))));

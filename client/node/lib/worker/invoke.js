@@ -12,7 +12,7 @@ const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled} = require('../functions/typed_values.js');
 const {declaredWrite, refusedLoss, resultStored} = require('../runs/held_objects.js');
 const {hooksAround} = require('../runs/hooks.js');
-const {childCause, failureFrame, givesUp, isFinal, markFinal, whyNoTry,
+const {childCause, failureFrame, isFinal, markFinal, whyNoTry,
        resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches/outside_awaits.js');
@@ -76,6 +76,8 @@ function failureOf(run, thrown) {
     if (frame.retry === undefined && !(run.isCancelled && run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
         frame.retry = 'never';
+    if (Run.givesUp(run, thrown))
+        Object.assign(frame, {retry: 'never', gives_up: true});
     return frame;
 }
 
@@ -83,8 +85,6 @@ function failureOf(run, thrown) {
  * @param {Run} run @param {unknown} thrown */
 function failedFrame(run, thrown) {
     const frame = failureOf(run, thrown);
-    if ((Run.isWorkflow(run) || run.task.workflow) && givesUp(thrown))
-        Object.assign(frame, {retry: 'never', gives_up: true});
     if (run.task.caller !== undefined)
         frame.cause = JSON.stringify({node: childCause(thrown)});
     return JSON.stringify(frame);

@@ -12,7 +12,7 @@ const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {CARRIED} = require('../queueing/record.js');
 const {parentsGuarded} = require('../runs/held_objects.js');
-const {markFinal} = require('../runs/outcome.js');
+const {givesUp, markFinal} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches/outside_awaits.js');
 const {withHandles} = require('../workflows/steps/blobs.js');
 const {inside} = require('../workflows/steps/current.js');
@@ -81,7 +81,6 @@ class Run {
     /** @type {number | undefined} Redis's clock less ours, if the worker moves the timeout */
     #clockOffsetMs;
     #mustLeave;
-    #mayUndo;
     #isStrict;
     /** @type {Replay | undefined} if earlier runs have stored steps */
     #replay;
@@ -121,7 +120,6 @@ class Run {
         if (frame.step_clock === true)
             this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
         this.#mustLeave = frame.leave === true;
-        this.#mayUndo = frame.undos === true;
         this.#isStrict = frame.check === true;
         this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
@@ -340,7 +338,6 @@ class Run {
         flow.defaults = this.#defaults;
         flow.isSaving = () => this.#saves.length > 0;
         journal.mustLeave = this.#mustLeave;
-        journal.mayUndo = this.#mayUndo;
         journal.isStrict = this.#isStrict;
         journal.clockOffsetMs = this.#clockOffsetMs ?? 0;
         if (this.#clockOffsetMs !== undefined)
@@ -406,6 +403,12 @@ class Run {
      * @param {Run} run */
     static isWorkflow(run) {
         return run.#steps !== undefined;
+    }
+
+    /** For this package: tells whether it is a workflow that undoes its work if it ends with this error.
+     * @param {Run} run @param {unknown} thrown */
+    static givesUp(run, thrown) {
+        return Boolean(run.#steps ?? run.task.workflow) && givesUp(thrown, run.#steps?.flow.retryFailure?.error);
     }
 
     /** For this package: returns the time until its timeout.

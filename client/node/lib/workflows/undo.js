@@ -4,27 +4,31 @@
 // (lua/features/workflows/undo.lua).
 'use strict';
 const {StintError} = require('../base/errors.js');
-const {jsonWrite} = require('../base/json.js');
+const {jsonRead, jsonWrite} = require('../base/json.js');
 const {registry} = require('../functions/registry.js');
 const {argsRead} = require('../functions/typed_values.js');
-const {markFinal, markUnrun} = require('../runs/outcome.js');
+const {markFinal} = require('../runs/outcome.js');
 const {LEAVES, Trouble, WAITS} = require('./journal/journal.js');
 const {blobOf, withHandles} = require('./steps/blobs.js');
 const {rulesRead} = require('./steps/retries.js');
+const {Pairs, counted, stepOf} = require('./undo_pairs.js');
 const {decoded} = require('./values/step_values.js');
+const {warn} = require('./warn.js');
 
 /** @typedef {import('./journal/journal.js').Step} Step */
 /** @typedef {import('./workflow.js').Workflow} Workflow */
 
-const OWED = '#owed', UNDO = '#undo'; // follow the name of the step that is undone
+const OWED = '#owed', UNDO = '#undo'; // follow the name of an undo, with its count
 const RUN = 'run#undo'; // the part by which a run says that it undoes
 
 // The undos of one run. Each is stored before the next step begins.
 class Undos {
     /** @type {Map<string, number>} */
     #counts = new Map();
-    /** @type {{name: string, task: Promise<Record<string, any>>, isLate: boolean}[]} */
+    #pairs = new Pairs();
+    /** @type {{name: string, text: Promise<string>}[]} */
     #unstored = [];
+    #hasLate = false; // A stored one has come after a step with its name.
     /** @type {Promise<void>} */
     #storing = Promise.resolve();
     #flow;
@@ -38,40 +42,46 @@ class Undos {
         return this.#unstored.length > 0;
     }
 
-    /** The nth undo with a name belongs to the nth step with that name.
+    /** Returns its name with the count, if it comes after a step with its name.
      * @param {string} given @param {import('./children/children.js').Callee} callee @param {unknown[]} args */
     add(given, callee, args) {
-        const count = (this.#counts.get(given) ?? 0) + 1, name = count === 1 ? given : `${given}#${count}`;
+        const count = (this.#counts.get(given) ?? 0) + 1, name = counted(given, count);
+        const task = callee.task(args), pair = this.#pairs.next(given, this.#flow.names.counts.get(given) ?? 0);
         // The handler may change the arguments before they are stored.
-        const task = callee.task(args).then((made) => ({...made, args: jsonWrite(made.args)}));
-        task.catch(() => {}); // `store` throws it.
+        const text = task.then((made) => `{"function":${JSON.stringify(made.function)},"args":${
+            jsonWrite(made.args)},${JSON.stringify(pair).slice(1)}`);
+        text.catch(() => {}); // `store` throws it.
         this.#counts.set(given, count);
-        this.#unstored.push({name, task, isLate: (this.#flow.names.counts.get(given) ?? 0) >= count});
+        this.#unstored.push({name, text});
+        return 'after' in pair ? name : undefined;
     }
 
-    // Stores them one by one, since their order counts. Throws Trouble.
-    store() {
+    /** Stores them one by one, since their order counts. Throws Trouble.
+     * @param {string} [last] the name of the last one to store */
+    store(last) {
         return this.#storing = this.#storing.then(async () => {
-            for (; this.hasUnstored; this.#unstored.shift())
+            for (; this.#unstored.some(({name}) => name === (last ?? name)); this.#unstored.shift())
                 await this.#store(this.#unstored[0]);
         });
     }
 
-    /** @param {{name: string, task: Promise<Record<string, any>>, isLate: boolean}} undo */
-    async #store({name, task, isLate}) {
-        const {journal} = this.#flow;
-        if (journal.steps.has(name + OWED))
-            return;
-        if (isLate && !journal.steps.has(name))
-            throw new Trouble(markFinal(new StintError('INVALID', `the undo of step ${name} comes after ` +
-                'that step, so a stop within the step would miss it. Call run.undo first. If only some ' +
-                'steps with a name have undos, give each a name of its own')));
-        if (!journal.mayUndo)
-            throw new Trouble(markUnrun(new StintError('STATE', 'run.undo needs a worker of 0.5 or later')));
-        const made = await task.catch((err) => {
-            throw new Trouble(markFinal(err));
+    /** @param {{name: string, text: Promise<string>}} undo */
+    async #store({name, text: making}) {
+        const {journal, run} = this.#flow, stored = journal.steps.get(name + OWED);
+        const text = await making.catch((err) => {
+            if (stored === undefined)
+                throw new Trouble(markFinal(err));
         });
-        await journal.ask('part', name + OWED, '', `{"function":${JSON.stringify(made.function)},"args":${made.args}}`);
+        if (!text) // A deployment has changed the schemas of its function.
+            return;
+        const undo = jsonRead(text);
+        this.#pairs.check(name, stored, undo);
+        if (stored === undefined)
+            await journal.ask('part', name + OWED, '', text);
+        if ('after' in undo && !(stored || this.#hasLate))
+            warn(run, `the undo ${name} comes after a step with its name. So it has no undoneValue, and a stop ` +
+                'within that step can miss it. Call run.undo first, and in a loop put the item into the name.');
+        this.#hasLate ||= 'after' in undo;
     }
 }
 
@@ -89,7 +99,20 @@ function valueOf(flow, name, step) {
     return step.map ? results : results[0];
 }
 
-/** @param {Workflow} flow @param {string} name of the step that is undone @param {Step} undo */
+/** Gives the run its undoneValue and undoneStatus.
+ * @param {Workflow} flow @param {string} name of the undo @param {Step} undo */
+async function undoneSet(flow, name, undo) {
+    const {steps} = flow.journal, found = stepOf(name, undo, steps);
+    const step = typeof found === 'string' ? steps.get(found) : undefined;
+    const undone = {
+        undoneStatus: step?.stop ? step.status.replace('RETRYING', 'FAILED') : undefined,
+        undoneValue: step?.status === 'COMPLETED' ? await valueOf(flow, step.name, step) : undefined};
+    for (const [key, value] of Object.entries(undone))
+        Object.defineProperty(flow.run, key, typeof found === 'string' ? {value, enumerable: true}
+            : {get() { throw found; }, enumerable: false});
+}
+
+/** @param {Workflow} flow @param {string} name with its count @param {Step} undo */
 async function undoOne(flow, name, undo) {
     const {journal, run} = flow, definition = registry.tasks.get(undo.function);
     if (definition?.handler === undefined || definition.collect) {
@@ -97,11 +120,10 @@ async function undoOne(flow, name, undo) {
         throw new StintError('NOTFOUND', `the undo of step ${name} waits for a worker with the function ${
             undo.function}`);
     }
-    const {handler, schemas, settings, defaults, retryOn} = definition, step = journal.steps.get(name);
+    const {handler, schemas, settings, defaults, retryOn} = definition;
     const given = withHandles(undo.args), args = schemas ? await argsRead(schemas, given) : given;
     const rules = rulesRead(name, {...defaults, timeout: defaults.timeout ?? settings.timeout, retry_on: retryOn});
-    run.undoneStatus = step?.stop ? step.status.replace('RETRYING', 'FAILED') : undefined;
-    run.undoneValue = step?.status === 'COMPLETED' ? await valueOf(flow, name, step) : undefined;
+    await undoneSet(flow, name, undo);
     journal.seen.set(name + UNDO, 0);
     await flow.step(name + UNDO, () => handler(run, ...args), undefined, rules, []);
     journal.seen.delete(name + UNDO);

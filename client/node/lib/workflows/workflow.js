@@ -18,7 +18,7 @@ const {followed} = require('./branches/cut_off_steps.js');
 const {restEnd} = require('./branches/failed_alls.js');
 const {LOOK_MS, isOneDue, longestFired, outcomeNote, timersOf} = require('./branches/outside_awaits.js');
 const {Overlaps} = require('./branches/racing_waits.js');
-const {LEAVES, Trouble, WAITS} = require('./journal/journal.js');
+const {LEAVES, NoRoom, Trouble, WAITS} = require('./journal/journal.js');
 const {Turns} = require('./journal/turns.js');
 const {Pause} = require('./pause.js');
 const {plainCall, startOverFrame} = require('./start_over.js');
@@ -218,7 +218,9 @@ class Workflow {
         if (wrong)
             throw wrong;
         this.#outsideCheck(name);
-        (this.#undos ??= new Undos(this)).add(name, callee, args);
+        const late = (this.#undos ??= new Undos(this)).add(name, callee, args);
+        if (late !== undefined && !this.#isOver) // Its step has done work, and the run may end by a pause or a bug.
+            this.#undosEnd(late);
     }
 
     /** What ends the run, so that no more steps begin.
@@ -564,13 +566,14 @@ class Workflow {
             this.#endNow();
     }
 
-    // Stores the undos that no step has followed.
-    async #undosEnd() {
+    /** Stores the undos that no step has followed.
+     * @param {string} [last] the name of the last one to store */
+    async #undosEnd(last) {
         this.#nBusy++;
         try {
             if (this.replay !== undefined)
                 await this.load();
-            await this.#undos.store();
+            await inside.run({flow: this, name: last ?? ''}, () => this.#undos.store(last));
         } catch (trouble) {
             this.#trouble ??= trouble;
         }
@@ -687,7 +690,7 @@ class Workflow {
             this.run.task.times_failed > 0 && !this.run.isCancelled)
             warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
                 'stored values, so check a value within its step. ' +
-                (failureFrame(outcome.error).retry === 'never' ? '' : 'To fail on purpose, throw NoRetry. ') +
+                (givesUp(outcome.error) ? '' : 'To fail on purpose, throw NoRetry. ') +
                 '--from-step runs a step and all later ones again, also those that undo work.');
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#openCall && !this.#overlaps.isOutrun(this.#pause.wait))
@@ -772,8 +775,15 @@ class Workflow {
                 await rest;
             within.hasEnded = true;
             within.hasCompleted = !cause;
-            step = cause ? await this.#fail(name, String(tookMs()), cause.cause, rules, longestFired(timers))
-                         : (await completing).step;
+            try {
+                step = cause ? undefined : (await completing).step;
+            } catch (err) {
+                if (!(err instanceof NoRoom))
+                    throw err;
+                cause = {cause: err.error};
+            }
+            if (cause)
+                step = await this.#fail(name, String(tookMs()), cause.cause, rules, longestFired(timers));
             within.onEnd?.(); // see uncaught.js
             if (isBlob && step === undefined) // A direct call stores nothing.
                 return {...Object(beside), name, text};

@@ -8,6 +8,7 @@ import os
 import signal
 import sys
 import traceback
+from collections.abc import Collection
 from json.encoder import encode_basestring
 from types import TracebackType
 from typing import Any
@@ -34,6 +35,7 @@ _UNRUN = "_stint_is_unrun"  # another one
 
 _HEADING = "Traceback (most recent call last):\n"
 _PLACES_KEPT = 100
+_CAUSES_MAX = 20  # Causes may form a cycle.
 _frames: dict[tuple[object, ...], list[str]] = {}  # by the place of an error
 
 
@@ -118,10 +120,23 @@ def _unwrapped(e: BaseException) -> BaseException:
                             for one in leaves) else e
 
 
-def gives_up(e: BaseException) -> bool:
-    """Tells whether a workflow that ends so has its undos run. Any other error
-    may be a bug, also one that Stint raises in a replay."""
-    return isinstance(_unwrapped(e), (StepFailed, NoRetry))
+def gives_up(e: BaseException, retried: Collection[object] = ()) -> bool:
+    """Tells whether a workflow that ends so has its undos run: the error or an
+    explicit cause is a StepFailed or a NoRetry. Any other error may be a bug,
+    also one that Stint raises in a replay. `retried` has the errors of steps
+    that will be tried again."""
+    def does(one: BaseException | None) -> bool:
+        for _ in range(_CAUSES_MAX):
+            if (not isinstance(one, Exception) or isinstance(one, Retry)
+                    or any(one is its for its in retried)):
+                return False
+            if isinstance(_unwrapped(one), (StepFailed, NoRetry)):
+                return True
+            one = one.__cause__
+        return False
+
+    return does(e) or (not any(e is its for its in retried)
+                       and all(map(does, _leaves(e))))
 
 
 def cause_of(e: BaseException) -> dict[str, Any] | None:
@@ -132,11 +147,19 @@ def cause_of(e: BaseException) -> dict[str, Any] | None:
     return stored_error.stored(e) if isinstance(e, Exception) else None
 
 
+def failed_in(run: Run, e: BaseException, handler: Handler,
+              why_last: str = "") -> Frame:
+    """Is `failed`, and tells if the run is a workflow that gives up."""
+    out = failed(e, handler.retry_on, why_last)
+    if (run._flow is not None or "workflow" in run.task) and gives_up(
+            e, list(run._flow.retrying.values()) if run._flow else ()):
+        out["gives_up"], out["retry"] = True, "never"
+    return out
+
+
 def _run_failed(e: BaseException, run: Run, handler: Handler,
                 why_last: str = "") -> Frame:
-    out = failed(e, handler.retry_on, why_last)
-    if (run._flow is not None or "workflow" in run.task) and gives_up(e):
-        out["gives_up"] = True
+    out = failed_in(run, e, handler, why_last)
     if "caller" in run.task and (cause := cause_of(e)):
         out["cause"] = json.dumps({"python": cause}, separators=(",", ":"))
     return out

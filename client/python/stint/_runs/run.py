@@ -124,12 +124,9 @@ class Run:
     _outer: Run | None = None  # for a plain call, the run that makes it
     _n_unawaited = 0  # saves that _workflows/journal/replay.py has sent
     _has_read_state = _is_state_old = False
-    _may_undo = True  # Its worker knows undos.
     _is_strict = False  # It only tests a replay, which must not differ.
-    _undone: Callable[[], Any] | None = None  # returns undone_value
-    #: Within an undo: "COMPLETED" or "FAILED", as the step with its name has
-    #: ended. It is None if that step has not begun, or was cut off.
-    undone_status: str | None = None
+    # Within an undo: returns undone_value for True, and else undone_status.
+    _undone: Callable[[bool], Any] | None = None
     _knows_cancel = False  # Any of the task's code may have learnt of it.
     _interrupted: int | None = None  # the thread that the cancel has reached
     # The asyncio task that awaits its function.
@@ -179,8 +176,6 @@ class Run:
         # False in a plain call, and in a function with collect.
         self._has_steps = frame.get("steps") is True
         self._may_emit = frame.get("emits") is True
-        if "undos" not in frame:
-            self._may_undo = False
         self._must_leave = "leave" in frame  # it begins no new step
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
@@ -508,17 +503,26 @@ class Run:
     def undo(self, name: str, task: str, /, *args: Any,
              **vars: Any) -> Awaitable[None]: ...
     def undo(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
-        """Stores the task that undoes the step with this name. Call it before
-        that step. If the workflow is stopped, expires, or ends with StepFailed
-        or NoRetry, its undos run, the newest first. Each is a step with the
-        timeout and the retries of its function. You need not await it."""
+        """Stores the task that undoes the next step with this name. If the
+        workflow is stopped, expires, or ends with StepFailed, NoRetry or an
+        error that is raised from one of them, its undos run, the newest first.
+        Each is a step with the timeout and the retries of its function. You
+        need not await it."""
         return self._steps.undo(name, task, *args, **vars)
 
     @property
     def undone_value(self) -> Any:
-        """Within an undo: the value of the step with its name, or None if that
-        step did not complete."""
-        return self._undone and self._undone()
+        """Within an undo: the value of its step, or None if that step did not
+        complete. It raises if a step with the undo's name came before the first
+        such undo."""
+        return self._undone and self._undone(True)
+
+    @property
+    def undone_status(self) -> str | None:
+        """Within an undo: "COMPLETED" or "FAILED", as its step has ended. It is
+        None if that step has not begun, or was cut off. It raises as
+        undone_value does."""
+        return self._undone(False) if self._undone else None
 
     def patched(self, name: str, *, before: str) -> Any:
         """Tells whether the workflow gets the change `name` of its code. That

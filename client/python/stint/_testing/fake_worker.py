@@ -96,7 +96,7 @@ class Held:
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
                         **({"workflows": True, "step_clock": True,
-                            "emits": True, "undos": True} if steps else {}),
+                            "emits": True} if steps else {}),
                         "timeout": task["timeout"],
                         "deadline": self._deadline_ms}, self._hear,
                        partial(steps_of, self))

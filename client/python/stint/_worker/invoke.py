@@ -115,7 +115,7 @@ def _note_ending(run: Run, handler: Handler, _kind: object,
     if run._reason == "shutdown" or run._flow and run._flow.retrying:
         run.is_last_attempt = False
     elif isinstance(error, Exception) and not run._reason and (
-            outcome.failed(error, handler.retry_on).get("retry") == "never"):
+            outcome.failed_in(run, error, handler).get("retry") == "never"):
         run.is_last_attempt = True
 
 

@@ -15,21 +15,22 @@ from .._base.errors import Error, Refused, StepFailed
 from .._connection import testing_switch
 from .._functions.registry import Handler, handlers
 from .._functions.typed_values import Codec
-from .._runs.outcome import unrun
 from .._runs.run import Run
 from .children.children import Callee
 from .journal.journal import (AWAITING, BLOCKING, Leaves, Manner, Step, Trouble,
                               Waits, finish)
 from .pause import Paused
 from .steps import blobs
+from .steps.names import counted
 from .steps.work import do_step
+from .undo_pairs import Pairs, step_of
 from .values.step_values import codec_at, decoded
-from .warn import refusal
+from .warn import refusal, warn
 
 if TYPE_CHECKING:
     from .workflow import Workflow
 
-_OWED, _UNDO = "#owed", "#undo"  # follow the name of the step that is undone
+_OWED, _UNDO = "#owed", "#undo"  # follow the name of an undo, with its count
 _RUN = "run#undo"  # the part by which a run says that it undoes
 
 
@@ -46,14 +47,15 @@ class Undos:
     def __init__(self, flow: Workflow) -> None:
         self._flow = flow
         self._counts: collections.Counter[str] = collections.Counter()
-        #: The name of each step, the JSON of its undo, and whether the step has
-        #: begun before that.
-        self.unstored: collections.deque[tuple[str, str, bool]] = (
-            collections.deque())
+        self._pairs = Pairs()
+        #: The name of each undo with its count, and its JSON.
+        self.unstored: collections.deque[tuple[str, str]] = collections.deque()
+        #: The last of those that has come after a step with its name.
+        self.late: str | None = None
+        self._has_late = False  # among the stored ones
 
     def add(self, given: str, task: Any, args: Sequence[Any],
             vars: Mapping[str, Any]) -> None:
-        """The nth undo with a name belongs to the nth step with that name."""
         try:
             if not (isinstance(task, str) or hasattr(task, "options")
                     or testing_switch.active and callable(task)):
@@ -64,35 +66,34 @@ class Undos:
         except (Refused, TypeError, ValueError) as why:
             raise refusal(why) from None
         self._counts[given] += 1
-        count = self._counts[given]
-        name = given if count == 1 else "%s#%d" % (given, count)
+        name = counted(given, self._counts[given])
         if callee.mocked and testing_switch.active:
             testing_switch.active._mocked_children[
                 self._flow.run.id + name] = callee.mocked
+        pair = self._pairs.next(given, self._flow.names.counts.get(given, 0))
         self.unstored.append((name, _json.dumps(
-            {"function": callee.name, "args": data[0], "vars": data[1]}),
-            self._flow.names.has_begun(name)))
+            {"function": callee.name, "args": data[0], "vars": data[1],
+             **pair})))
+        if "after" in pair:
+            self.late = name
 
-    async def store(self, manner: Manner) -> None:
-        """Stores them one by one, since their order counts. Raises Trouble."""
-        journal = self._flow.journal
-        while self.unstored:
-            name, text, is_late = self.unstored[0]
-            if name + _OWED in journal.steps:
-                pass
-            elif is_late and name not in journal.steps:
-                raise Trouble(Error(
-                    "the undo of step %s comes after that step, so a stop "
-                    "within the step would miss it. Call run.undo first. If "
-                    "only some steps with a name have undos, give each a name "
-                    "of its own" % name, "INVALID"))
-            elif not self._flow.run._may_undo:
-                raise Trouble(unrun(Error(
-                    "run.undo needs a worker of 0.5 or later", "STATE")),
-                    is_final=False)
-            else:
-                await journal.ask(manner, "part", name + _OWED, "", text)
-            self.unstored.popleft()
+    async def store_next(self, manner: Manner) -> None:
+        """Stores only one, since their order counts. Raises Trouble."""
+        journal, (name, text) = self._flow.journal, self.unstored[0]
+        stored, undo = journal.steps.get(name + _OWED), _json.loads(text)
+        self._pairs.check(name, stored, undo)
+        if stored is None:
+            await journal.ask(manner, "part", name + _OWED, "", text)
+        if "after" in undo and not (stored or self._has_late):
+            warn(self._flow.run,
+                 "the undo %s comes after a step with its name. So it has no "
+                 "undone_value, and a stop within that step can miss it. Call "
+                 "run.undo first, and in a loop put the item into the name."
+                 % name)
+        self._has_late |= "after" in undo
+        self.unstored.popleft()
+        if self.late == name:
+            self.late = None
 
 
 def is_undoing(run: Run) -> bool:
@@ -114,6 +115,17 @@ def _value_of(flow: Workflow, name: str, step: Step) -> Any:
     results = [one[0] for k in range(step["parts"]) for one in
                flow.journal.steps["%s#results%d" % (name, k)]["outcomes"]]
     return results if step.get("map") else results[0]
+
+
+def _undone(flow: Workflow, name: str, undo: Step, wants_value: bool) -> Any:
+    """Returns undone_value or undone_status."""
+    name = step_of(name, undo, flow.journal.steps)
+    step = flow.journal.steps.get(name, {})
+    if wants_value:
+        return (_value_of(flow, name, step)
+                if step.get("status") == "COMPLETED" else None)
+    return (step["status"].replace("RETRYING", "FAILED") if step.get("stop")
+            else None)
 
 
 class _Undoing:
@@ -155,11 +167,7 @@ class _Undoing:
         fn: Callable[..., Any] = handler.public or handler.fn
         if manner.is_async and not handler.is_async:
             fn, args = asyncio.to_thread, [fn, *args]
-        step = journal.steps.get(name, {})
-        self._run.undone_status = step.get("status", "").replace(
-            "RETRYING", "FAILED") if step.get("stop") else None
-        self._run._undone = (partial(_value_of, flow, name, step)
-                             if step.get("status") == "COMPLETED" else None)
+        self._run._undone = partial(_undone, flow, name, undo)
         self._name = name + _UNDO
         journal.seen[self._name] = 0
         try:

@@ -21,7 +21,7 @@ from typing import Any, Protocol
 from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
 from .._runs import outcome
-from .._runs.run import Again, NoRetry, Run, own, submitter
+from .._runs.run import Again, Run, own, submitter
 from .branches import lost_races
 from .branches.open_branches import OpenBranches
 from .branches.outside_awaits import POLL_S, Branches
@@ -64,13 +64,15 @@ OTHER_STATE = (
 class Undos(Protocol):
     """See undo.py."""
 
+    late: str | None
+
     @property
     def unstored(self) -> Sized: ...
 
     def add(self, given: str, task: Any, args: Sequence[Any],
             vars: Mapping[str, Any]) -> None: ...
 
-    async def store(self, manner: Manner) -> None: ...
+    async def store_next(self, manner: Manner) -> None: ...
 
 
 def _is_in_step() -> bool:
@@ -564,8 +566,9 @@ class Workflow:
                 self._is_loading = False
                 self._tell()
 
-    async def _store_undos(self, manner: Manner, undos: Undos) -> None:
-        while undos.unstored:
+    async def _store_undos(self, manner: Manner, undos: Undos,
+                           only_late: bool = False) -> None:
+        while undos.late if only_late else undos.unstored:
             with self._lock:
                 is_mine, self._is_storing = not self._is_storing, True
             if not is_mine:
@@ -573,7 +576,7 @@ class Workflow:
                 continue
             try:
                 await self._load(manner)
-                await undos.store(manner)
+                await undos.store_next(manner)
             finally:
                 self._is_storing = False
                 self._tell()
@@ -751,17 +754,22 @@ class Workflow:
 
     async def _end_undos(self, manner: Manner,
                          raised: BaseException | None) -> None:
-        """Stores what no step has followed, unless a bug ends the run."""
+        """Stores what no step has followed. After a pause or a bug, only an
+        undo behind its step has work to undo."""
         pause = self._pause
         if pause and not pause.error and self.journal.cancelled_calls:
             self.journal.stop_cancelled(manner)
-        if self.undos and not pause and (
-                raised is None or outcome.gives_up(raised)):
-            try:
-                await self._store_undos(manner, self.undos)
-            except Trouble as why:
-                raise (outcome.final(why.error) if why.is_final
-                       else why.error) from None
+        if not self.undos:
+            return
+        is_over = not pause and (raised is None or outcome.gives_up(raised))
+        try:
+            await self._store_undos(manner, self.undos, only_late=not is_over)
+        except Trouble as why:
+            error = outcome.final(why.error) if why.is_final else why.error
+            if is_over:
+                raise error from None
+            if pause:
+                pause.error = pause.error or error
 
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
@@ -855,7 +863,7 @@ class Workflow:
                  "A retry gets the stored values, so check a value within its "
                  "step. %s--from-step runs a step and all later ones again, "
                  "also those that undo work." % (
-                     "" if isinstance(raised, NoRetry)
+                     "" if raised and outcome.gives_up(raised)
                      else "To fail on purpose, raise NoRetry. "))
         if self._overlaps.level and raised is None and not self._open_call:
             warn(self.run, "%s has returned while step %s waits, and ends "

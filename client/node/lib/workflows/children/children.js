@@ -31,7 +31,7 @@ const {taskMake} = require('../../queueing/record.js');
 const {current} = require('../../runs/current.js');
 const {masksGuarded} = require('../../runs/held_objects.js');
 const {markFinal} = require('../../runs/outcome.js');
-const {Trouble, WAITS} = require('../journal/journal.js');
+const {NoRoom, Trouble, WAITS} = require('../journal/journal.js');
 const {stepKey} = require('../steps/keys.js');
 const {decoded} = require('../values/step_values.js');
 const {warn} = require('../warn.js');
@@ -211,6 +211,8 @@ class Children {
     async #onError(err) {
         if (err instanceof Refused)
             return this.#fail(`a child was refused: ${err.message}`, 'Refused', 0);
+        if (err instanceof NoRoom)
+            return this.#fail(Object(err.error).message, 'StintError', 0);
         if (err === REOPENED)
             return this.#again();
         if (FULL.includes(err?.code)) // Redis answers at once, and the task is due at once

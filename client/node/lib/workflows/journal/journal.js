@@ -21,6 +21,9 @@ class Trouble {
     }
 }
 
+// Redis has no room for a large value. Its step then fails.
+class NoRoom extends Trouble {}
+
 // A step throws this if it must not begin, because the run has to end.
 const LEAVES = Symbol('the run leaves');
 
@@ -56,7 +59,6 @@ class Journal {
     clockOffsetMs = 0; // Redis's clock less ours
     isLoaded = false;
     isChanged = false; // this run has sent a step, and has not only replayed some
-    mayUndo = false; // the worker knows undos
     isStrict = false; // the run only tests a replay, which must not differ
     mustLeave = false; // no new step may begin
     isStopEarly = false; // see Run.stopEarly
@@ -70,7 +72,7 @@ class Journal {
     #send;
     #n = 0;
     /** @type {Map<number, {resolve: (answer: any) => void, reject: (why: Trouble) => void,
-     *     name?: string}>} */
+     *     name?: string, hasPieces?: boolean}>} */
     #asked = new Map();
     /** @type {Trouble | undefined} */
     #end;
@@ -98,7 +100,8 @@ class Journal {
             return;
         }
         const err = new StintError(answer.code, answer.error);
-        asked?.reject(new Trouble(['INVALID', 'TOOBIG'].includes(err.code) ? markFinal(err) : err));
+        const Kind = asked?.hasPieces && err.code === 'TOOBIG' ? NoRoom : Trouble;
+        asked?.reject(new Kind(['INVALID', 'TOOBIG'].includes(err.code) ? markFinal(err) : err));
     }
 
     /** Ends all waits for an answer, since the run is cancelled or over.
@@ -173,12 +176,12 @@ class Journal {
             JSON.stringify(name)}}`);
     }
 
-    /** @param {string} members @param {string} [name] of the step
+    /** @param {string} members @param {string} [name] of the step @param {boolean} [hasPieces]
      * @returns {Promise<Record<string, any>>} */
-    #exchange(members, name) {
+    #exchange(members, name, hasPieces) {
         return new Promise((resolve, reject) => {
             const n = this.#n++;
-            this.#asked.set(n, {resolve, reject, name});
+            this.#asked.set(n, {resolve, reject, name, hasPieces});
             // Even a cancelled run stores the children that it has queued, but it does not wait.
             this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`, true);
             this.check();
@@ -238,7 +241,7 @@ class Journal {
         const how = beside?.blob ? '"large":true' : isLarge(result) ? '"brief":true,"large":true' : '"brief":true';
         return this.#exchange(`"op":"complete",${how},"name":${JSON.stringify(name)
             },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}${
-            members ? `,${members}` : ''}}`, name);
+            members ? `,${members}` : ''}}`, name, how.includes('large'));
     }
 
     /** Returns the step as it stands after the operation. It may lack the value just sent.
@@ -254,11 +257,11 @@ class Journal {
         const {step, caller} = await this.#exchange(
             `"op":"${op}","name":${JSON.stringify(name)},"detail":${JSON.stringify(detail + seen)}${
                 value && `${large},"value":${value}`}${
-                children ? `,"children":${JSON.stringify(children)}` : ''}`, name);
+                children ? `,"children":${JSON.stringify(children)}` : ''}`, name, large !== '');
         if (op === 'call')
             this.callers.set(name, caller);
         return step;
     }
 }
 
-module.exports = {Journal, LEAVES, Trouble, WAITS};
+module.exports = {Journal, LEAVES, NoRoom, Trouble, WAITS};

@@ -39,7 +39,7 @@ from ..._queueing.options import defaults_read
 from ..._queueing.parents import deliver
 from ..._queueing.record import unique_keys
 from ..._runs import outcome
-from ..journal.journal import Manner, Step, Trouble, Waits, is_large
+from ..journal.journal import Manner, Step, TooLarge, Trouble, Waits, is_large
 from ..steps.keys import step_key
 from ..values import model_defaults
 from ..values.annotation_form import form_of
@@ -355,6 +355,10 @@ class Children:
                     "error": outcome.clean("a child was refused: %s" % why,
                                            ERROR_BYTES_MAX),
                     "error_class": "stint.Refused", "parts": 0})
+            except TooLarge as why:
+                step = await self._end("fail", {
+                    "error": str(why.error), "error_class": "stint.Error",
+                    "parts": 0})
             except Error as why:
                 await self._give_up(why)
         if step.get("parts"):

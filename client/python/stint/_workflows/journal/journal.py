@@ -146,6 +146,10 @@ class Trouble(Exception):
         self.error, self.is_final = error, is_final
 
 
+class TooLarge(Trouble):
+    """Redis has no room for a large value. Its step then fails."""
+
+
 class Waits(Exception):
     """A step cannot end in this run."""
 
@@ -309,7 +313,8 @@ class Journal:
             self.abandon(name)
 
     async def _exchange(self, manner: Manner, members: str,
-                        is_urgent: bool = False) -> dict[str, Any]:
+                        is_urgent: bool = False, *,
+                        has_pieces: bool = False) -> dict[str, Any]:
         run, n, blocks = self._run, next(self._numbers), not manner.is_async
         box: Any = manner.box()
         self.asked[n] = box
@@ -331,8 +336,10 @@ class Journal:
         if run._has_steps and not self.open:
             run._restart_clock()
         if "code" in answer:
-            raise Trouble(Error(answer["error"], answer["code"]),
-                          is_final=answer["code"] in ("INVALID", "TOOBIG"))
+            kind = (TooLarge if has_pieces and answer["code"] == "TOOBIG"
+                    else Trouble)
+            raise kind(Error(answer["error"], answer["code"]),
+                       is_final=answer["code"] in ("INVALID", "TOOBIG"))
         if self._is_retry and _has_ended(answer):
             run.is_last_attempt = False  # The task has all its retries again.
         return answer
@@ -401,7 +408,8 @@ class Journal:
         return self._exchange(manner, (
             f'"op":"complete",{how},"name":{encode_basestring(name)},'
             f'"detail":"{ms} seen={self.seen[name]}",'
-            f'"value":{{"result":{result}}}'), ms > 0)
+            f'"value":{{"result":{result}}}'), ms > 0,
+            has_pieces="large" in how)
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:
@@ -414,13 +422,13 @@ class Journal:
             detail = f"{detail} seen={self.seen[name]}"
         members = (f'"op":"{op}","name":{encode_basestring(name)},'
                    f'"detail":{encode_basestring(detail)}')
-        if value.startswith('{"result":') and is_large(value):
+        if has_pieces := value.startswith('{"result":') and is_large(value):
             members += ',"large":true'
         if value:
             members += ',"value":' + value
         if children:
             members += ',"children":["%s"]' % '","'.join(children)
-        answer = await self._exchange(manner, members)
+        answer = await self._exchange(manner, members, has_pieces=has_pieces)
         if op == "call":
             self.callers[name] = answer["caller"]
         return self.step_of(name, answer)

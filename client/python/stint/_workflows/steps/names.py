@@ -28,7 +28,7 @@ _passed: ContextVar[tuple[object, Step] | None] = ContextVar(
     "stint.passed", default=None)
 
 
-def _counted(given: str, count: int) -> str:
+def counted(given: str, count: int) -> str:
     return given if count == 1 else f"{given}#{count}"
 
 
@@ -78,14 +78,14 @@ class StepNames:
         was_there = branch is not None and is_other and self._run._started.get(
             weakref.ref(branch), at) < at
         if was_there and (is_late or was_late):
-            self.racing.add(_counted(given, count))
+            self.racing.add(counted(given, count))
         if (was_there or is_other and not other.done()
-                or working and _counted(given, count - 1) in working):
+                or working and counted(given, count - 1) in working):
             self.warn_once(
                 "branches that run at the same time share the step name %s. If "
                 "they are threads or await anything but steps, a replay can "
                 "swap their values. Give each step a name of its own." % given)
-        return _counted(given, count)
+        return counted(given, count)
 
     def uncount(self, name: str) -> None:
         """Forgets a call that has turned out to be no step."""
@@ -115,7 +115,7 @@ class StepNames:
                 % name.partition("#")[0], "INVALID"))
 
     def next_of(self, given: str) -> str:
-        return _counted(given, self.counts.get(given, 0) + 1)
+        return counted(given, self.counts.get(given, 0) + 1)
 
     def has_begun(self, name: str) -> bool:
         given, _, count = name.partition("#")

@@ -21,7 +21,7 @@ from ..._runs import outcome, tracing
 from ..._runs.exits import exit_code
 from ..branches import failed_gathers, lost_races
 from ..branches.thread_waits import TO_THREAD, threaded_by, unless_leaving
-from ..journal.journal import Leaves, Manner, Step, Waits, next_turn
+from ..journal.journal import Leaves, Manner, Step, TooLarge, Waits, next_turn
 from ..values.step_values import codec_at, codec_of, decoded, stored_form
 from ..warn import warn
 from . import blobs
@@ -156,7 +156,12 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                     "step %s has returned only after its cancel. Its value is "
                     "not stored, although it may have done its work." % name)
                 journal.check()
-            answer = await journal.complete(manner, name, ms, text, found)
+            try:
+                answer = await journal.complete(manner, name, ms, text, found)
+            except TooLarge as why:  # Another try would repeat its work.
+                cause = outcome.final(why.error)
+                answer = {"step": await _fail(flow, manner, name, str(ms),
+                                              cause, rules, outlasted)}
             if "stored" in answer:
                 return blobs.in_memory(name, text, value) if is_blob else value
             step = journal.step_of(name, answer)
