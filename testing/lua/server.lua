@@ -17,8 +17,9 @@ local function must(reply)
     return reply
 end
 
-local function bxor(a, b)
-    return a + b == 0 and 0 or (a + b) % 2 + 2 * bxor(math.floor(a / 2), math.floor(b / 2))
+local function bxor(a, b, ...)
+    local both = a + b == 0 and 0 or (a + b) % 2 + 2 * bxor(math.floor(a / 2), math.floor(b / 2))
+    return ... and bxor(both, ...) or both
 end
 
 local globals = setmetatable({bit = {bxor = bxor}, redis = {

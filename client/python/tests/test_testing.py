@@ -98,6 +98,16 @@ class Scenarios(unittest.TestCase):
             with self.subTest(one["name"]), stint.testing() as t:
                 self.play(t, one["steps"])
 
+    def test_the_rules_find_the_hash_slots_of_redis(self):
+        text = (ROOT / "tests/vectors/unique_ids.json").read_text()
+        for v in json.loads(text):
+            with self.subTest(v["key"]), stint.testing() as t:
+                answer = t._command(
+                    "FCALL", "stint_queue", 1, "{stint:main}", "{}",
+                    json.dumps({"function": "act", "unique": v["key"]}),
+                    v["id"], "", "")
+                self.assertEqual(json.loads(answer)["ids"], [v["made"]])
+
     def test_the_store_has_all_commands(self):
         store = (ROOT / "testing/lua/store.lua").read_text()
         rules = Path(os.environ["STINT_LIBRARY"]).read_text()
