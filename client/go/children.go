@@ -10,7 +10,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -157,6 +156,7 @@ type fanOut struct {
 	places    []int         // for each child, the index of its item in this run
 	refs      []string      // GROUP/ID of each child that is queued
 	refused   map[int]error // why the others are not
+	stopping  []string      // GROUP/ID of the tasks that own their unique keys, and are being stopped
 }
 
 const digestLength = 8
@@ -229,8 +229,6 @@ func (k *fanOut) check(err error) {
 	}
 }
 
-var beingStopped = regexp.MustCompile(`unique: task (\S+): it is being stopped$`)
-
 func (k *fanOut) goOn(end string) *step {
 	r, count := k.r, len(k.refs)
 	stored := cmp.Or(r.journal[k.name], &step{Count: count, Map: k.isMap, Items: k.digests()})
@@ -269,12 +267,7 @@ func (k *fanOut) goOn(end string) *step {
 			}
 		}
 	}
-	for _, why := range k.refused {
-		if m := beingStopped.FindStringSubmatch(why.Error()); m != nil {
-			open = append(open, k.base.Group()+"/"+m[1])
-		}
-	}
-	if len(open) > 0 { // A child that was refused is tried again when the others have ended.
+	if open = append(open, k.stopping...); len(open) > 0 { // A child that was refused is tried again when the others have ended.
 		k.pauseFor(open)
 	}
 	if count > 0 && len(k.refused) == count {
@@ -395,6 +388,9 @@ func (k *fanOut) queue(first int, chunk []string) {
 		for n, e := range entries {
 			if ids[n] = e.id; e.id == k.r.ID && e.group == k.r.Group {
 				e.err = errorf("INVALID", "unique: the workflow itself owns this key, so it would wait for itself")
+			}
+			if e.stopping != "" {
+				k.stopping = append(k.stopping, e.group+"/"+e.stopping)
 			}
 			if e.err != nil {
 				k.refused[places[n]] = e.err

@@ -29,6 +29,7 @@ type entry struct {
 	id          string
 	isDuplicate bool
 	err         error
+	stopping    string // the owner of its unique key, if err is that this task is being stopped
 
 	ctx  context.Context // of a caller that waits in a lane
 	done chan struct{}
@@ -186,8 +187,8 @@ type queueAnswer struct {
 	Needs      string
 	Replicas   int
 	Refused    *struct {
-		Index int
-		Error string
+		Index           int
+		Error, Stopping string
 	}
 }
 
@@ -219,8 +220,9 @@ func (c *Client) send(ctx context.Context, left []*entry, areIndependent bool) e
 		switch {
 		case err != nil:
 		case a.Refused != nil:
-			if left[a.Refused.Index].err = refusal(a.Refused.Error); !areIndependent {
-				return left[a.Refused.Index].err
+			e := left[a.Refused.Index]
+			if e.err, e.stopping = refusal(a.Refused.Error), a.Refused.Stopping; !areIndependent {
+				return e.err
 			}
 		case a.Needs == "digest":
 			for _, e := range left[:n] {

@@ -30,8 +30,8 @@ local CALL_US, TASK_US, RULES_US, FORM_US, VARY_US, PARENT_US, FAR_US, BYTES_PER
 
 local queueing = {}
 
-local function refuse(q, i, text)
-    q.answer = {index = i, refusal = text}
+local function refuse(q, i, text, stopping)
+    q.answer = {index = i, refusal = text, stopping = stopping}
 end
 
 local function joined(first, second, between)
@@ -298,7 +298,7 @@ local function queue_picked(q, pick)
             pick.ids[i], duplicates[#duplicates + 1] = reply[at + 3], i
         else
             return refuse(q, i, format('%s %s: %s', code == 'ELSEWHERE' and 'INVALID' or code, reply[at + 2],
-                                       reply[at + 3]))
+                                       reply[at + 3]), reply.stopping and reply.stopping[reply[at] + 1])
         end
     end
     if reply[3] == 'UNIQUE' or reply[3] == 'ELSEWHERE' then
@@ -317,7 +317,8 @@ end
 -- `is_only_call` if its client will not wait for replicas. Returns a table with one of these:
 --   ids      by the index of each task that is queued, up to `last`. It comes with `duplicates`, a list of
 --            indexes, and `replicas`. With `key`, a task belongs under that one
---   refusal  the error of the task with the `index`
+--   refusal  the error of the task with the `index`. `stopping` is the id of the owner of its unique key, if
+--            it is refused because that task is being stopped
 --   needs    what the client has to add for that task: digest or settings
 --   next     the key under which the facts can be completed
 function queueing.run(q)

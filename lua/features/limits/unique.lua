@@ -239,6 +239,8 @@ local function judge_duplicate(q, i, id, r)
     elseif q.has_children[i] then
         return nil, 'it has this key, and other tasks of this call depend on the new task'
     elseif (r.stopping or r.ending and not ENDED[r.status]) and (how == REPLACE or not r.unique_for) then
+        q.reply.stopping = q.reply.stopping or {} -- Only public/queueing.lua sees this. Redis sends the list.
+        q.reply.stopping[i] = id
         return nil, 'it is being stopped'
     elseif ENDED[r.status] then
         return 'KEPT'

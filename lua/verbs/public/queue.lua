@@ -103,6 +103,7 @@ return function(KEYS, ARGV)
         'ids', '[]', 'key', syntax.quote(answer.next or q.home.base),
         'cursor', answer.next and request.cursor('queue', procedure.pack({home = q.home, facts = q.facts})) or false,
         'needs', answer.needs and syntax.quote(answer.needs) or false,
-        'refused', answer.refusal and format('{"index":%d,"error":%s}', answer.index - 1, syntax.quote(answer.refusal))
-            or false})
+        'refused', answer.refusal and request.object({
+            'index', num(answer.index - 1), 'error', syntax.quote(answer.refusal),
+            'stopping', answer.stopping and syntax.quote(answer.stopping) or false}) or false})
 end
