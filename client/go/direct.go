@@ -13,7 +13,7 @@ import (
 	"stint.invalid/stint/internal/harness"
 )
 
-func init() { harness.Play = play }
+func init() { harness.Play, harness.Unmarshal = play, unmarshalInto }
 
 func play(ctx context.Context, d *harness.Run) error {
 	t, s := d.Task.(Task), newSession(ctx, nil, map[string]Served{}, slog.Default())

@@ -65,15 +65,23 @@ func StepBlob[T any](ctx context.Context, name string, work func(context.Context
 	if s.Large == nil {
 		r.exit(failure(Permanent(fmt.Errorf("%s is a blob now, but was stored as a plain step", s.Name))))
 	}
-	return Blob[T]{s.Large.Digest, s.Large.Bytes, r.Group + "/" + r.ID, s.Name}, nil
+	return blobOf[T](r, s), nil
 }
 
+func blobOf[T any](r *Run, s *step) Blob[T] {
+	return Blob[T]{s.Large.Digest, s.Large.Bytes, r.Group + "/" + r.ID, s.Name}
+}
+
+func (Blob[T]) isHandle() {}
+
 // Get loads the value. It returns [ErrNotFound] if the workflow has been deleted, or no longer has this
-// value for the step.
+// value for the step. Within stinttest.Call, the client may be nil.
 func (b Blob[T]) Get(ctx context.Context, c *Client) (value T, err error) {
 	group, id, _ := strings.Cut(b.task, "/")
-	text, err := c.load(ctx, c.key(group), id, b.step, b.Digest)
-	if err != nil {
+	var text json.RawMessage
+	if r := RunOf(ctx); r != nil && r.session.direct != nil && r.session.direct.Blobs[b.Digest] != nil {
+		text = r.session.direct.Blobs[b.Digest]
+	} else if text, err = c.load(ctx, c.key(group), id, b.step, b.Digest); err != nil {
 		return value, err
 	}
 	return readResult[T](id, text)

@@ -74,7 +74,11 @@ func stepWork[T any](ctx context.Context, work func(context.Context) (T, error),
 		if r.giveSlots(name, err); err != nil {
 			return r.failStep(name, took, rules, err)
 		}
-		s := r.ask(object{"op": "complete", "name": name, "detail": took, "value": object{"result": result},
+		value := object{"result": result}
+		if isBlob {
+			value["blob"] = true
+		}
+		s := r.ask(object{"op": "complete", "name": name, "detail": took, "value": value,
 			"large": isBlob || len(result) > resultBytesMax}).Step
 		if s.Result == nil && !isBlob { // The answer leaves out the value that was sent.
 			s.Result = result

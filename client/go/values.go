@@ -24,17 +24,24 @@ const exactMax = 1 << 53 // Up to here, a float64 holds every integer.
 // unmarshal returns the zero value for no JSON. It reads bytes in both alphabets of base64, and gives an
 // interface an int64 for an integer that is too large for a float64.
 func unmarshal[T any](text json.RawMessage) (value T, err error) {
+	err = unmarshalInto(text, &value)
+	return value, err
+}
+
+func unmarshalInto(text json.RawMessage, into any) error {
 	if len(text) == 0 {
-		return value, nil
+		return nil
 	}
-	if err = decode(text, &value); errors.As(err, new(base64.CorruptInputError)) {
-		value = *new(T)
-		err = decode(withStandardBytes(text, reflect.TypeFor[T]()), &value)
+	err := decode(text, into)
+	if errors.As(err, new(base64.CorruptInputError)) {
+		value := reflect.ValueOf(into).Elem()
+		value.SetZero()
+		err = decode(withStandardBytes(text, value.Type()), into)
 	}
 	if err != nil {
-		err = &Error{Code: "INVALID", Message: err.Error(), cause: err}
+		return &Error{Code: "INVALID", Message: err.Error(), cause: err}
 	}
-	return value, err
+	return nil
 }
 
 func decode(text []byte, into any) error {

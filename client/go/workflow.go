@@ -31,7 +31,7 @@ type step struct {
 	Class                        string `json:"error_class"`
 	Result                       json.RawMessage
 	Index, Attempts, Stop, Until int64
-	Timeout                      bool
+	Timeout, Blob                bool
 	Large                        *largeResult `json:"large_result"`
 	Signal                       string       `json:"signal_name"`
 

@@ -9,6 +9,7 @@ package stinttest
 import (
 	"cmp"
 	"context"
+	"crypto/sha1"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -54,9 +55,10 @@ type Signal struct {
 // The run may be nil.
 func Call[A, R any](t testing.TB, run *Run, f *stint.Function[A, R], arg A, options ...stint.Option) (result R, err error) {
 	t.Helper()
-	text, err := cmp.Or(run, &Run{}).perform(t.Context(), f, f.Task(arg, options...), true)
+	w := &worker{Run: cmp.Or(run, &Run{}), blobs: map[string]json.RawMessage{}, isTop: true}
+	text, err := w.perform(t.Context(), f, f.Task(arg, options...))
 	if err == nil {
-		err = json.Unmarshal(text, &result)
+		err = harness.Unmarshal(text, &result)
 	}
 	return result, err
 }
@@ -76,37 +78,60 @@ type frame struct {
 // A worker plays the worker of one task. Each step ends when it is asked for.
 type worker struct {
 	*Run
-	journal          []object
-	last             frame
-	isTop, isStopped bool
+	run                    *harness.Run
+	journal                []object
+	blobs                  map[string]json.RawMessage
+	failed                 []*worker // the children that have failed, and have not undone their work
+	last                   frame
+	isTop, isStopped, owes bool
 }
 
-func (r *Run) perform(ctx context.Context, f, task any, isTop bool) (json.RawMessage, error) {
-	w := &worker{Run: r, isTop: isTop}
-	h := &harness.Run{Task: task, Middleware: r.Middleware, Answer: w.answer}
-	h.Child = func(ctx context.Context, f, task any) (json.RawMessage, error) { return r.perform(ctx, f, task, false) }
-	for _, served := range r.Functions {
+func (w *worker) perform(ctx context.Context, f, task any) (json.RawMessage, error) {
+	h := &harness.Run{Task: task, Middleware: w.Middleware, Blobs: w.blobs, Answer: w.answer, Child: w.child}
+	w.run = h
+	for _, served := range w.Functions {
 		h.Functions = append(h.Functions, served)
 	}
-	for name, value := range r.Stored {
+	for name, value := range w.Stored {
 		w.journal = append(w.journal, object{"name": name, "status": "COMPLETED", "result": value})
 	}
 	h.Functions, h.Steps = append(h.Functions, f), len(w.journal)
-	err := w.play(ctx, h)
+	err := w.play(ctx)
 	if w.isStopped {
 		err = stint.ErrStopped
 	}
-	if w.isStopped || w.last.GivesUp {
-		w.isStopped, h.Undoing, h.Steps = false, true, len(w.journal)
-		if failed := w.play(ctx, h); failed != nil {
+	if w.isStopped || w.last.GivesUp && w.owes {
+		if failed := w.undo(ctx); failed != nil {
 			err = errors.Join(err, failed)
 		}
 	}
 	return w.last.Result, err
 }
 
-func (w *worker) play(ctx context.Context, h *harness.Run) error {
-	switch err := harness.Play(ctx, h); {
+func (w *worker) child(ctx context.Context, f, task any) (json.RawMessage, error) {
+	child := &worker{Run: w.Run, blobs: w.blobs}
+	result, err := child.perform(ctx, f, task)
+	if err != nil && !child.run.Undoing {
+		w.failed = append(w.failed, child)
+	}
+	return result, err
+}
+
+// undo lets the children undo their work, and then the workflow. It returns the error of the workflow's
+// own undo, because that of a child does not keep a workflow from undoing.
+func (w *worker) undo(ctx context.Context) error {
+	for _, child := range slices.Backward(w.failed) {
+		_ = child.undo(ctx)
+	}
+	w.isStopped, w.run.Undoing, w.run.Steps = false, true, len(w.journal)
+	if !w.owes {
+		return nil
+	}
+	return w.play(ctx)
+}
+
+func (w *worker) play(ctx context.Context) error {
+	switch err := harness.Play(ctx, w.run); {
 	case w.last.StartOver != nil:
 		w.Next = append(w.last.StartOver.Args, nil)[0]
 		return ErrStartedOver
@@ -146,6 +171,8 @@ func (w *worker) step(f frame) any {
 		return nil
 	case "load":
 		return object{"steps": w.journal}
+	case "part":
+		w.owes = w.owes || strings.HasSuffix(f.Name, "#owed")
 	case "take":
 		return object{"verdict": "OK"}
 	case "sleep":
@@ -166,7 +193,8 @@ func (w *worker) step(f frame) any {
 		if w.Steps = append(w.Steps, f.Name); f.Op == "fail" {
 			s["status"] = "FAILED"
 		} else if f.Large {
-			s["large_result"] = object{"digest": "test", "bytes": len(value["result"])}
+			digest := fmt.Sprintf("%x", sha1.Sum(value["result"]))
+			s["large_result"], w.blobs[digest] = object{"digest": digest, "bytes": len(value["result"])}, value["result"]
 		}
 		w.isStopped = w.isStopped || w.isTop && f.Name == w.StopAfter
 	}

@@ -66,6 +66,13 @@ func TestCall(t *testing.T) {
 	}
 }
 
+func TestValuesTravelAsInAWorker(t *testing.T) {
+	same := stint.Define("same", func(_ context.Context, value any) (any, error) { return value, nil })
+	if got, err := Call[any](t, nil, same, 1<<53+1); got != int64(1<<53+1) {
+		t.Error(got, err)
+	}
+}
+
 func TestMiddlewareAroundChildren(t *testing.T) {
 	type key struct{}
 	child := stint.Define("child", func(ctx context.Context, _ int) (string, error) {

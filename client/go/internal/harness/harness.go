@@ -19,6 +19,7 @@ type Run struct {
 	Middleware any   // a []stint.Middleware
 	Steps      int   // how many the journal has
 	Undoing    bool
+	Blobs      map[string]json.RawMessage // the large values of the test, by their digests
 
 	// Answer gets each frame of the run, and returns the answer, or nil for none.
 	Answer func(frame []byte) any
@@ -28,3 +29,6 @@ type Run struct {
 
 // Play does the run, and returns the error of its function. The package stint sets it.
 var Play func(context.Context, *Run) error
+
+// Unmarshal reads a value as a client does. The package stint sets it.
+var Unmarshal func(text json.RawMessage, into any) error
