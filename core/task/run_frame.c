@@ -17,8 +17,9 @@ int run_frame_end(struct buf *to, struct run_frame f)
 {
     int rc = 0;
     if (!f.is_collection)
-        rc = buf_add_str(to, ",\"emits\":true,\"step_clock\":true,"
-                             "\"steps\":true,\"undos\":true,\"workflows\":true");
+        rc =
+            buf_add_str(to, ",\"emits\":true,\"step_clock\":true,"
+                            "\"steps\":true,\"undos\":true,\"workflows\":true");
     if (rc == 0 && f.is_concurrent)
         rc = buf_add_str(to, ",\"drafts\":true,\"concurrent\":true");
     if (rc == 0 && f.must_leave)

@@ -24,6 +24,8 @@ TEST(test_the_first_group_that_asks_is_the_home)
     EXPECT("llm chat", "fleet_limit_home", "llm", "chat");
     EXPECT("llm chat", "fleet_limit_home", "llm", "bulk");
     EXPECT("a/b c bulk", "fleet_limit_home", "a/b c", "bulk");
+    EXPECT("bulk", "fleet_list", "home", "a/b c");
+    ASSERT_NO_WRITE(EXPECT("", "fleet_list", "home", "other"));
     ASSERT_NO_WRITE(EXPECT_START("-INVALID", "fleet_limit_home", "x", "a,b"));
     ASSERT_NO_WRITE(EXPECT_START("-INVALID", "limit_home", "x", "a,,b"));
     ASSERT_NO_WRITE(
@@ -54,9 +56,12 @@ TEST(test_a_task_claims_a_limit_and_a_declaration_does_not)
 TEST(test_a_task_of_another_group_waits_until_the_code_names_its_group)
 {
     ASK("declare_limits", "llm", "group * running 1");
+    EXPECT("0", "limits", "homes", "other");
+    EXPECT("0 llm  1", "limits", "homes", "llm");
     rules_queue("a", "limit=llm");
     TAKES("");
     EXPECT("llm chat AWAY", "limit_home", "llm", "chat");
+    EXPECT("0 llm chat 1", "limits", "homes", "llm");
     ASK("set_limit", "llm", "paused", "1");
     ASK("set_limit", "llm", "paused", "0");
     ASK("declare_limits", "llm", "group * running 2");
@@ -82,6 +87,7 @@ TEST(test_named_groups_need_no_claim)
     EXPECT("llm mainly,chat AWAY", "limit_home", "llm", "mainly,chat");
     ASK("set_limit", "llm", "running", "3"); /* An operator means it. */
     TAKES("b");
+    EXPECT("0 llm mainly,chat 0", "limits", "homes", "llm");
 }
 
 TEST(test_a_group_keeps_a_limit_of_the_previous_release)

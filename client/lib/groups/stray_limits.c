@@ -157,3 +157,48 @@ int foreign_limits_find(stint *s, foreign_limit_fn *fn, void *arg,
     struct foreign_search search = {fn, arg};
     return missing_each_group(s, NULL, foreign_gather, &search, err);
 }
+
+static bool is_among(const char *homes, const char *group)
+{
+    size_t len = strlen(group);
+    for (const char *at = homes; (at = strstr(at, group)) != NULL; at++)
+        if ((at == homes || at[-1] == ',') && (!at[len] || at[len] == ','))
+            return true;
+    return false;
+}
+
+char *stint_private_foreign_homes(stint *s, const char *group,
+                                  const char *limit, const char *declared,
+                                  struct stint_err *err)
+{
+    enum { HOMES = 3, WAITS };
+    group_name part;
+    struct args a;
+    size_t len;
+    part_name(part, group, 0);
+    args_init(&a);
+    args_add_str(&a, "homes");
+    args_add_str(&a, limit);
+    struct redisReply *r = client_call(s, SCRIPT_LIMITS, part, &a, err);
+    struct redisReply *claim =
+        r != NULL ? client_fleet(s, "home", limit, err) : NULL;
+    args_close(&a);
+    char *text = NULL;
+    if (claim != NULL) {
+        bool has_entry = reply_n(r) > WAITS;
+        const char *homes = has_entry ? reply_str(r, HOMES, &len) : "";
+        if (declared != NULL && strcmp(declared, "*") != 0 &&
+            strcmp(declared, homes) != 0)
+            homes = declared;
+        else if (has_entry ? reply_i64(r, WAITS) == 0 : declared == NULL)
+            homes = "";
+        else if (*homes == '\0')
+            homes = reply_str(claim, 1, &len);
+        text = strdup(is_among(homes, group) ? "" : homes);
+        if (text == NULL)
+            err_set(err, STINT_NOMEM, "out of memory");
+    }
+    client_reply_free(claim);
+    client_reply_free(r);
+    return text;
+}

@@ -24,4 +24,13 @@ typedef void foreign_limit_fn(const struct foreign_limit *t, void *arg);
 int foreign_limits_find(stint *s, foreign_limit_fn *fn, void *arg,
                         struct stint_err *err);
 
+/* Returns the groups to which a limit belongs, if tasks of `group` would wait for
+ * it for that reason, and otherwise "". You free() the text. `declared` is what
+ * new code would declare: groups with commas between them, "*" for the first
+ * group that needs it, or NULL for nothing. Returns NULL after an error. */
+STINT_API char *stint_private_foreign_homes(stint *s, const char *group,
+                                            const char *limit,
+                                            const char *declared,
+                                            struct stint_err *err);
+
 #endif

@@ -4,6 +4,7 @@
 -- FLAGS: no-writes
 -- Arguments: [<what:groups|workers|releases|unloaded|declared|notices|none> [<cursor>]]
 --        or: serving <ref> <question> <looks>
+--        or: home <limit>
 --   ARGV[3] what      `groups` and `workers` return a page of these, and `none` returns neither.
 --                     Without this argument the reply has the first 1,000 of both. `unloaded`
 --                     returns the last workers that could not load their tasks, each with the
@@ -14,12 +15,14 @@
 --                     verb `why`, which has named the arguments.
 --   ARGV[6] looks     What the earlier calls of an explanation have read. It is empty in the
 --                     first call.
+--   ARGV[4] limit     After `home`, a declared limit.
 -- Reply: <now_us> NEXT <verb> <next_part> <next_arguments>
 --    or: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
 --        [<cursor>]
 --    or: <now_us> <reaper> <library> <groups> [<release> <first_seen>]...
 --    or: <now_us> <reaper> <library> <groups> [<owner> <places>]... <cursor>
 --    or: <now_us> <reaper> <library> <groups> [<kind> <subject> <detail>]...
+--    or: <now_us> <home>
 --   verb            The verb to call next.
 --   next_part       The part whose key that call takes. Empty means the key of the fleet.
 --   next_arguments  The arguments of that call. The last one is `looks`.
@@ -40,12 +43,15 @@
 --   kind            After `notices`, the kind of each notice that is raised and not covered.
 --   subject         What that notice is about.
 --   detail          What else it says.
+--   home            After `home`, the first group in which a task has needed that limit. It is
+--                   empty if there is none.
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
 local notices = require 'features.fleet.notices'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local texts = require 'base.texts'
 local registry = require 'features.fleet.registry'
 local inquiry = require 'explaining.inquiry'
 local workers = require 'explaining.workers'
@@ -132,6 +138,8 @@ return function(KEYS, ARGV)
     protocol.check_format(base)
     if what == 'serving' then
         return count_serving(base, ARGV, now, now_us)
+    elseif what == 'home' then
+        return {num(now_us), redis.call('HGET', base .. keys.LIMIT_HOMES, texts.limit_stored(cursor) or '') or ''}
     end
     local reply = {num(now_us), redis.call('GET', base .. keys.LEADER) or '', protocol.LIBRARY, '0'}
     local next_cursor

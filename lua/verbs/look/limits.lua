@@ -6,7 +6,8 @@
 --   ARGV[3] cursor  Where to go on. It is 0 in the first call, and in the last reply. With
 --                   `unset`, the reply lists the limits without settings that tasks have named
 --                   within a day. With `homes`, it lists the declared limits of other groups that
---                   tasks have needed.
+--                   tasks have needed. With `homes` and a limit, it lists that limit if the group
+--                   has an entry for it. Its homes are then empty if they are not known here.
 --   ARGV[4] limit   `NAME` or `NAME/KEY`. As an argument, it asks for this limit only. The counts
 --                   of `NAME` include the running and the waiting tasks of all its keys.
 -- Reply: <now_us> <cursor> [<limit> <settings> <slots> <running> <waiting> <started>]...
@@ -88,6 +89,14 @@ local function add_homes(reply, w, now)
     end
 end
 
+local function add_home(reply, base, name)
+    local text = redis.call('HGET', base .. keys.LIMITS, name)
+    if text then
+        reply[3], reply[4] = texts.limit_shown(name), limit_homes.read(base, name) or ''
+        reply[5] = limits.read_values(text).away and '1' or '0'
+    end
+end
+
 return function(KEYS, ARGV)
     local base, cursor, name = KEYS[1], ARGV[3], texts.limit_stored(ARGV[4])
     local now, now_us = protocol.enter(ARGV, base)
@@ -99,7 +108,10 @@ return function(KEYS, ARGV)
     end
     local reply = {num(now_us), '0'}
     local w = hooks.writer(base) -- limits.of() keeps its cache in w. Nothing is written.
-    if name then
+    if name and cursor == 'homes' then
+        add_home(reply, base, name)
+        return reply
+    elseif name then
         add_limit(reply, w, name, redis.call('HGET', base .. keys.LIMITS, name) or '', now)
         return reply
     elseif cursor == 'homes' then
