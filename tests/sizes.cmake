@@ -73,7 +73,7 @@ list(APPEND unsanitized_tests "library/test_(calls|storm)" ".*_(long|many)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
   "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"
-  "system/test_(sentinel|subproject|symbols|tutorial_.*|upgrade.*|versions)")
+  "system/test_(sentinel|subproject|symbols|table_.*|tutorial_.*|upgrade.*|versions)")
 
 # tests/run --long runs these again with the sanitizer for threads.
 set(threads_tests "unit/test_(confine|thread)" "library/test_(async|async_threads|embed)")
@@ -128,5 +128,5 @@ set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
 # These compile all of Stint, or compute for minutes, while other tests run.
 set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing "browser/.*"
-  "system/test_(go|python_apps|reproducible)" ".*_many" "sim/.*_long")
+  "system/test_(go|python_apps|reproducible|table_go)" ".*_many" "sim/.*_long")
 set(slow_properties TIMEOUT 2400)

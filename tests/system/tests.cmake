@@ -48,7 +48,7 @@ function(system_test name script)
 endfunction()
 
 stint_find_tests(names system/*/test_*.sh test_archive test_embedded test_golden_celery test_init
-  test_tutorial)
+  test_table test_tutorial)
 foreach(name IN LISTS names)
   system_test(system/${name} ${name})
 endforeach()
@@ -61,6 +61,10 @@ system_test(system/test_init test_init WITH celery-5.7 deploy-tools kubernetes-s
 foreach(language python node)
   system_test(system/test_tutorial_${language} test_tutorial ARGS ${language})
 endforeach()
+
+system_test(system/test_table_python test_table WITH python-testing ARGS python)
+system_test(system/test_table_node test_table WITH node-testing ARGS node)
+system_test(system/test_table_go test_table ARGS go)
 
 # Some run under the users of deploy/users.acl, too: see users.sh.
 foreach(name control depends fleet recover)

@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: MIT
-"""Plays children.json and values.json of tests/vectors in each language, and
-stops a workflow in Go half-way. The workers of flows.py, flows.mjs and main.go
-run in the same folder."""
+"""Plays values.json of tests/vectors in each language, and stops a workflow in
+Go that has children in the other two. The workers of flows.py, flows.mjs and
+main.go run in the same folder."""
 
 import json
 import pathlib
 import time
 import unittest
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import stint
@@ -40,67 +39,7 @@ def ended(id: str) -> dict[str, Any]:
     return client.task_status(id, output=True)
 
 
-def play(name: str, language: str, s: dict[str, Any]) -> dict[str, Any]:
-    given = {
-        key: s[key]
-        for key in ("unique", "priority", "until", "raises")
-        if key in s
-    }
-    if "call" in s:
-        given["call"] = [name, s["call"]]
-    else:
-        given["map"] = [[name, item] for item in s["map"] * s.get("times", 1)]
-    id = client.queue_task(language + ".flow", [given], tags=[name])
-    if s.get("then") == "requeue":
-        assert ended(id)["status"] == "FAILED"
-        client.requeue_task(id)
-    elif "then" in s:
-        until(
-            lambda: (
-                "hang" in runs_in(name)
-                and list(
-                    client.list(group="children", tag=name, status="COMPLETED")
-                )
-            )
-        )
-        if s["then"] == "stop":
-            client.stop_task(id)
-        else:
-            client.signal_task(id, name=s["until"])
-    return ended(id)
-
-
 class Languages(unittest.TestCase):
-    def test_children(self) -> None:
-        scenarios = json.loads((VECTORS / "children.json").read_text())
-        trials = [
-            (f"{language}-{i}", language, s)
-            for i, s in enumerate(scenarios)
-            for language in LANGUAGES
-        ]
-        with ThreadPoolExecutor(3) as threads:
-            endings = [threads.submit(play, *trial) for trial in trials]
-        for (name, language, s), ending in zip(trials, endings, strict=True):
-            with self.subTest(s["name"], language=language):
-                task, wanted = ending.result(), s.get("gives")
-                if "times" in s:
-                    wanted = {"results": wanted["results"] * s["times"]}
-                self.assertEqual(
-                    (task["status"], task["result"], len(runs_in(name))),
-                    (s.get("ends", "COMPLETED"), wanted, s["runs"]),
-                    task["error"],
-                )
-                self.assertEqual(
-                    [],
-                    list(
-                        client.list(
-                            group="children",
-                            tag=name,
-                            status="QUEUED,ASSIGNED,RUNNING",
-                        )
-                    ),
-                )
-
     def test_values(self) -> None:
         for v in json.loads((VECTORS / "values.json").read_text()):
             for language in LANGUAGES:

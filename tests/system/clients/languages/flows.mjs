@@ -1,17 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What drive.py runs in Node.js. flows.py and main.go have the same.
-import {ChildFailed, task} from 'stint';
-
-task('node.flow', async (run, {call, map, unique, priority, until, raises}) => {
-    const child = {function: 'child', group_name: 'children', unique, priority};
-    try {
-        return {results: await (call ? run.call('it', child, call) : run.map('it', child, map, {until}))};
-    } catch (err) {
-        if (raises || !(err instanceof ChildFailed))
-            throw err;
-        return {results: err.results, failures: err.failures.map(({index, status}) => [index, status])};
-    }
-});
+import {task} from 'stint';
 
 const schemaOf = (bytesIn, path = []) => ({'~standard': {version: 1, vendor: 'test', validate: (value) =>
     bytesIn(value) instanceof Uint8Array ? {value} : {issues: [{message: 'is no bytes', path}]}}});

@@ -8,53 +8,12 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"stint.invalid/stint"
 )
-
-type scenario struct {
-	Call           []string
-	Map            [][]string
-	Unique, Raises bool
-	Priority       int
-	Until          string
-}
-
-var child = stint.Remote[[]string, *string]("child", stint.WithGroup("children"))
-
-func flow(ctx context.Context, s scenario) (map[string]any, error) {
-	var options []stint.Option
-	if s.Unique {
-		options = append(options, stint.WithUnique(true))
-	}
-	if s.Priority != 0 {
-		options = append(options, stint.WithPriority(s.Priority))
-	}
-	if s.Until != "" {
-		options = append(options, stint.Until(s.Until))
-	}
-	var results any
-	var err error
-	if s.Call == nil {
-		results, err = stint.Map(ctx, "it", child, s.Map, options...)
-	} else if results, err = stint.Call(ctx, "it", child, s.Call, options...); err != nil {
-		results = []any{results}
-	}
-	var failed *stint.ChildError
-	if !errors.As(err, &failed) || s.Raises {
-		return map[string]any{"results": results}, err
-	}
-	var failures [][]any
-	for _, i := range slices.Sorted(maps.Keys(failed.Failures)) {
-		failures = append(failures, []any{i, failed.Failures[i].Status})
-	}
-	return map[string]any{"results": results, "failures": failures}, nil
-}
 
 var cancel = stint.Define("cancel", func(ctx context.Context, what string) (any, error) {
 	value, ok, err := stint.Undone[any](ctx)
@@ -71,7 +30,7 @@ func trip(ctx context.Context, _ struct{}) (any, error) {
 		}
 	}
 	_ = stint.Undo(ctx, "pay", cancel, "pay")
-	return stint.Call(ctx, "pay", child, []string{"trip", "hang"})
+	return stint.Call(ctx, "pay", stint.Remote[struct{}, any]("hang", stint.WithGroup("children")), struct{}{})
 }
 
 func same[T any](name string, show func(T) any) stint.Served {
@@ -81,7 +40,7 @@ func same[T any](name string, show func(T) any) stint.Served {
 func main() {
 	number := func(value any) any { return strings.ReplaceAll(fmt.Sprint(value), "+", "") }
 	panic(stint.Serve(context.Background(), stint.Worker{Functions: []stint.Served{
-		stint.Define("go.flow", flow), stint.Define("trip", trip), cancel,
+		stint.Define("trip", trip), cancel,
 		same("bytes", func(value []byte) any { return hex.EncodeToString(value) }),
 		same("duration", func(value stint.Duration) any { return time.Duration(value).Microseconds() }),
 		same("integer", number), same("float", number),

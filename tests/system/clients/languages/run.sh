@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Python, Node.js and Go treat children and values alike (drive.py), and Stint names the tasks
+# Python, Node.js and Go treat values alike (drive.py), and Stint names the tasks
 # of an application that crashes. test_go.sh runs this, once Go's libraries are compiled.
 . "$(dirname "$0")/../../lib.sh"
 . "$here/doc_lib.sh"
@@ -15,7 +15,7 @@ export STINT_URL
 cp "$sources"/flows.* .
 exits "Go builds" 0 go build -C "$here/../../client/go" -o "$tmp/app" "$sources/main.go"
 exits "the children get parts" 0 "$STINT" group children --parts 3
-"$STINT" worker --python flows --group main,children --concurrency 6 --processes 4 --grace 0.2 2>python.log &
+"$STINT" worker --python flows --group main,children --concurrency 2 --grace 0.2 2>python.log &
 pids+=($!)
 "$STINT" worker --node flows.mjs --processes 1 2>node.log &
 pids+=($!)

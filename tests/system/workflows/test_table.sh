@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# test_table.sh LANGUAGE: plays the scenarios of tests/vectors/workflows in one language, on a worker with
+# stint check, and in its testing modes. ONLY chooses scenarios by a part of their id or name, and
+# PLAYERS the players. PATIENCE is the time that a stage may take on a worker, in seconds.
+. "$(dirname "$0")/../lib.sh"
+. "$here/doc_lib.sh"
+
+language=$1 sources=$here/workflows/table players="testing replay worker"
+doc_clients
+if [ "$language" = go ]; then
+    players="stinttest worker"
+    cache=$(cd "$here/../.." && pwd)/build/fetched/go-cache # as in test_go.sh
+    export GOCACHE=$cache/build GOMODCACHE=$cache/modules
+    export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS="-trimpath -modcacherw -buildvcs=false"
+    go -C "$here/../../client/go" mod download || skip_all "the modules of Go could not be downloaded"
+    equal "gofmt" "" "$(gofmt -l "$sources")"
+    go build -C "$here/../../client/go" -o "$tmp/app" "$sources"/*.go || fail "Go does not build"
+fi
+
+failed=
+for player in ${PLAYERS:-$players}; do
+    mkdir "$tmp/$player"
+    cd "$tmp/$player" || fail "no folder"
+    cp "$sources"/{interpreter.py,*.mjs} .
+    url=memory:
+    [ "$player" != worker ] || url=$("$STINT" embedded start)
+    STINT_URL=$url "$PYTHON" -B "$sources/drive.py" "$language" "$player" "${ONLY:-}" 2>"$tmp/$player.errors.log" ||
+        failed+=" $player"
+done
+equal "the players that have failed" "" "$failed"
+passed
