@@ -2,6 +2,8 @@
 // The names of steps and waits, and the deployments that change them.
 // client/python/tests/test_step_names.py has the same cases.
 import assert from 'node:assert/strict';
+import {EventEmitter, once} from 'node:events';
+import {Readable} from 'node:stream';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {deploy, done, double, failureOf, note, outputOf, queue, runsOf, scenario, t} from './scenario.mjs';
@@ -24,22 +26,87 @@ scenario('branches that share a name and await something else fail before the se
     }
 });
 
-scenario('two loops with different names may await something else, with a warning', async () => {
-    const loop = async (run, name) => {
+/** Awaits an answer that comes within an event of something else, as from a pooled connection. */
+function pooled() {
+    const pool = new EventEmitter().setMaxListeners(0);
+    const timer = setInterval(() => pool.emit('answer'), 2);
+    return {ask: () => once(pool, 'answer'), [Symbol.dispose]: () => clearInterval(timer)};
+}
+
+scenario('branches that share a name fail even if their steps never overlap', async () => {
+    using pool = pooled();
+    const firstHasEnded = async () => {
+        while (done.length === 0)
+            await pool.ask();
+        await sleep(20);
+    };
+    const load = (run, n) => run.step(`load ${n}`, () => n);
+    const shapes = [(run, n) => n ? firstHasEnded() : sleep(1),
+                    (run, n) => n ? firstHasEnded() : pool.ask(),
+                    (run, n) => load(run, n).then(() => n ? firstHasEnded() : sleep(1)),
+                    (run, n) => n ? firstHasEnded() : load(run, n),
+                    (run, n) => n ? run.step('load', firstHasEnded) : sleep(1)];
+    for (const before of shapes) {
+        done.length = 0;
+        const job = await queue((run) => Promise.all([0, 1].map(async (n) => {
+            await before(run, n);
+            return run.step('get', () => note(n));
+        })));
+        assert.match((await failureOf(job)).message, RACE, String(before));
+        assert.deepEqual(done, [0], String(before));
+    }
+});
+
+scenario('a branch may repeat its own name, whatever it awaits', async () => {
+    using pool = pooled();
+    const ROUNDS = [1, 2, 3];
+    const inTurn = async (round) => {
         const all = [];
-        for (const n of [1, 2, 3]) {
-            all.push(await run.step(name, () => note(name + n)));
-            await sleep(1); // It writes a log.
-        }
+        for (const n of ROUNDS)
+            all.push(await round(n));
         return all;
     };
-    const job = await queue(async (run) => {
-        const both = await Promise.all([loop(run, 'a'), loop(run, 'b')]);
-        await run.sleep('nap', 1);
-        return both;
-    });
-    assert.deepEqual([await job.result(), done.length], [[['a1', 'a2', 'a3'], ['b1', 'b2', 'b3']], 6]);
-    assert.match(await outputOf(job), /if branches that run at the same time share the step name/);
+    const wrapped = async (work) => {
+        const value = await work();
+        await pool.ask();
+        return value;
+    };
+    const late = (step) => (n) => pool.ask().then(() => step(n));
+    const shapes = [
+        (step) => inTurn((n) => step(n).finally(() => sleep(1))),
+        (step) => inTurn(late(step)),
+        (step) => inTurn((n) => wrapped(() => wrapped(() => late(step)(n)))),
+        (step) => inTurn(async (n) => (await Promise.all([late(step)(n), sleep(20)]))[0]),
+        (step) => inTurn((n) => Promise.race([late(step)(n), new Promise(() => {})])),
+        (step) => inTurn(async (n) => {
+            const begun = late(step)(n);
+            await sleep(20);
+            return begun;
+        }),
+        (step) => Array.fromAsync(ROUNDS, late(step)),
+        (step) => Readable.from(ROUNDS).map(late(step)).toArray(),
+        (step) => Array.fromAsync(async function* () {
+            for (const n of ROUNDS)
+                yield late(step)(n);
+        }()),
+        (step) => ROUNDS.reduce((last, n) => last.then(async (all) => [...all, await late(step)(n)]),
+                                Promise.resolve([])),
+        (step) => new Promise((end) => {
+            const next = (all) => all.length === ROUNDS.length ? end(all)
+                : setTimeout(() => step(all.length + 1).then((value) => next([...all, value])), 1);
+            next([]);
+        })];
+    for (const shape of shapes) {
+        done.length = 0;
+        const job = await queue(async (run) => {
+            const both = await Promise.all(['a', 'b'].map(
+                (name) => shape((n) => run.step(name, () => note(name + n)))));
+            await run.sleep('nap', 1);
+            return both;
+        });
+        assert.deepEqual([await job.result().catch(String), done.length, await outputOf(job)],
+                         [[['a1', 'a2', 'a3'], ['b1', 'b2', 'b3']], 6, ''], String(shape));
+    }
 });
 
 scenario('branches that await only steps may share a name', async () => {

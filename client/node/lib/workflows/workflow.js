@@ -14,6 +14,7 @@ const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
 const {failureFrame, givesUp, isFinal, markFinal, whyNoTry} = require('../runs/outcome.js');
 const {traceStep} = require('../runs/tracing.js');
+const {causeResume} = require('./branches/causes.js');
 const {followed} = require('./branches/cut_off_steps.js');
 const {restEnd} = require('./branches/failed_alls.js');
 const {LOOK_MS, isOneDue, longestFired, outcomeNote, timersOf} = require('./branches/outside_awaits.js');
@@ -277,7 +278,7 @@ class Workflow {
                 this.journal.heard.delete(name);
                 if (how !== undefined) {
                     this.#outcomeNote(name);
-                    this.names.outcomeNote(given, key);
+                    causeResume(this.run, key);
                 }
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps, true);

@@ -6,7 +6,9 @@
 const {clearTimeout, nextTick, setTimeout} = require('../../base/real_timers.js');
 const {currentRun} = require('../../runs/current.js');
 const {inside} = require('../steps/current.js');
+const {StepPromise} = require('../steps/promise.js');
 const {warn} = require('../warn.js');
+const {causesForget, causesTrack, memberNote} = require('./causes.js');
 const {isWatched} = require('./outside_awaits.js');
 const {OVERLAPS} = require('./racing_waits.js');
 
@@ -31,8 +33,9 @@ function orderNote(run) {
  * @param {object} run */
 const isLateBranch = (run) => nMembers.get(run) > 0 && !inOrder.has(run);
 
-/** @param {any} run @param {any[]} given @param {boolean} canFail */
-function branchesCount(run, given, canFail) {
+/** @param {any} run @param {any[]} given @param {boolean} canFail
+ * @param {() => Promise<unknown>} join makes the Promise.all itself */
+function branchesCount(run, given, canFail, join) {
     // The `then` of anything else may start work, as that of a query does.
     const members = given.filter((one) => one instanceof Promise);
     const all = {nOpen: members.length}, open = run[OVERLAPS]?.branches;
@@ -42,13 +45,21 @@ function branchesCount(run, given, canFail) {
     if (members.length > 1 && !nMembers.get(run))
         orderNote(run);
     count(members.length);
-    const ended = () => {
+    if (members.length > 1 && !members.every((one) => one instanceof StepPromise))
+        causesTrack(run);
+    const leave = () => {
         count(-1);
+        memberNote(run, joined);
+        if (!nMembers.get(run))
+            causesForget(run);
+    };
+    const ended = () => {
+        leave();
         if (--all.nOpen === 0)
             open?.joins.delete(all);
     };
     const failed = () => {
-        count(-1);
+        leave();
         if (--all.nOpen > 0 && !hasFailed)
             members.forEach((one) => open?.rest.push(one));
         hasFailed = true;
@@ -58,6 +69,8 @@ function branchesCount(run, given, canFail) {
         open?.joins.add(all);
         branch.then(ended, canFail ? failed : ended);
     }
+    const joined = join();
+    return joined;
 }
 
 /** Lets the rest of a failed step's Promise.all end before the workflow can undo it.
@@ -82,10 +95,9 @@ function allsWatch() {
     isWrapped = true;
     for (const name of ['all', 'allSettled'])
         Promise[name] = new Proxy(Promise[name], {apply(plain, self, args) {
-            const run = currentRun();
-            if (isWatched(run) && inside.getStore() === undefined && Array.isArray(args[0]))
-                branchesCount(run, args[0], name === 'all');
-            return Reflect.apply(plain, self, args);
+            const run = currentRun(), join = () => Reflect.apply(plain, self, args);
+            return isWatched(run) && inside.getStore() === undefined && Array.isArray(args[0])
+                ? branchesCount(run, args[0], name === 'all', join) : join();
         }});
 }
 

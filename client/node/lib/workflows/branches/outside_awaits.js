@@ -13,6 +13,7 @@ const {ChurnMap} = require('../../base/churn_map.js');
 const {current} = require('../../runs/current.js');
 const {isOwnSocket} = require('../../runs/shared_callbacks.js');
 const {inside} = require('../steps/current.js');
+const {causesForget} = require('./causes.js');
 
 /** @typedef {import('../../worker/run.js').Run} Run */
 /** @typedef {() => boolean} Probe tells whether one thing is still under way */
@@ -141,6 +142,7 @@ function endNote(run) {
     if (!isWatched(run))
         return;
     watched.delete(run);
+    causesForget(run);
     for (const [id, owner] of fileRequests)
         if (owner === run)
             fileRequests.delete(id);

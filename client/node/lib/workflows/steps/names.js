@@ -8,6 +8,7 @@ const {executionAsyncId} = require('node:async_hooks');
 const {StintError} = require('../../base/errors.js');
 const {nextTick} = require('../../base/real_timers.js');
 const {markFinal} = require('../../runs/outcome.js');
+const {isInRace} = require('../branches/causes.js');
 const {isLateBranch, nMembers, orderNote} = require('../branches/failed_alls.js');
 const {Trouble} = require('../journal/journal.js');
 const {warn} = require('../warn.js');
@@ -33,11 +34,6 @@ class StepNames {
     #ordered = {};
     /** @type {Set<string>} the steps whose counts depend on which branch is faster */
     racing = new Set();
-    /** @type {Set<string>} the names, without counts, whose last step has no outcome yet */
-    #open = new Set();
-    /** @type {Set<string>} the names of which two steps have been under way at once. Without that
-     * proof, a repeated name may be that of one branch with a loop */
-    #shared = new Set();
     #hasStoredRace = false;
     #hasWarnedOfTwins = false;
     #hasWarnedOfOrder = false;
@@ -57,28 +53,20 @@ class StepNames {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);
         const isRepeated = count > 1 && this.#asyncIds.get(given) !== executionAsyncId();
-        const isLate = isRepeated && isLateBranch(this.#run);
-        if (this.#open.has(given))
-            this.#shared.add(given);
-        this.#open.add(given);
-        if (isLate && this.#shared.has(given))
-            this.racing.add(counted(given, count));
-        if (isRepeated && !this.#hasWarnedOfTwins && (isLate || working.has(counted(given, count - 1)) ||
-            (!this.#ordered && (isBeside || nMembers.get(this.#run))))) {
+        const name = counted(given, count), isLate = isLateBranch(this.#run);
+        const races = isInRace(this.#run, given, name, isLate);
+        if (races)
+            this.racing.add(name);
+        const mayRace = races === undefined && isRepeated && (isLate || working.has(counted(given, count - 1)) ||
+            (!this.#ordered && (isBeside || nMembers.get(this.#run))));
+        if ((races || mayRace) && !this.#hasWarnedOfTwins) {
             this.#hasWarnedOfTwins = true;
             warn(this.#run, `if branches that run at the same time share the step name ${given}, and ` +
                 'await anything but steps, a replay can swap their values. Give each step a name of its ' +
                 'own. One branch may repeat a name.');
         }
         this.#asyncIds.set(given, executionAsyncId());
-        return counted(given, count);
-    }
-
-    /** Is told that a step has its outcome.
-     * @param {string} given @param {string} name with its count */
-    outcomeNote(given, name) {
-        if (name === counted(given, this.counts.get(given)))
-            this.#open.delete(given);
+        return name;
     }
 
     /** Refuses a new step that is `racing`. A workflow that has stored such a step goes on, because
