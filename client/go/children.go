@@ -430,7 +430,9 @@ func (k *fanOut) collect(all []ending) *step {
 	for p, page := range pages {
 		name := fmt.Sprintf("%s#results%d", k.name, p)
 		text, _ := marshalAny(page, largeFrameBytesMax)
-		k.r.ask(object{"op": "part", "name": name, "value": object{"result": text}, "large": len(text) > resultBytesMax})
+		if _, err := k.r.store(object{"op": "part", "name": name, "value": object{"result": text}, "large": len(text) > resultBytesMax}); err != nil {
+			return k.store("fail", "0 never", object{"error": clean(err.Error()), "error_class": "stint.Error"}).Step
+		}
 		k.r.note(&step{Name: name, Result: text})
 	}
 	if len(failed) == 0 {

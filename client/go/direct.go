@@ -35,7 +35,7 @@ func play(ctx context.Context, d *harness.Run) error {
 	r := &Run{ID: makeID(), Group: t.Group(), Attempt: 1, IsLastAttempt: true}
 	_, _ = json.Unmarshal([]byte(t.text), r), json.Unmarshal(text, r) // marshal has written both
 	r.RunID, r.Workflow.Steps, r.Workflow.Undoing = r.ID+"@1", d.Steps, d.Undoing
-	for r.start(s, frame{Undos: true}); ; {
+	for r.start(s, frame{}); ; {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -5,10 +5,13 @@ package stint
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 func TestLargeValues(t *testing.T) {
@@ -43,4 +46,32 @@ func TestLargeValues(t *testing.T) {
 			is(t, err, ErrNotFound)
 		})
 	}
+}
+
+// It is not parallel, because it changes the memory of the Redis that all tests share.
+func TestAStepThatIsTooLargeForThisRedis(t *testing.T) {
+	c, group := must(Open("")), "g"+rand.Text()[:8]
+	defer c.Close()
+	server, isSingle := c.redis.(*redis.Client)
+	if !isSingle {
+		t.Skip("CONFIG SET would reach only one node")
+	}
+	must(server.ConfigSet(t.Context(), "maxmemory", "32mb").Result())
+	defer server.ConfigSet(t.Context(), "maxmemory", "0")
+	f := fixture{t, t.Context(), c, group, WithGroup(group)}
+	write := func(context.Context) (string, error) { return strings.Repeat("x", 4200<<10), nil }
+	child := Define("child", func(ctx context.Context, _ int) (string, error) { return write(ctx) }, f.in)
+	flow := Define("flow", func(ctx context.Context, _ int) (refused []bool, _ error) {
+		note := func(_ any, err error) {
+			failed, ok := errors.AsType[*StepError](err)
+			refused = append(refused, ok && strings.HasSuffix(failed.Message, "more memory"))
+		}
+		must(Step(ctx, "first", write))
+		note(Step(ctx, "step", write))
+		note(StepBlob(ctx, "blob", write))
+		note(Call(ctx, "call", child, 0))
+		return refused, Sleep(ctx, "rest", 10*time.Millisecond)
+	}, f.in)
+	defer f.serve(Worker{}, child, flow)()
+	equal(t, must(call(f, flow, 0)), []bool{true, true, true})
 }

@@ -69,7 +69,6 @@ func (r *Run) start(s *session, f frame) {
 	r.session, r.name, r.answers = s, f.Run, make(chan frame, 1)
 	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(s.ctx, runKey{}, r))
 	r.mustLeave.Store(f.Leave)
-	r.mayUndo = f.Undos
 	if headers, ok := r.Context[harness.TraceKey]; ok {
 		r.Trace, _ = unmarshal[map[string]string](headers)
 		delete(r.Context, harness.TraceKey)
@@ -152,16 +151,15 @@ func failure(err error) object {
 	if p, ok := errors.AsType[*panicked](err); ok {
 		f["traceback"] = clean(string(p.stack))
 	}
-	switch {
-	case errors.As(err, &s): // Its tries are used up.
-		f["retry"], f["timeout"] = "never", s.isTimeout
-	case !errors.As(err, &a):
-	case a.isPermanent:
-		f["retry"] = "never"
-	default:
+	switch isAdvised := errors.As(err, &a); {
+	case isAdvised && !a.isPermanent:
 		if f["retry"] = a.after.Seconds(); a.limit != "" {
 			f["limit"] = clean(a.limit)
 		}
+	case errors.As(err, &s): // Its tries are used up.
+		f["retry"], f["timeout"] = "never", s.isTimeout
+	case isAdvised:
+		f["retry"] = "never"
 	}
 	return f
 }

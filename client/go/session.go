@@ -23,7 +23,7 @@ type frame struct {
 	Type, Run, Reason, Worker string
 	N                         int64
 	Task                      *Run
-	Leave, Undos              bool
+	Leave                     bool
 
 	// The answer to a step.
 	Step            *step

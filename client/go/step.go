@@ -78,8 +78,12 @@ func stepWork[T any](ctx context.Context, work func(context.Context) (T, error),
 		if isBlob {
 			value["blob"] = true
 		}
-		s := r.ask(object{"op": "complete", "name": name, "detail": took, "value": value,
-			"large": isBlob || len(result) > resultBytesMax}).Step
+		answer, err := r.store(object{"op": "complete", "name": name, "detail": took, "value": value,
+			"large": isBlob || len(result) > resultBytesMax})
+		if err != nil {
+			return r.failStep(name, took, rules, err)
+		}
+		s := answer.Step
 		if s.Result == nil && !isBlob { // The answer leaves out the value that was sent.
 			s.Result = result
 		}

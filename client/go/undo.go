@@ -12,39 +12,47 @@ import (
 	"strings"
 )
 
-// Undo says how to undo, or compensate, the step or call with this name, which has to follow. If the
-// workflow is stopped, or its function returns a [*StepError] or a [Permanent] error, its undos run with
-// the newest first. They run as its steps, so each of its workers must serve f, and they have the timeout,
-// the retries and the limits of f. An undo also runs if its step has failed or has not begun: [Undone]
-// tells which.
+// Undo says how to undo, or compensate, the next step or call with this name. If the workflow is stopped,
+// or its function returns a [*StepError] or a [Permanent] error, its undos run with the newest first. They
+// run as its steps, so each of its workers must serve f, and they have the timeout, the retries and the
+// limits of f. An undo also runs if its step has failed or has not begun: [Undone] tells which.
 func Undo[A, R any](ctx context.Context, name string, f *Function[A, R], arg A) error {
 	r, err := enter(ctx, "undo", name)
 	if err != nil {
 		return err
 	}
 	defer r.isBusy.Store(false)
-	given := clean(name)
-	name = r.count(given + "#owed")
-	step := given + strings.TrimPrefix(name, given+"#owed") // The nth undo belongs to the nth step.
-	switch own := f.Task(arg).body; {
-	case r.journal[step+"#owed"] != nil:
-	case r.uses[given] >= r.uses[given+"#owed"] && r.journal[step] == nil:
-		r.exit(failure(Permanent(fmt.Errorf("the undo of step %s comes after that step, so a stop within the step would miss it", step))))
-	case !r.mayUndo:
-		r.exit(object{"type": "failed", "error": "Undo needs a worker of 0.5 or later", "unrun": true})
-	default:
-		value, err := marshal(struct {
-			Function string `json:"function"`
-			body
-		}{f.name, body{Args: own.Args, Vars: own.Vars}}, resultBytesMax)
-		if err != nil {
-			r.exit(failure(Permanent(fmt.Errorf("the undo of step %s: %w", step, err))))
+	given, own := clean(name), f.Task(arg).body
+	if r.pairs[given] == nil {
+		if r.pairs == nil {
+			r.pairs = map[string]*undoPairs{}
 		}
-		r.ask(object{"op": "part", "name": step + "#owed", "value": value})
+		r.pairs[given] = &undoPairs{}
+	}
+	pairs := r.pairs[given]
+	name = counted(given, pairs.count+1)
+	stored := r.journal[name+"#owed"]
+	text, err := marshal(body{Args: own.Args, Vars: own.Vars}, resultBytesMax)
+	if err != nil && stored == nil {
+		r.exit(failure(Permanent(fmt.Errorf("the undo %s: %w", name, err))))
+	}
+	undo := owed{Function: f.name}
+	_ = json.Unmarshal(text, &undo) // marshal has written it
+	if pairs.place(&undo, r.uses[given]); !pairs.fits(stored, undo) {
+		r.exit(failure(Permanent(fmt.Errorf("this run gives the undo %s in other rounds of its loop than are stored, so one round would be "+
+			"undone twice, or never. Take back the changed condition, and requeue. Undos with their item in their names allow such a change", given))))
+	}
+	if stored == nil {
+		r.ask(object{"op": "part", "name": name + "#owed", "value": undo})
 		if d := r.session.direct; d != nil {
 			d.Functions = append(d.Functions, f)
 		}
+		if pairs.isLate && !r.hasLateUndo {
+			fmt.Fprintf(output{r}, "stint: the undo %s comes after a step with its name. So it gets nothing from Undone, and a stop within "+
+				"that step can miss it. Call Undo first, and in a loop put the item into the name.\n", name)
+		}
 	}
+	r.hasLateUndo = r.hasLateUndo || pairs.isLate
 	return nil
 }
 
@@ -56,7 +64,11 @@ type undone struct{ value, handle json.RawMessage }
 
 // Undone returns the result of the step that the function undoes. It returns false if that step has not
 // completed, or if the function runs as no undo. The result of [StepBlob] is its [Blob].
+// It returns an error if a step with the undo's name came before the first such undo.
 func Undone[T any](ctx context.Context) (value T, ok bool, err error) {
+	if err, isUnknown := ctx.Value(undoneKey{}).(error); isUnknown {
+		return value, false, err
+	}
 	u, ok := ctx.Value(undoneKey{}).(undone)
 	if _, wantsHandle := any(value).(interface{ isHandle() }); u.value == nil || wantsHandle && u.handle != nil {
 		u.value = u.handle
@@ -83,24 +95,26 @@ func (r *Run) undoneOf(s *step) (u undone) {
 func (r *Run) undoAll(ctx context.Context) (any, error) {
 	r.ask(object{"op": "part", "name": "run#undo"})
 	r.loadSteps()
-	for _, owed := range slices.SortedFunc(maps.Values(r.journal), func(a, b *step) int { return cmp.Compare(b.Index, a.Index) }) {
-		name, isUndo := strings.CutSuffix(owed.Name, "#owed")
+	for _, undo := range slices.SortedFunc(maps.Values(r.journal), func(a, b *step) int { return cmp.Compare(b.Index, a.Index) }) {
+		name, isUndo := strings.CutSuffix(undo.Name, "#owed")
 		if !isUndo || cmp.Or(r.journal[name+"#undo"], &step{}).Status == "COMPLETED" {
 			continue
 		}
-		f, own := r.session.functions[owed.Function], ctx
+		f, own := r.session.functions[undo.Function], ctx
 		if f == nil {
-			r.ask(object{"op": "part", "name": "run#undo", "detail": "lacks=" + owed.Function})
-			return nil, fmt.Errorf("the undo of step %s waits for a worker with the function %s", name, owed.Function)
+			r.ask(object{"op": "part", "name": "run#undo", "detail": "lacks=" + undo.Function})
+			return nil, fmt.Errorf("the undo of step %s waits for a worker with the function %s", name, undo.Function)
 		}
-		if s := r.journal[name]; s != nil && s.Status == "COMPLETED" {
+		if s, err := r.stepOf(name, undo.owed); err != nil {
+			own = context.WithValue(ctx, undoneKey{}, err)
+		} else if s != nil && s.Status == "COMPLETED" {
 			own = context.WithValue(ctx, undoneKey{}, r.undoneOf(s))
 		}
 		_, options := f.declaration()
 		rules := stepRulesOf(options)
 		rules.hasOwnRetries = true
 		_, _, err := doStep[json.RawMessage](own, "step", name+"#undo", true, stepWork(own, func(ctx context.Context) (any, error) {
-			_, err := f.invoke(ctx, owed.Args, owed.Vars)
+			_, err := f.invoke(ctx, undo.Args, undo.Vars)
 			return nil, err
 		}, false, rules))
 		if err != nil {

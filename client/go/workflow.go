@@ -41,9 +41,7 @@ type step struct {
 	Map          bool
 	Children     []string
 	// and an undo these.
-	Function string
-	Args     []json.RawMessage
-	Vars     json.RawMessage
+	owed
 }
 
 // workflow is the part of a run that its steps use. Only the holder of isBusy touches the plain fields.
@@ -53,12 +51,14 @@ type workflow struct {
 	asked      int64
 	lastStep   time.Time
 	answers    chan frame
-	mayUndo    bool
 	slots      atomic.Pointer[slots] // of the step whose function runs
 	isBusy     atomic.Bool
 	mustLeave  atomic.Bool
 	working    atomic.Pointer[string] // the step whose function runs
 	unreplayed atomic.Int64           // stored steps that the function has not reached yet
+
+	pairs       map[string]*undoPairs // by the name of the undos
+	hasLateUndo bool                  // One has come after a step with its name.
 }
 
 type stepKey struct{}
@@ -97,14 +97,23 @@ func (r *Run) post(f object) {
 	}
 }
 
+// ask ends the run if the frame is refused. Send a frame that may have a large value with store.
 func (r *Run) ask(f object) frame {
+	answer, _ := r.store(f)
+	return answer
+}
+
+// store is like ask, but returns an error if Redis has no room for the frame's large value.
+func (r *Run) store(f object) (frame, error) {
 	r.post(f)
 	select {
 	case <-r.ctx.Done():
 		r.exit(failure(context.Cause(r.ctx)))
 	case answer := <-r.answers:
 		if answer.Code == "" {
-			return answer
+			return answer, nil
+		} else if answer.Code == "TOOBIG" && f["large"] == true { // Another try would repeat the work.
+			return answer, Permanent(errorf(answer.Code, "%s", answer.Error))
 		} else if err := errors.New(answer.Error); answer.Code == "INVALID" || answer.Code == "TOOBIG" {
 			r.exit(failure(Permanent(err)))
 		} else {
@@ -159,10 +168,8 @@ func (r *Run) count(name string) string {
 	if r.uses == nil {
 		r.uses = map[string]int{}
 	}
-	if r.uses[name]++; r.uses[name] > 1 {
-		return name + "#" + strconv.Itoa(r.uses[name])
-	}
-	return name
+	r.uses[name]++
+	return counted(name, r.uses[name])
 }
 
 // doStep returns the stored outcome of a step. If there is none, work gets the name with its count,

@@ -111,15 +111,12 @@ func TestUndo(t *testing.T) {
 		must(Step(ctx, "book", func(context.Context) (int, error) { return 7, nil }))
 		if how == "bug" {
 			return 0, errors.New("a bug")
-		} else if how == "late" {
-			must(0, Sleep(ctx, "nap", 0))
-			return 0, Undo(ctx, "nap", cancel, "nap")
 		}
 		must(0, Undo(ctx, "book", cancel, "flight"))
 		return Step(ctx, "book", func(context.Context) (int, error) { return 0, errors.New("sold out") })
 	}, f.in)
 	f.serve(Worker{}, trip, cancel)
-	for _, how := range []string{"bug", "late", "step"} {
+	for _, how := range []string{"bug", "step"} {
 		equal(t, len(did), 0)
 		_, err := call(f, trip, how)
 		is(t, err, ErrFailed)
