@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -70,6 +71,26 @@ func TestValuesTravelAsInAWorker(t *testing.T) {
 	same := stint.Define("same", func(_ context.Context, value any) (any, error) { return value, nil })
 	if got, err := Call[any](t, nil, same, 1<<53+1); got != int64(1<<53+1) {
 		t.Error(got, err)
+	}
+}
+
+// Release 0.5.0 has stored a blob like a large step.
+func TestAnUndoGetsAHandleWithAType(t *testing.T) {
+	var sizes []int
+	discard := stint.Define("discard", func(ctx context.Context, _ int) (any, error) {
+		blob, _, wrong := stint.Undone[stint.Blob[string]](ctx)
+		text, err := blob.Get(ctx, nil)
+		sizes = append(sizes, len(text))
+		return nil, errors.Join(wrong, err)
+	})
+	flow := stint.Define("flow", func(ctx context.Context, _ int) (string, error) {
+		_ = stint.Undo(ctx, "blob", discard, 0)
+		_, _ = stint.StepBlob(ctx, "blob", func(context.Context) (string, error) { return "text", nil })
+		_ = stint.Undo(ctx, "step", discard, 0)
+		return stint.Step(ctx, "step", func(context.Context) (string, error) { return strings.Repeat("x", 300_000), nil })
+	})
+	if _, err := Call(t, &Run{StopAfter: "step"}, flow, 0); err != stint.ErrStopped || fmt.Sprint(sizes) != "[300000 4]" {
+		t.Error(sizes, err)
 	}
 }
 

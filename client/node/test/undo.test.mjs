@@ -4,14 +4,12 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import {ChildFailed, NoRetry, task, testing} from '../index.js';
+import {NoRetry, task, testing} from '../index.js';
 
-let t, done, body, isBroken;
+let t, done, body;
 const flow = task('flow', (run, ...args) => body(run, ...args));
 const unbook = task('unbook', {retry_failed: 2, retry_delay: 30}, (run, what) => {
-    done.push(isBroken ? 'broken' : `undo ${what}: ${run.undoneStatus} ${run.undoneValue}`);
-    if (isBroken)
-        throw new Error('cannot undo');
+    done.push(`undo ${what}: ${run.undoneStatus} ${run.undoneValue}`);
 });
 const refund = task('refund', (run, what) => void done.push(`refund ${what}`));
 const slow = task('slow', async (run, seconds) => {
@@ -55,7 +53,7 @@ async function stopped(handler) {
 function scenario(name, fn, replays = [false, true]) {
     test(name, async () => {
         for (const replay of replays) {
-            [t, done, isBroken] = [await testing({replay}), [], false];
+            [t, done] = [await testing({replay}), []];
             await fn(replay).finally(t.close);
         }
     });
@@ -66,24 +64,6 @@ scenario('a stop runs the undos, newest first', async () => {
     assert.equal((await job.status()).reason, 'undoing');
     await assert.rejects(job.result(), /STOPPED/);
     assert.deepEqual(done, UNDONE);
-});
-
-scenario('a stop lets the running step end', async () => {
-    const job = await queue(async (run) => {
-        await book(run, 'car');
-        await book(run, 'hotel', () => job.stop().then(() => t.skip(1)).then(() => run.signal.throwIfAborted()));
-        await run.step('flight', () => done.push('flight'));
-    });
-    await assert.rejects(job.result(), /STOPPED/);
-    assert.deepEqual(done, UNDONE);
-});
-
-scenario('now runs no undo', async () => {
-    const job = await queue(trip);
-    await t.run();
-    assert.equal(await t.client.stopTask(job.id, {now: true}), true);
-    await t.run();
-    assert.deepEqual(done, ['car', 'hotel']);
 });
 
 scenario('giving up undoes, and a bug does not', async () => {
@@ -103,17 +83,6 @@ scenario('steps at once are undone in the order of their undos', async () => {
     await stopped((run) => Promise.all([book(run, 'car'), book(run, 'hotel'), run.waitFor('go')]));
     await t.run();
     assert.deepEqual(done.slice(2), UNDONE.slice(2));
-});
-
-scenario('a requeue goes on with an undo that has failed', async () => {
-    const job = await stopped(trip);
-    isBroken = true;
-    await assert.rejects(job.result(), /FAILED.*cannot undo/);
-    assert.deepEqual(done.splice(2), ['broken', 'broken', 'broken']);
-    isBroken = false;
-    await t.client.requeueTask(job.id);
-    await assert.rejects(job.result(), /STOPPED/);
-    assert.deepEqual(done, UNDONE);
 });
 
 scenario('an undo behind its step is stored however the run ends', async () => {
@@ -164,27 +133,10 @@ scenario('an undo waits for its function', async () => {
     assert.match((await t.client.why(job.id)).reason, /needs the function missing/);
 });
 
-scenario('a child in another group undoes first', async () => {
-    const job = await stopped((run) => book(run, 'car').then(() => run.call('c', shipping.options({group: 'g'}))));
-    await assert.rejects(job.result(), /STOPPED/);
-    assert.deepEqual(done, ['car', 'box', 'undo box: COMPLETED box', 'undo car: COMPLETED car']);
-});
-
 scenario('a child that has lost a race ends with its workflow', async () => {
     await (await queue((run) => Promise.race([run.call('c', shipping), run.sleep('s', 1)]))).result();
     await t.run();
     assert.deepEqual(done, ['box', 'undo box: COMPLETED box']);
-});
-
-scenario('a map ends at its signal or its timeout', async () => {
-    for (const timeout of [20, '1h']) {
-        const job = await queue((run) => run.map('m', slow, [10, 30], {until: 'cancel', timeout})
-            .catch((err) => err instanceof ChildFailed && err.results));
-        await t.advance(15);
-        if (timeout === '1h')
-            await t.client.signalTask(job.id, true, {name: 'cancel'});
-        assert.deepEqual(await job.result(), [10, null]);
-    }
 });
 
 scenario('each item gets its own result in any order', async () => {

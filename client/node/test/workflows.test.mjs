@@ -548,18 +548,6 @@ scenario('a map fails when all have ended, and every replay sees it', async () =
         id]));
 });
 
-scenario('a requeue repeats only what has failed', async () => {
-    broken.add(2);
-    const job = await queue((run) => run.map('m', nested, [1, 2]), {retry_failed: 3});
-    for (let i = 0; i < 2; i++) {
-        await failureOf(job);
-        await t.client.requeueTask(job.id);
-    }
-    broken.clear();
-    assert.deepEqual(await job.result(), [2, 4]);
-    assert.deepEqual(done.sort(), [1, 2, 2, 2, 'first', 'first']);
-});
-
 scenario('a child that is stopped or deleted throws', async () => {
     for (const [change, status] of [['stopTask', 'STOPPED'], ['deleteTask', 'GONE']]) {
         const job = await queue((run) => run.call('c', double.options({start_time: '+1h'}), 1)
@@ -596,29 +584,6 @@ scenario('a requeue waits for a child that is being stopped', async () => {
         if (done.push('run') === 1) {
             await t.client.stopTask(job.id, {now: true});
             await t.client.requeueTask(job.id);
-            await t.run(); // the workflow runs while this run goes on
-        }
-        return done.length;
-    });
-    assert.equal(await job.result(), 2);
-});
-
-scenario('a call cannot become a map, nor a map a call', async () => {
-    for (const toMap of [false, true]) {
-        done.length = 0;
-        const job = await queue((run) =>
-            toMap === done.length > 0 ? run.map('x', double, [1]) : run.call('x', double, 1));
-        assert.match((await failureOf(job)).error, /stored by run.(call|map), and is used by/);
-    }
-});
-
-scenario('a call waits for the owner of a key that is being stopped', async () => {
-    const job = await queue(async (run) => {
-        if (run.args.length === 0)
-            return run.call('c', flow.options({unique: 'k'}), true);
-        if (done.push('run') === 1) {
-            await t.client.stopTask(job.id, {now: true});
-            await t.client.requeueTask(job.id, {fromStep: 'c'});
             await t.run(); // the workflow runs while this run goes on
         }
         return done.length;
@@ -686,14 +651,6 @@ scenario('a map that is refused midway waits for what it has queued', async (con
     mock.restore();
     await t.client.requeueTask(job.id);
     assert.deepEqual([await job.result(), done.slice(3)], [[2, 4, 6], [3]]);
-});
-
-scenario('results too large for one step', async () => {
-    assert.deepEqual(await resultOf(async (run) => {
-        const got = await run.map('m', double, [...'abc'].map((c) => c.repeat(100000)));
-        await run.sleep('s', 1);
-        return got.map((one) => one[0] + one.length);
-    }), ['a200000', 'b200000', 'c200000']);
 });
 
 scenario('unique children share a task', async () => {

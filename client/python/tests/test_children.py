@@ -77,20 +77,6 @@ class Children(Case):
             "builtins.ValueError", "step m failed: 2 of 4 tasks did not "
             "complete; task %s is FAILED: ValueError: not 2" % id, id)] * 2)
 
-    def test_a_requeue_repeats_only_what_has_failed(self):
-        broken.add(2)
-        job = self.queue(lambda run: run.map("m", nested, [1, 2]),
-                         retry_failed=3)
-        for _ in range(2):
-            self.assertEqual(self.failure(job).status, "FAILED")
-            self.client.requeue_task(job.id)
-        broken.clear()
-        self.assertEqual(job.get(), [2, 4])
-        self.assertCountEqual(done, ["first", "first", 1, 2, 2, 2])
-        self.client.requeue_task(job.id, from_step="m")
-        self.assertEqual(job.get(), [2, 4])
-        self.assertEqual(len(done), 10)
-
     def test_a_child_that_is_stopped_or_deleted_raises(self):
         def catches(run):
             try:
@@ -136,18 +122,6 @@ class Children(Case):
         self.assertEqual([run["status"] for run in self.runs(
             stint.Job(*self.children(job)))], ["STOPPED", "COMPLETED"])
 
-    def test_a_call_cannot_become_a_map_nor_a_map_a_call(self):
-        def flips(run, to_map):
-            if to_map == bool(done):
-                run.map("x", double, [1])
-            else:
-                run.call("x", double, 1)
-
-        for to_map in False, True:
-            done.clear()
-            self.assertRegex(str(self.failure(self.queue(flips, to_map))),
-                             "stored by run.(call|map), and is used by")
-
     def test_a_step_fails_if_what_it_awaits_is_cancelled(self):
         async def orphaned():
             other = asyncio.ensure_future(asyncio.sleep(1000))
@@ -173,20 +147,6 @@ class Children(Case):
         self.assertEqual(done, ["a"])
         self.t.advance(86400)
         self.assertEqual(done, ["a", "a"])
-
-    def test_a_call_waits_for_the_owner_of_a_key_that_is_being_stopped(self):
-        def parent_and_child(run, *is_child):
-            if not is_child:
-                return run.call("c", flow.options(unique="k"), True)
-            if len(done) == 0:
-                note("stopped")
-                self.client.stop_task(job.id, now=True)
-                self.client.requeue_task(job.id, from_step="c")
-                self.t.run()  # the workflow runs while this run goes on
-            return "anew"
-
-        job = self.queue(parent_and_child)
-        self.assertEqual(job.get(), "anew")
 
     def test_a_requeue_finds_children_whose_ids_are_not_stored(self):
         ask = Journal.ask
@@ -278,15 +238,6 @@ class Children(Case):
             "m", double.options(limits=["few"]), range(260)))
         self.assertEqual((job.get(), sorted(done)),
                          (list(range(0, 520, 2)), list(range(260))))
-
-    def test_results_too_large_for_one_step(self):
-        def large(run):
-            got = run.map("m", double, [c * 100000 for c in "abc"])
-            run.sleep("s", 1)
-            return [one[0] + str(len(one)) for one in got]
-
-        self.assertEqual(self.queue(large).get(),
-                         ["a200000", "b200000", "c200000"])
 
     def test_unique_children_share_a_task(self):
         once = double.options(unique=True, start_time="+1m")

@@ -14,11 +14,6 @@ def ask(work):
     return work()
 
 
-@stint.task(limits=["llm"])
-def refund(note):
-    undone.append(note)
-
-
 @stint.task(limits=["llm"], costs={"llm": 500})
 def discard():
     undone.append(stint.current_run().undone_value.get())
@@ -136,23 +131,6 @@ class Limits(Case):
         self.assertRegex(str(self.client.why(job.id)),
                          "waits for limit llm.*Its step s#2 has found no room")
         self.assertEqual(job.get(), [10, 0, 60, 120])
-
-    def test_a_limit_holds_an_undo(self):
-        stint.limit("llm", rate=500, per=60)
-        undone.clear()
-
-        def flow(run):
-            run.undo("s", refund, "s")
-            run.step("s", ask, self.clock)
-            run.step("t", ask, self.clock)
-
-        job = self.queue(flow)
-        self.t.advance(1)
-        self.client.stop_task(job.id)
-        self.t.advance(58)
-        self.assertEqual(undone, [])
-        self.t.advance(2)
-        self.assertEqual((undone, job.status()["status"]), (["s"], "STOPPED"))
 
     def test_a_blob_has_limits_and_its_undo_gets_the_handle(self):
         stint.limit("llm", rate=500, per=60)

@@ -41,16 +41,6 @@ def shipping(what):
     current_run().wait_for("go")
 
 
-@task
-def buggy(depth, group):
-    run = current_run()
-    if depth:
-        return run.call("c", buggy.options(group=group), depth - 1, group)
-    book(run, "box")
-    if "code" in broken:
-        raise KeyError("bug")
-
-
 UNDONE = ["car", "hotel", "undo hotel: COMPLETED hotel",
           "undo car: COMPLETED car"]
 
@@ -89,20 +79,6 @@ class Undo(UndoCase):
         self.client.requeue_task(job.id)
         self.t.run()
         self.assertEqual(done, [*UNDONE, "car", "hotel"])
-
-    def test_a_stop_lets_the_running_step_end_even_if_it_is_the_last(self):
-        def stops(what):
-            job.stop()
-            self.t.skip(1)
-            return note(what if not current_run().is_cancelled() else "cut")
-
-        for rest in ([], ["flight"]):
-            done.clear()
-            job = self.queue(lambda run, rest=rest: [
-                book(run, "car"), book(run, "hotel", stops),
-                *(run.step(one, note, one) for one in rest)])
-            self.t.run()
-            self.assertEqual((self.status(job), done), ("STOPPED", UNDONE))
 
     def test_now_interrupts_and_runs_no_undo(self):
         def stops(_):
@@ -282,15 +258,6 @@ class Undo(UndoCase):
         self.t.advance(3 * 3600)
         self.assertEqual((self.status(job), done.count("car")), ("FAILED", 3))
 
-    def test_starting_over_forgets_the_undos(self):
-        def rounds(run, is_second=False):
-            book(run, "hotel" if is_second else "car")
-            run.wait_for("go") if is_second else run.start_over(True)
-
-        self.stopped(rounds)
-        self.t.run()
-        self.assertEqual(done, UNDONE[:3])
-
 
 class Children(UndoCase):
     def test_children_undo_before_their_workflow_in_any_group(self):
@@ -316,26 +283,6 @@ class Children(UndoCase):
             self.assertEqual(self.status(job), "STOPPED")
             self.assertRegex(self.why(job),
                              r"child %s/\S+ has not undone" % group)
-
-    def test_a_child_with_a_bug_undoes_when_its_workflow_does(self):
-        broken.add("code")
-        for group in "main", "other":
-            for depth in 0, 1, 2:
-                done.clear()
-                self.failure(self.queue(lambda run, args=(depth, group): [
-                    book(run, "car"),
-                    run.call("c", buggy.options(group=args[1]), *args)]))
-                self.assertEqual(done, ["car", "box", "undo box: COMPLETED box",
-                                        *UNDONE[3:]])
-
-    def test_a_child_with_a_bug_keeps_its_undos_for_a_requeue(self):
-        broken.add("code")
-        job = self.queue(lambda run: run.call("c", buggy, 1, "other"))
-        self.failure(job)
-        broken.clear()
-        self.client.requeue_task(job.id)
-        job.get()
-        self.assertEqual(done, ["box"])
 
     def test_children_end_with_their_workflow_unless_it_has_a_bug(self):
         for error, effects in ((None, [2]), (NoRetry(), [2]),

@@ -137,16 +137,6 @@ class Steps(Case):
         self.assertEqual(repr(done),
                          repr([{"t": [1, 2.0], "ü\x1f": None}, None] * 2))
 
-    def test_a_deployment_adds_a_step(self):
-        def release(run):
-            if self.passed():
-                run.step("new", note, "new")
-            run.step("old", note, "old")
-            run.sleep("s", 1)
-
-        self.queue(release).get()
-        self.assertEqual(done, ["old", "new"])
-
     def test_names_that_differ_in_each_run_are_warned_of(self):
         def drifts(run):
             for _ in range(3):

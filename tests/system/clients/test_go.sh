@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # The package for Go: its linters and tests, its README as a user follows it, and one
-# workflow across TypeScript, Python and Go. It is one test, so that Go's libraries are
-# compiled only once. MANY=1 adds the race detector, which compiles them again.
+# workflow across TypeScript, Python and Go. It shares Go's compiled libraries with
+# test_table.sh. MANY=1 adds the race detector, which compiles them again.
 . "$(dirname "$0")/../lib.sh"
 . "$here/nodes.sh"
 . "$here/doc_lib.sh"
