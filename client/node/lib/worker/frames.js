@@ -7,6 +7,7 @@ const {jsonRead} = require('../base/json.js');
 
 const USUAL_BYTES = 65536;
 const UNIT_BYTES_MAX = 3; // of UTF-8, for one unit of a string
+const NONE = Buffer.alloc(0);
 
 // Gathers frames for one write. It keeps its buffer, since a new one costs more than a frame.
 class FrameWriter {
@@ -74,20 +75,22 @@ function frameRead(bytes, start, end) {
 
 // Puts frames together from pieces.
 class FrameReader {
-    #chunks = [];
+    #held = NONE; // Its first #length bytes are the beginning of a frame.
     #length = 0;
-    #needed = 4; // bytes, before it is worth joining the chunks
+    #needed = 4; // bytes, before there is something to read
 
     /** Yields the frames that are complete. Throws FrameError. The caller may use the chunk again.
      * @param {Buffer} chunk @param {number} length how many of its bytes count */
     *push(chunk, length = chunk.length) {
         const end = this.#length += length, isLone = end === length;
         if (!isLone) {
-            this.#chunks.push(Buffer.from(chunk.subarray(0, length)));
+            if (end > this.#held.length) // There is room for the whole frame then, so it is copied once.
+                this.#held = Buffer.concat([this.#held], Math.max(end, this.#needed + USUAL_BYTES));
+            chunk.copy(this.#held, end - length, 0, length);
             if (end < this.#needed)
                 return;
         }
-        const all = isLone ? chunk : this.rest;
+        const all = isLone ? chunk : this.#held;
         let at = 0;
         try {
             for (this.#needed = 4; end - at >= 4; this.#needed = 4) {
@@ -101,15 +104,14 @@ class FrameReader {
                 yield frameRead(all, at - size, at);
             }
         } finally {
-            this.#chunks = at < end ? [Buffer.from(all.subarray(at, end))] : [];
+            this.#held = at < end ? Buffer.from(all.subarray(at, end)) : NONE;
             this.#length = end - at;
         }
     }
 
     // The beginning of an incomplete frame.
     get rest() {
-        return this.#chunks.length === 1 ? this.#chunks[0]
-                                         : Buffer.concat(this.#chunks);
+        return this.#held.subarray(0, this.#length);
     }
 }
 

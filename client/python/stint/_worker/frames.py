@@ -3,6 +3,7 @@
 bytes and a JSON object (worker/PROTOCOL.md)."""
 from __future__ import annotations
 
+import io
 import os
 import re
 import socket
@@ -15,6 +16,7 @@ from .._base.generated import LARGE_FRAME_BYTES_MAX
 from .._base.json import loads
 
 _HEAD = struct.Struct(">I")
+_SLICE = 1 << 20  # A longer text is encoded in slices, which saves a copy of it.
 # A workflow waits for such a frame at each step, and JSON is slower to read.
 _STORED = re.compile(rb'{"type":"stepped","run":"([\w.:@-]+)",'
                      rb'"n":([1-9]\d{0,15}),"stored":true}')
@@ -32,16 +34,28 @@ class BrokenFrame(Exception):
 
 def frame(text: str) -> bytes:
     """Makes a frame of the text of a JSON object."""
-    data = text.encode()
-    return _HEAD.pack(len(data)) + data
+    if len(text) <= _SLICE:
+        data = text.encode()
+        return _HEAD.pack(len(data)) + data
+    out = io.BytesIO()
+    out.seek(_HEAD.size)
+    size = sum(out.write(text[at:at + _SLICE].encode())
+               for at in range(0, len(text), _SLICE))
+    out.seek(0)
+    out.write(_HEAD.pack(size))
+    return out.getvalue()
 
 
 def decode(data: bytes | bytearray) -> dict[str, Any]:
+    """Empties a bytearray, so that its memory is free for the value."""
     if found := _STORED.fullmatch(data):
         return {"type": "stepped", "run": found[1].decode(), "n": int(found[2]),
                 "stored": True}
     try:
-        o = loads(data.decode("utf-8"))
+        text = data.decode("utf-8")
+        if type(data) is bytearray:
+            data.clear()
+        o = loads(text)
     except (ValueError, RecursionError) as why:
         raise BrokenFrame("json", "is not JSON: %s" % why) from None
     if not isinstance(o, dict):
@@ -70,8 +84,9 @@ class Frames:
                 end = 4 + size
                 if len(rest) < end:
                     break
-                found.append(decode(rest[4:end]))
+                data = rest[4:end]
                 del rest[:end]
+                found.append(decode(data))
         except BrokenFrame as why:
             why.before = found
             raise
