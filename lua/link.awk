@@ -213,13 +213,18 @@ function source(name) {
 }
 
 # Returns the body of a verb's function, and leaves its modules in `reached`.
-function body(name,    i, list) {
+#
+# A script has no flags. But a full Redis lets it add data after its first
+# write, so with allow-oom it begins by deleting keys.NONE, which never exists.
+function body(name,    i, list, first) {
     split("", reached)
     visit(name, " ")
     for (i = 1; i <= n_modules; i++)
         if (modules[i] in reached)
             list = list " '" modules[i] "'"
-    return "-- modules:" list "\nreturn require('" name "')(KEYS, ARGV)\n"
+    if (flags[name] ~ /allow-oom/)
+        first = "if IS_SCRIPT then redis.pcall('DEL', (KEYS[1] or '') .. ':') end\n"
+    return "-- modules:" list "\n" first "return require('" name "')(KEYS, ARGV)\n"
 }
 
 function print_library(    i, name) {

@@ -104,8 +104,10 @@ def prepare(redis):
     redis.call("report", f"w1 failed-1 '{tickets['failed-1']}' "
                "'FAILED #0123456789ab @other' {}")
     take("large-1", "1 0")
-    redis.call("put_piece", f"large-1 '{tickets['large-1']}' '' "
-               f"{'0123456789' * 4} 0 1 4 0 mail =true")
+    for step in "text", "":
+        redis.call("put_piece", f"large-1 '{tickets['large-1']}' '{step}' "
+                   f"{'0123456789' * 4} 0 1 4 0 mail =true")
+    redis.call("open_call", f"large-1 '{tickets['large-1']}' count '' {{}}")
     queue("queued-1", "+60000")
     queue("stopped-1", rules="repeats=0")
     redis.call("stop_task", "stopped-1")

@@ -2,7 +2,7 @@
 -- for batches. It creates the batches that do not exist. Call it on the group main.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
--- FLAGS:
+-- FLAGS: allow-oom
 -- Arguments: <part> <running:0|1> [<rule>]...
 --   ARGV[3] part     As an argument, the part that the tasks go to. The reply lists the parts of
 --                    a batch that has ended, if the caller is a running task. That task may be a

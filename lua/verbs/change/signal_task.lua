@@ -4,7 +4,7 @@
 -- (features/workflows/signals.lua). Any other name only replays the workflow.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
--- FLAGS:
+-- FLAGS: allow-oom
 -- Arguments: <id> <key> <json> [<name> [<step>]]
 --   ARGV[3] id    The id of a task.
 --   ARGV[4] key   A name for this signal. A call with the key of one of the task's last 200

@@ -101,7 +101,11 @@ function chunkWords(groups, chunk) {
 async function chunkSend(caller, groups, chunk) {
     const args = chunkWords(groups, chunk);
     const losses = caller.connection.losses;
-    const reply = await caller.once('queue_task', chunk.base, args);
+    const reply = await caller.once('queue_task', chunk.base, args).catch((err) => {
+        if (err.code !== 'OOM' || !chunk.tasks[0].rules.includes('caller='))
+            throw err;
+        return caller.once('queue_child_tasks', chunk.base, args);
+    });
     if (reply.length >= 5 && !chunk.isAgain &&
         caller.connection.losses !== losses)
         throw new StintError('UNKNOWN', 'the connection was lost: it may ' +

@@ -246,7 +246,12 @@ class Flight:
         losses = link.deadline.losses
         is_last = len(self.queued) + len(chunk.tasks) == self.count
         with call_order.sending(link, is_last):
-            reply = link.caller.once("queue_task", chunk.base, *args)
+            try:
+                reply = link.caller.once("queue_task", chunk.base, *args)
+            except Failed as why:
+                if why.code != "OOM" or "caller=" not in chunk.tasks[0].rules:
+                    raise
+                reply = link.caller.once("queue_child_tasks", chunk.base, *args)
         if len(reply) >= 5 and not chunk.again and \
                 link.deadline.losses != losses:
             raise Failed("UNKNOWN", "the connection was lost: it may have been "
