@@ -17,7 +17,7 @@ cp -r "$golden"/apps/* "$packages/python/stint" "$tmp"
 cp -r "$packages/node" "$tmp/node_modules/stint"
 cd "$tmp" || fail "no directory"
 export STINT_LIBRARY=${STINT%/*}/lua/library.lua STINT_PYTHON=$PYTHON \
-    PYTHONPATH=$tmp:${PYTHONPATH:-} NODE_PATH=$NODE_MODULES C_FORCE_ROOT=1
+    PYTHONPATH=$tmp:${PYTHONPATH:-} NODE_PATH=${NODE_PATH:-$NODE_MODULES} C_FORCE_ROOT=1
 
 # The applications put this word into their results: "then" while the data are made,
 # and "now" in the tests.
@@ -43,6 +43,17 @@ serve_workflows() { # [SUFFIX]: also the groups whose names end in it
     serve js --node ./flows.mjs --processes 1 --concurrency 16 --group "js${1:+,js$1}"
     STINT_KEY_FILE=$tmp/keys serve py-sealed --python flows --concurrency 1 --group py-sealed
     STINT_KEY_FILE=$tmp/keys serve js-sealed --node ./flows.mjs --processes 1 --group js-sealed
+}
+
+serve_sagas() {
+    serve py --python sagas --threads 16 --group py,kept
+    serve js --node ./sagas.mjs --processes 1 --concurrency 16 --group js
+    serve_go
+}
+
+serve_agents() {
+    serve py --python agents --processes 1 --concurrency 4 --group py
+    serve js --node ./agents.mjs --processes 1 --concurrency 4 --group js
 }
 
 serve_go() {

@@ -58,5 +58,5 @@ var flow = stint.Define("go_flow", func(ctx context.Context, kind string) ([]any
 })
 
 func main() {
-	log.Fatal(stint.Serve(context.Background(), stint.Worker{Functions: []stint.Served{flow}, Concurrency: 4}))
+	log.Fatal(stint.Serve(context.Background(), stint.Worker{Functions: []stint.Served{flow, saga, cancel}, Concurrency: 4}))
 }
