@@ -294,7 +294,7 @@ function lone.queue(base, argv, now, now_us, waiter)
     if not is_stored then
         return nil
     end
-    indexes.add(base, id, task, limited and limited.names, now)
+    indexes.add(base, id, task, limited and limited.names)
     if events_kept > 0 then
         events.add_event(base, events_kept, 'queue_task', 1, 'QUEUED - 0 ' .. fn .. ' ' .. id)
         if worker then

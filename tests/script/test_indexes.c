@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The index of tags follows the payloads, and searches rely on it only while it
  * has all tasks. */
-#include "redis/lua_scripts.h"
 #include "rules.h"
 
 static void queue_json(const char *id, const char *rules, const char *json)
@@ -139,23 +138,27 @@ TEST(test_a_task_is_under_the_keys_that_it_inherits)
     assert_string_equal(entries(), "early @api/x late @api/x");
 }
 
-TEST(test_a_new_library_indexes_the_keys_that_another_has_left_out)
+TEST(test_the_keys_of_limits_count_only_while_their_walk_is_noted)
 {
     ASK("set_limit", "api", "running", "5");
     many_queue("t", 150, "{}");
     queue_json("a", "limit=api/x", "{\"tags\":[\"t\"]}");
-    for (int is_new = 0; is_new < 2; is_new++) {
-        REDIS("1", "ZREM {stint:main}:tags %s", "a @api/x");
-        REDIS("0", "HSET {stint:main}:tagged a t");
-        if (is_new)
-            REDIS("stint", "FUNCTION LOAD REPLACE %b", lua_library,
-                  lua_library_len);
-        assert_int_equal(faults_with("repair", "not in the index"), !is_new);
+    /* 0.5.0 leaves no field with EVALSHA, and a time with FUNCTION. */
+    const char *const left[] = {"HDEL {stint:main}:ended keyed",
+                                "HSET {stint:main}:ended keyed 1700000000000"};
+    for (int i = 0; i < 2; i++) {
+        for (int is_noted = 1; is_noted >= 0; is_noted--) {
+            REDIS("1", "ZREM {stint:main}:tags %s", "a @api/x");
+            REDIS("0", "HSET {stint:main}:tagged a t");
+            if (!is_noted)
+                rules_redis(left[i]);
+            assert_int_equal(faults_with("repair", "not in the index"),
+                             is_noted);
+        }
+        walk_finish();
+        assert_string_equal(tags_of("a"), "t @api/x");
+        REDIS("2", "ZCARD {stint:main}:tags");
     }
-    rules_now++;
-    walk_finish();
-    assert_string_equal(tags_of("a"), "t @api/x");
-    REDIS("2", "ZCARD {stint:main}:tags");
     ASSERT_NO_WRITE(ASK("sample"));
 }
 

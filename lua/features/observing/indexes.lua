@@ -8,15 +8,8 @@
 -- searching all of it is quick.
 --
 -- The field `walk` of :ended is "VERSION STAGE CURSOR" during a walk, and VERSION after it. Any other
--- value means that the indexes are incomplete. The scripts of 0.4.0 keep the indexes too, or else
--- delete that field.
---
--- But 0.4.0 stores and changes limits without indexing their keys, and leaves no trace. So these have a
--- second walk, in the field `keyed`, which only the library trusts that has made it. In place of VERSION
--- it has a *token*, which the library forgets when Redis loads another one or restarts. Scripts for
--- EVALSHA have no such memory, and those of 0.4.0 may run beside them at any time. So they index no keys.
---
--- luacheck: read globals IS_SCRIPT
+-- value means that the indexes are incomplete. The keys of limits have a second walk, in the field
+-- `keyed`. The scripts of 0.5.0 for EVALSHA index no such keys, and delete that field instead.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -34,8 +27,6 @@ local STEP = 400  -- a step ends when it has met so many tasks, failures and tag
 
 local indexes = {}
 
-local token -- This is the only variable that a module keeps from call to call.
-
 local function read_walk(base, field)
     return redis.pcall('HGET', base .. keys.ENDED, field)
 end
@@ -47,7 +38,7 @@ end
 
 -- Returns true if the index of tags also has the keys of all limits.
 function indexes.has_keys(base)
-    return token ~= nil and read_walk(base, 'keyed') == token and indexes.is_complete(base)
+    return read_walk(base, 'keyed') == VERSION and indexes.is_complete(base)
 end
 
 -- Calls tags.write. If that fails, the indexes are incomplete.
@@ -125,12 +116,12 @@ local KEY_STAGES = {
 
 -- Goes on with the walk in that field, until `met` has reached STEP. Returns true if more steps follow.
 -- If the walk is over, the second result is `met`.
-local function walk(base, field, version, stages, met)
+local function walk(base, field, stages, met)
     local stored = read_walk(base, field)
-    if stored == version then
+    if stored == VERSION then
         return false, met
     end
-    local stage, cursor = match(type(stored) == 'string' and stored or '', '^' .. version .. ' ([12]) (%d+)$')
+    local stage, cursor = match(type(stored) == 'string' and stored or '', '^' .. VERSION .. ' ([12]) (%d+)$')
     stage, cursor = tonumber(stage or 1), cursor or '0'
     local count, bytes = reads.has_large(base) and '1' or '20', 0
     while stages[stage] and met < STEP and bytes < bounds.ROOM do
@@ -146,52 +137,41 @@ local function walk(base, field, version, stages, met)
         stage = cursor == '0' and stage + 1 or stage
     end
     redis.pcall('HSET', base .. keys.ENDED, field,
-                stages[stage] and version .. ' ' .. num(stage) .. ' ' .. cursor or version)
+                stages[stage] and VERSION .. ' ' .. num(stage) .. ' ' .. cursor or VERSION)
     return stages[stage] ~= nil, not stages[stage] and met
 end
 
 -- Takes the next step of the walks, if the group needs one. Returns true if more steps follow.
-function indexes.advance(base, now)
+function indexes.advance(base)
     if redis.call('HLEN', base .. keys.TASK) <= SMALL then
         return false
     end
-    local has_more, met = walk(base, 'walk', VERSION, STAGES, 0)
-    if IS_SCRIPT or not met then
+    local has_more, met = walk(base, 'walk', STAGES, 0)
+    if not met then
         return has_more
     end
-    token = token or num(now)
-    return (walk(base, 'keyed', token, KEY_STAGES, met))
+    return (walk(base, 'keyed', KEY_STAGES, met))
 end
 
 -- ---- Following the tasks -------------------------------------------------------------------
 
 -- Begins the walk if the n new tasks of a call have made the group outgrow SMALL. So a new group has
 -- complete indexes without a reaper.
-function indexes.after_queueing(base, n, now)
+function indexes.after_queueing(base, n)
     local total = redis.call('HLEN', base .. keys.TASK)
     if total > SMALL and total - n <= SMALL then
-        indexes.advance(base, now)
+        indexes.advance(base)
     end
-end
-
--- Returns true if this call indexes the keys of limits. If not, no library may trust them any longer.
-local function may_write_keys(base)
-    if IS_SCRIPT then
-        redis.pcall('HDEL', base .. keys.ENDED, 'keyed')
-    end
-    return not IS_SCRIPT
 end
 
 -- Indexes the task that fast/lone.lua has stored. `names` are its limits, if it has any.
-function indexes.add(base, id, task, names, now)
+function indexes.add(base, id, task, names)
     local own, of_limits = tags.of(task), names and tags.of_limits(names)
-    if of_limits and may_write_keys(base) then
-        write_tags(base, {id}, {tags.joined(own, of_limits)})
-    elseif own then
-        write_tags(base, {id}, {own})
+    if own or of_limits then
+        write_tags(base, {id}, {of_limits and tags.joined(own, of_limits) or own})
     end
     if own then
-        indexes.after_queueing(base, 1, now)
+        indexes.after_queueing(base, 1)
     end
 end
 
@@ -213,7 +193,7 @@ function indexes.follow_limits(w)
         ids[n], texts[n] = id, text
     end
     w.keyed = nil
-    if n > 0 and may_write_keys(w.base) then
+    if n > 0 then
         write_tags(w.base, ids, texts, 'limits', true)
     end
 end

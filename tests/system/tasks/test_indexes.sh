@@ -25,7 +25,7 @@ exits "many tasks" 0 "$STINT" queue-task --file tasks.jsonl
 exits "a task of another group" 0 "$STINT" queue-task bad --id other --group side --tag rare
 worker w --group main --group side
 have_failed() { [[ $(cli ZCARD '{stint:main}:failed') == 12 ]] && has_status FAILED side/other &&
-    [[ $(cli HGET '{stint:main}:ended' keyed) =~ ^[0-9]+$ ]]; }
+    [[ $(cli HGET '{stint:main}:ended' keyed) =~ ^v[0-9]+$ ]]; }
 until_true 60 "some fail, and the reaper has made its walks" have_failed
 kill "$worker_pid"
 wait "$worker_pid"
@@ -83,9 +83,10 @@ exits "errors" 0 "$STINT" errors --group main
 sent=$(cli INFO stats | sed -n 's/^total_net_output_bytes:\([0-9]*\).*/\1/p')
 ((sent < 100000)) || fail "Redis has sent $sent bytes, so errors has read the outputs"
 
-# A script for EVALSHA indexes no keys, so the library distrusts them until the next walk.
 cli --eval "${STINT%/*}/lua/queue_task.lua" '{stint:main}' , 1 0 0 late f +0 '' limit=api/c31 '{}' >/dev/null
-contains "a search finds the task of a script" late "$(ids --limit-key api/c31)"
+calls >/dev/null
+contains "a search finds the task of a script for EVALSHA" late "$(ids --limit-key api/c31 --group main)"
+(($(calls) < 8)) || fail "that script has made the index of keys incomplete"
 exits "it is deleted" 0 "$STINT" delete-task late
 
 cli FUNCTION FLUSH >/dev/null
