@@ -14,7 +14,7 @@
 #define SCRIPT_PROTOCOL "1"
 /* The version of the library. Raise it with each release that changes lua/. A
  * newer library serves older callers, too. */
-#define SCRIPT_LIBRARY 7
+#define SCRIPT_LIBRARY 8
 
 /* SCRIPT_VERB is VERB.lua. The build makes lua_scripts[] of this list. */
 enum script_id {

@@ -13,7 +13,7 @@ local PROTOCOL = '1'
 local FORMAT = '1'
 -- Clients find the library's version by searching its source for the following statement. So do
 -- not change the form of that statement.
-local LIBRARY = '7 @LIBRARY_SHA1@'
+local LIBRARY = '8 @LIBRARY_SHA1@'
 
 local protocol = {}
 

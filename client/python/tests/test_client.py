@@ -444,32 +444,32 @@ class Queueing(WithServer):
         self.client.queue_task("f", id="b")
         self.assertEqual(self.shown("b")["status"], "QUEUED")
         with open(os.environ["STINT_LIBRARY"]) as f:
-            old = f.read().replace("LIBRARY = '7 ", "LIBRARY = '0 ")
+            old = f.read().replace("LIBRARY = '8 ", "LIBRARY = '0 ")
         self.server.redis.execute_command("FUNCTION", "LOAD", "REPLACE", old)
         stint.Client(self.server.url).queue_task("f", id="c")
         name = self.server.redis.execute_command(
             "FCALL", "stint_fleet_list", 1, "{stint}", "1", "0", "0")[2]
-        self.assertTrue(name.startswith(b"7 "))
+        self.assertTrue(name.startswith(b"8 "))
         self.server.redis.execute_command(  # another build of our version
             "FUNCTION", "LOAD", "REPLACE", old.replace(
-                "LIBRARY = '0 ", "LIBRARY = '7 0"))
+                "LIBRARY = '0 ", "LIBRARY = '8 0"))
         stint.Client(self.server.url).queue_task("f", id="other")
         name = self.server.redis.execute_command(
             "FCALL", "stint_fleet_list", 1, "{stint}", "1", "0", "0")[2]
-        self.assertTrue(name.startswith(b"7 0"))
-        newer = old.replace("LIBRARY = '0 ", "LIBRARY = '7 ")
+        self.assertTrue(name.startswith(b"8 0"))
+        newer = old.replace("LIBRARY = '0 ", "LIBRARY = '8 ")
         self.server.redis.execute_command("FUNCTION", "LOAD", "REPLACE", newer)
         stint.Client(self.server.url).queue_task("f", id="d")
         name = self.server.redis.execute_command(
             "FCALL", "stint_fleet_list", 1, "{stint}", "1", "0", "0")[2]
-        self.assertTrue(name.startswith(b"7 "))
+        self.assertTrue(name.startswith(b"8 "))
         major = newer.replace("local PROTOCOL = '1'", "local PROTOCOL = '2'")
         self.server.redis.execute_command("FUNCTION", "LOAD", "REPLACE", major)
         with self.assertRaisesRegex(stint.Error, "protocol 2"):
             stint.Client(self.server.url).queue_task("f", id="e")
         name = self.server.redis.execute_command(  # it is left as it is
             "FCALL", "stint_fleet_list", 1, "{stint}", "2", "0", "0")[2]
-        self.assertTrue(name.startswith(b"7 "))
+        self.assertTrue(name.startswith(b"8 "))
         self.server.redis.execute_command("FUNCTION", "FLUSH")
 
     def test_without_the_library(self):

@@ -93,7 +93,7 @@ exits "an older library" 3 "$STINT" stats
 contains "which one" "has version 0" "$errout"
 exits "status says it" 1 "$STINT" library status --url "$(url_of stint-deploy)"
 contains "in words" "older than this program's" "$out"
-library "7 $(printf '%040d' 7)"
+library "8 $(printf '%040d' 7)"
 exits "another build of the same version will do" 0 "$STINT" stats
 library "99 $(printf '%040d' 7)"
 exits "and so will a newer one" 0 "$STINT" stats

@@ -36,27 +36,27 @@ all_completed() { # N
 # ---- A newer minor version serves us ----------------------------------------
 
 # It has a field that we do not know, and answers with more.
-newer="s/^local LIBRARY = '7 /local LIBRARY = '8 /
+newer="s/^local LIBRARY = '8 /local LIBRARY = '9 /
 s/^fields.NAME_BY_KEY = {/&zzz = 'zzz',/"
 load "$newer"
 queue newer 200
 worker old
 exits "one that is there is waited for" 0 "$STINT" wait newer-1 newer-200 \
     --timeout 120
-equal "the newer library stays" 8 "$(loaded)"
+equal "the newer library stays" 9 "$(loaded)"
 until_true 20 "all of it runs" all_completed 200
 
 # ---- An older one is replaced, while workers run ----------------------------
 
-load "s/^local LIBRARY = '7 /local LIBRARY = '0 /"
+load "s/^local LIBRARY = '8 /local LIBRARY = '0 /"
 equal "an older library is there" 0 "$(loaded)"
 queue older 200 # connects, and so replaces it
-equal "a newer client has replaced it" 7 "$(loaded)"
+equal "a newer client has replaced it" 8 "$(loaded)"
 until_true 20 "and the worker goes on" all_completed 400
 for i in 1 2 3 4 5; do # clients of both versions, one after the other
     load "$newer"
     queue "mix-$i" 20
-    load "s/^local LIBRARY = '7 /local LIBRARY = '0 /"
+    load "s/^local LIBRARY = '8 /local LIBRARY = '0 /"
     queue "mix:$i" 20
 done
 until_true 20 "clients of both versions are served" all_completed 600
@@ -82,7 +82,7 @@ digest() {
         redis.call("HGET", "{stint:main}:ended", "COMPLETED")' 0
 }
 load "s/^local PROTOCOL = '1'/local PROTOCOL = '2'/
-s/^local LIBRARY = '7 /local LIBRARY = '9 /"
+s/^local LIBRARY = '8 /local LIBRARY = '9 /"
 text=$(r FUNCTION LIST WITHCODE | cksum)
 before=$(digest)
 for command in "queue-task noop" "stats" "list" "task-status kept" "fsck" \

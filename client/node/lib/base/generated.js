@@ -42,7 +42,7 @@ const STEP_CHILDREN_MAX = 250;
 const JOURNAL_BYTES_MAX = 16777216;
 const MAP_CHILDREN_MAX = 50000;
 const ASKED_RETRIES_MAX = 20;
-const SCRIPT_LIBRARY = 7;
+const SCRIPT_LIBRARY = 8;
 
 /** An option of a task.
  * @typedef {object} Field
