@@ -140,6 +140,7 @@ type flow struct {
 	trial   string
 	known   map[string]json.RawMessage // values by their names
 	results []any
+	cause   error // the last failure, or else a final error
 	partial []any // the results of the last call or map that has failed
 }
 
@@ -195,7 +196,7 @@ func (f *flow) do(ctx context.Context, c call) (err error) {
 	case c.Try != nil:
 		err = f.doAll(ctx, c.Try)
 		if failed, ok := errors.AsType[*stint.StepError](err); ok {
-			f.results = append(f.results, f.caught(failed.Step, err))
+			f.cause, f.results = err, append(f.results, f.caught(failed.Step, err))
 			return f.doAll(ctx, c.Catch)
 		}
 		return err
@@ -203,6 +204,10 @@ func (f *flow) do(ctx context.Context, c call) (err error) {
 		return stint.Permanent(errors.New("it gives up"))
 	case c.Raise == "bug":
 		return errors.New("it has a bug")
+	case c.Raise == "own":
+		return fmt.Errorf("the order has failed: %w", f.cause)
+	case c.Raise == "retry":
+		return stint.RetryAfter(f.cause, 0)
 	case c.StartOver != nil:
 		g.Code = c.StartOver
 		return stint.StartOver(ctx, g)
@@ -258,6 +263,7 @@ func deployed(trial string) []call {
 
 func runFlow(ctx context.Context, g given) ([]any, error) {
 	f := &flow{trial: g.Trial, known: map[string]json.RawMessage{"given": g.Given}, results: []any{}}
+	f.cause = stint.Permanent(errors.New("it gives up"))
 	if g.Code == nil {
 		g.Code = deployed(g.Trial)
 	}

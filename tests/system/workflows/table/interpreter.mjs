@@ -3,7 +3,7 @@
 import {appendFileSync, readFileSync, writeFileSync} from 'node:fs';
 import {setTimeout} from 'node:timers/promises';
 
-import {Blob, ChildFailed, Client, NoRetry, StepFailed, task} from 'stint';
+import {Blob, ChildFailed, Client, NoRetry, Retry, StepFailed, task} from 'stint';
 
 export const host = {hang: (signal) => setTimeout(3_600_000, null, {signal})};
 
@@ -36,6 +36,7 @@ async function undo(run, {trial, call, given}) {
 
 class Flow {
     results = [];
+    cause = new NoRetry('it gives up'); // or the last failure
 
     constructor(run, {trial, given}) {
         Object.assign(this, {run, trial, known: {given}}); // values by their names
@@ -77,6 +78,7 @@ class Flow {
             } catch (err) {
                 if (!(err instanceof StepFailed))
                     throw err;
+                this.cause = err;
                 this.results.push(caught(err));
                 await this.doAll(c.catch);
             }
@@ -84,6 +86,10 @@ class Flow {
             throw new NoRetry('it gives up');
         } else if (c.raise === 'bug') {
             throw new Error('it has a bug');
+        } else if (c.raise === 'own') {
+            throw new Error('the order has failed', {cause: this.cause});
+        } else if (c.raise === 'retry') {
+            throw new Retry({cause: this.cause});
         } else if (c.start_over) {
             await run.startOver({...given, code: c.start_over});
         } else {

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import stint
-from stint import Blob, ChildFailed, NoRetry, StepFailed, current_run, task
+from stint import Blob, ChildFailed, NoRetry, Retry, StepFailed, current_run, task
 
 type Call = dict[str, Any]
 
@@ -58,6 +58,7 @@ class Flow:
         self.run, self.trial = current_run(), given["trial"]
         self.known = {"given": given.get("given")}  # values by their names
         self.results: list[Any] = []
+        self.cause: Exception = NoRetry("it gives up")  # or the last failure
 
     def keep(self, name: str, value: Any) -> None:
         self.known[name] = value
@@ -118,12 +119,17 @@ class Flow:
                 try:
                     self.do_all(calls)
                 except StepFailed as why:
+                    self.cause = why
                     self.results.append(caught(why))
                     self.do_all(c.get("catch", []))
             case {"raise": "final"}:
                 raise NoRetry("it gives up")
             case {"raise": "bug"}:
                 raise RuntimeError("it has a bug")
+            case {"raise": "own"}:
+                raise RuntimeError("the order has failed") from self.cause
+            case {"raise": "retry"}:
+                raise Retry() from self.cause
             case {"start_over": code}:
                 run.start_over(given | {"code": code})
             case _:
