@@ -188,14 +188,6 @@ function records.expiry(r)
     return r.call_deadline and math.min(r.call_deadline - 1, at or math.huge) or at
 end
 
--- Returns a true value if the task is a workflow whose undos would be lost with its steps.
-function records.owes_undos(r)
-    return r.undos and not r.is_waived
-end
-
--- The reason with which verbs refuse to delete or replace such a workflow.
-records.OWES_UNDOS = 'it owes undos: stop it to run them, or stop it with --now to drop them'
-
 -- Returns a true value if `text` may be stored as r.action_mark.
 function records.is_mark(text)
     return #text <= 15 and string.find(text, '^%d+$')

@@ -27,6 +27,7 @@ local turns = require 'base.turns'
 local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local phases = require 'task.phases'
 local placement = require 'task.placement'
 local request = require 'task.request'
 local batches = require 'features.links.batches'
@@ -184,8 +185,8 @@ local function why_not_replaceable(q, i, r)
     local is_running = r.status == 'RUNNING'
     if r.broadcast or find(q.rules[i], 'cast=1', 1, true) then
         return 'broadcasts are not replaced'
-    elseif records.owes_undos(r) then
-        return records.OWES_UNDOS
+    elseif phases.owes_undos(r) then
+        return phases.OWES_UNDOS
     elseif r.batch ~= q.batches[i] then
         return 'a task that replaces it must be in the same batch'
     elseif q.parents[i] and (r.has_children or is_running) then
@@ -238,7 +239,7 @@ local function judge_duplicate(q, i, id, r)
         return nil, 'it has this key'
     elseif q.has_children[i] then
         return nil, 'it has this key, and other tasks of this call depend on the new task'
-    elseif (r.stopping or r.ending and not ENDED[r.status]) and (how == REPLACE or not r.unique_for) then
+    elseif phases.is_stopping(r) and (how == REPLACE or not r.unique_for) then
         q.reply.stopping = q.reply.stopping or {} -- Only public/queueing.lua sees this. Redis sends the list.
         q.reply.stopping[i] = id
         return nil, 'it is being stopped'
