@@ -134,7 +134,9 @@ TEST(test_an_undo_without_its_function_counts_as_parked)
     EXPECT_START("0 1 ", "stats");
     EXPECT_START("0 1 ", "stats", "dormant", "1000");
     EXPECT_START("1 0 ", "stats", "dormant", "900"); /* It has yet to try. */
+    EXPECT("STANDS ", "awaited", "", "a");
     rules_now += 4000;
+    EXPECT("MOVES ", "awaited", "", "a");
     EXPECT_START("1 0 ", "stats");
     undo_all();
     REDIS("0", "EXISTS {stint:main}:lacking");

@@ -2,6 +2,7 @@
 /* Checks each ended task that goes against docs/reference/retention.md:
  * - A failed task goes only when its own time is over, or if so many younger ones
  *   have failed that they fill the maximum.
+ * - No workflow goes while it owes undos.
  * - No task goes while another one needs it. */
 #include <stdlib.h>
 #include <string.h>
@@ -83,6 +84,8 @@ void sim_retention_check(struct sim *s, const struct sim_call_view *c,
         strcmp(c->verb, "report") != 0)
         return;
     sim_retention_check_needs(s, gone, 0);
+    if (gone->rec.undos > 0 && strstr(gone->text, " waived=") == nullptr)
+        sim_fail(s, "%s owes undos, and %s has deleted it", gone->id, c->verb);
     if (is_owed(s, gone) && s->back_at_ms == 0 && !is_displaced(s, c, gone))
         sim_fail(s, "%s has failed, and %s has deleted it before its time",
                  gone->id, c->verb);

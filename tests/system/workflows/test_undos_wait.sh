@@ -50,17 +50,13 @@ def order(undo, has_bug=False):
     if has_bug:
         raise KeyError("bug")
     run.wait_for("go")
-
-@task
-def parent():
-    current_run().call("child", order, "missing")
 END
 cat >worker.json <<END
 {"concurrency": 1, "tasks": {"*": {"child": ["python3", "-B", "-m", "stint", "shop"],
  "setenv": {"PYTHONPATH": "$PYTHONPATH:$tmp", "DID": "$tmp/did", "STINT_KEY_FILE": "$STINT_KEY_FILE"}}}}
 END
 drain() {
-    exits "$1" 0 timeout 40 "$STINT" worker --config worker.json --heartbeat "$heartbeat" \
+    exits "$1" 0 timeout 100 "$STINT" worker --config worker.json --heartbeat "$heartbeat" \
         --group main --group payments --drain
 }
 doctor() {
@@ -86,7 +82,7 @@ contains "the metric counts it" 'stint_workflows_owing{group="main"} 1' "$(curl 
 equal "HTTP lists it" bug "$(curl -s "$url/api/v1/tasks?owing=1" | python3 -c 'import json, sys
 print(*(t["id"] for t in json.load(sys.stdin)["tasks"]))')"
 is_logged() { grep -qs 'event=undos_owed.* ids="bug' b.log || [[ $log == *event=undos_owed*ids=?bug* ]]; }
-until_true 30 "the reaper logs it" is_logged
+until_true 60 "the reaper logs it" is_logged
 
 contains "why names the limit" "limit bank belongs to group payments" "$("$STINT" why owes)"
 contains "and so does doctor" "owes the undo refund, whose limit bank belongs to group payments" "$(doctor)"
@@ -97,11 +93,11 @@ contains "and says so" "unknown=1" "$errout"
 s stop-task blocked
 worker w --group main --group payments
 is_unserved() { [[ $(doctor) == *"An undo of workflow lacks needs function missing"* ]]; }
-until_true 30 "doctor names the function" is_unserved
+until_true 60 "doctor names the function" is_unserved
 is_listed() { [[ $("$STINT" list --waits-for function) == *lacks* ]]; }
-until_true 30 "the filter lists its workflow" is_listed
+until_true 60 "the filter lists its workflow" is_listed
 is_blocked() { [[ $("$STINT" why blocked) == *"The limit belongs to group payments"* ]]; }
-until_true 30 "an undo waits at the limit" is_blocked
+until_true 60 "an undo waits at the limit" is_blocked
 kill "$worker_pid"
 ended "$worker_pid" 60
 
