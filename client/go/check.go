@@ -5,8 +5,10 @@ package stint
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -38,7 +40,12 @@ func (s *session) serveCheck(hello object, groups []string, owner string, schedu
 	if owner != "" {
 		owners[owner] = tasks
 	}
-	hello["check"], hello["groups"] = owners, groups
+	named := []string{}
+	for _, name := range slices.Sorted(maps.Keys(s.functions)) {
+		_, options := s.functions[name].declaration()
+		named = append(named, groupOf(options))
+	}
+	hello["check"], hello["came_to"], hello["groups"], hello["named_groups"] = owners, true, groups, named
 	conn, err := net.FileConn(os.NewFile(3, "check"))
 	if err != nil {
 		return err

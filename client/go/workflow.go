@@ -180,7 +180,9 @@ func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work fun
 		return value, nil, err
 	}
 	defer r.isBusy.Store(false)
-	name = r.count(clean(name))
+	if name = r.count(clean(name)); isChecked {
+		r.post(object{"op": "came_to", "name": name})
+	}
 	if s = r.journal[name]; s == nil {
 		r.unreplayed.Store(0)
 	} else if r.unreplayed.Add(-1); s.Kind != kind && r.session.direct == nil {

@@ -24,6 +24,11 @@ const char *check_text(const json_t *o, const char *key)
     return text != NULL ? text : "";
 }
 
+bool check_is(const json_t *o, const char *key, const char *word)
+{
+    return strcmp(check_text(o, key), word) == 0;
+}
+
 /* Runs in the new process. What it prints must not mix with the report. */
 [[noreturn]] static void program_exec(const json_t *entry, int fd)
 {
@@ -83,7 +88,7 @@ int check_child_start(struct check_child *c)
         (int64_t)(own_s > 0 && own_s < 1e6 ? own_s : START_S) * 1000;
     json_t *frame;
     while ((frame = check_child_read(c, until_ms)) != NULL &&
-           strcmp(check_text(frame, "type"), "hello") != 0)
+           !check_is(frame, "type", "hello"))
         json_decref(frame);
     if (frame == NULL)
         message("the code %s before it served its tasks",

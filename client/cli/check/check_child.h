@@ -31,5 +31,7 @@ void check_child_stop(struct check_child *c, bool at_once);
 
 /* Returns a member of an object, or "" if that is no string. */
 const char *check_text(const json_t *o, const char *key);
+/* Returns true if that member is this word. */
+bool check_is(const json_t *o, const char *key, const char *word);
 
 #endif

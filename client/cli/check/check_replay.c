@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "bounds.h"
+#include "check_journal.h"
 #include "look/replay.h"
 #include "task/run_frame.h"
 #include "text/json_text.h"
@@ -17,22 +18,17 @@
 #define PAGE_BYTES (FRAME_BYTES_MAX / 4)
 /* A replay that sends more frames than this would never end. */
 #define FRAMES_MAX (20 * JOURNAL_STEPS_MAX)
+#define LEFT_MAX   3 /* how many steps that are left behind a note names */
 
 struct replay {
     struct check_child *child;
     stint *s;
-    const json_t *task, *steps;
-    json_t *by_name;
-    const char *wanted_by; /* the step that waits for its limits, or "" */
-    bool has_reached_wanted;
+    const json_t *task;
+    struct check_journal journal;
+    bool may_skip; /* The function may skip steps because of its saved state. */
     int64_t timeout_ms;
     struct verdict *verdict; /* Its kind is that of the first new step. */
 };
-
-static bool is(const json_t *o, const char *key, const char *word)
-{
-    return strcmp(check_text(o, key), word) == 0;
-}
 
 /* Copies one line, and cuts it between two characters. */
 static void line_copy(char *to, size_t room, const char *text)
@@ -95,35 +91,43 @@ static bool is_over(const char *detail)
 static json_t *new_step_make(struct replay *r, const json_t *frame)
 {
     const char *op = check_text(frame, "op"), *name = check_text(frame, "name");
-    bool is_wait = is(frame, "op", "sleep") || is(frame, "op", "signal");
+    bool is_wait =
+        check_is(frame, "op", "sleep") || check_is(frame, "op", "signal");
     bool waits = is_wait && !is_over(check_text(frame, "detail"));
     json_int_t now_ms = clock_wall_ms();
     if (waits)
         new_step_note(r, VERDICT_WAITS, name);
     return json_pack("{s:s, s:I, s:s, s:s, s:i, s:I, s:I, s:i}", "name", name,
-                     "index", (json_int_t)json_array_size(r->steps), "kind",
-                     is_wait || is(frame, "op", "part") ? op : "step", "status",
-                     waits ? "WAITING" : "COMPLETED", "attempts", 1, "start",
-                     now_ms, "stop", waits ? 0 : now_ms, "until", 0);
+                     "index", (json_int_t)json_array_size(r->journal.steps),
+                     "kind",
+                     is_wait || check_is(frame, "op", "part") ? op : "step",
+                     "status", waits ? "WAITING" : "COMPLETED", "attempts", 1,
+                     "start", now_ms, "stop", waits ? 0 : now_ms, "until", 0);
 }
 
 static int step_answer(struct replay *r, const json_t *frame)
 {
     const char *name = check_text(frame, "name");
-    json_t *stored = json_object_get(r->by_name, name);
-    r->has_reached_wanted |= *name != '\0' && strcmp(name, r->wanted_by) == 0;
-    if (is(frame, "op", "would_begin") && stored == NULL)
+    json_t *stored = json_object_get(r->journal.by_name, name);
+    if (stored != NULL)
+        check_journal_meet(&r->journal, name);
+    if (json_is_boolean(json_object_get(frame, "has_read_state")))
+        r->may_skip = json_object_get(r->task, "step") != NULL &&
+                      json_is_true(json_object_get(frame, "has_read_state"));
+    if (check_is(frame, "op", "would_begin") && stored == NULL)
         new_step_note(r, VERDICT_RUNS_STEP, name);
-    if (is(frame, "op", "would_begin") || is(frame, "op", "abandon"))
+    if (check_is(frame, "op", "would_begin") ||
+        check_is(frame, "op", "came_to") || check_is(frame, "op", "abandon"))
         return 0;
-    json_t *answer = is(frame, "op", "load")
-                         ? page_make(r->steps, check_text(frame, "detail"))
-                     : is(frame, "op", "value") ? value_load(r, name)
-                     : json_is_true(json_object_get(frame, "brief"))
-                         ? json_pack("{s:b}", "stored", 1)
-                         : json_pack("{s:o}", "step",
-                                     stored != NULL ? json_incref(stored)
-                                                    : new_step_make(r, frame));
+    json_t *answer =
+        check_is(frame, "op", "load")
+            ? page_make(r->journal.steps, check_text(frame, "detail"))
+        : check_is(frame, "op", "value") ? value_load(r, name)
+        : json_is_true(json_object_get(frame, "brief"))
+            ? json_pack("{s:b}", "stored", 1)
+            : json_pack("{s:o}", "step",
+                        stored != NULL ? json_incref(stored)
+                                       : new_step_make(r, frame));
     json_t *head =
         json_pack("{s:s, s:s, s:I}", "type", "stepped", "run", RUN, "n",
                   (json_int_t)json_number_value(json_object_get(frame, "n")));
@@ -158,12 +162,13 @@ static json_t *run_serve(struct replay *r)
     for (int n = 0; rc == 0 && n < FRAMES_MAX; n++) {
         json_t *frame =
             check_child_read(r->child, clock_mono_ms() + r->timeout_ms);
-        if (frame == NULL || is(frame, "type", "done") ||
-            is(frame, "type", "failed") || is(frame, "type", "again"))
+        if (frame == NULL || check_is(frame, "type", "done") ||
+            check_is(frame, "type", "failed") ||
+            check_is(frame, "type", "again"))
             return frame;
-        if (is(frame, "type", "step"))
+        if (check_is(frame, "type", "step"))
             rc = step_answer(r, frame);
-        else if (is(frame, "type", "save"))
+        else if (check_is(frame, "type", "save"))
             rc = check_child_send(r->child,
                                   json_pack("{s:s, s:s, s:i}", "type", "saved",
                                             "run", RUN, "n", ++n_saved));
@@ -182,7 +187,7 @@ static bool failure_note(struct replay *r, const json_t *last,
         error = r->child->is_late ? "it takes longer than its timeout"
                                   : "its process ends, or never pauses";
         check_child_stop(r->child, true);
-    } else if (!is(last, "type", "failed")) {
+    } else if (!check_is(last, "type", "failed")) {
         return false;
     } else if (json_object_get(r->task, "encrypted") != NULL) {
         error = check_text(last, "error_class");
@@ -201,8 +206,7 @@ static struct replay replay_begin(struct check_child *c, const json_t *task,
     double most_s = json_number_value(json_object_get(settings, "timeout"));
     most_s = own_s > most_s ? own_s : most_s;
     *v = (struct verdict){0};
-    return (struct replay){.wanted_by = "",
-                           .child = c,
+    return (struct replay){.child = c,
                            .task = task,
                            .verdict = v,
                            .timeout_ms = most_s > 0 && most_s < 600
@@ -220,54 +224,116 @@ void check_arguments(struct check_child *c, json_t *task, struct verdict *v)
     json_decref(last);
 }
 
-/* Returns the name of the step at which the workflow waits, or that it retries.
- * Returns "" if its last run was cut off between two steps. */
-static const char *place_of(const json_t *workflow)
+/* ---- The verdict of a replay ------------------------------------------------- */
+
+/* Returns true if the run has ended to wait for code with a patch. */
+static bool patch_note(const struct replay *r, const json_t *last)
 {
-    const json_t *steps = json_object_get(workflow, "steps");
-    const char *index = check_text(workflow, "waits_at");
-    if (*index != '\0')
-        return check_text(json_array_get(steps, strtoul(index, NULL, 10)),
-                          "name");
-    for (size_t i = 0; i < json_array_size(steps); i++)
-        if (is(json_array_get(steps, i), "status", "RETRYING"))
-            return check_text(json_array_get(steps, i), "name");
-    return "";
+    const json_t *index = json_object_get(last, "patch");
+    if (!json_is_integer(index))
+        return false;
+    const json_t *marker =
+        json_array_get(r->journal.steps, (size_t)json_integer_value(index));
+    *r->verdict = (struct verdict){.kind = VERDICT_LACKS_PATCH};
+    line_copy(r->verdict->step, sizeof(r->verdict->step),
+              check_text(marker, "name"));
+    return true;
+}
+
+static void left_note(const struct check_journal *j, struct verdict *v)
+{
+    size_t n = 0, len = 0, all = json_object_size(j->unmet);
+    const char *name;
+    json_t *step;
+    json_object_foreach (j->unmet, name, step) {
+        if (n == LEFT_MAX || len + strlen(name) + 32 > sizeof(v->left))
+            break;
+        len += (size_t)snprintf(v->left + len, sizeof(v->left) - len, "%s`%s`",
+                                n > 0 ? ", " : "", name);
+        n++;
+    }
+    if (n < all)
+        snprintf(v->left + len, sizeof(v->left) - len, " and %zu more",
+                 all - n);
+}
+
+/* Returns the verdict of a replay that has not failed. The verdict has the kind
+ * of its first new step so far. */
+static enum verdict_kind kind_judge(const struct replay *r, bool is_at_rest)
+{
+    const struct check_journal *j = &r->journal;
+    enum verdict_kind of_new_step = r->verdict->kind;
+    if (r->verdict->has_run_to_end && (!j->has_met_goal || is_at_rest))
+        return VERDICT_ENDS;
+    /* Another branch than that of the goal may rightly come to a new step. But
+     * beside a wait, each branch has gone as far as it could. */
+    if (of_new_step != VERDICT_GOES_ON &&
+        (!j->has_met_goal || (is_at_rest && check_journal_missed_work(j) > 0)))
+        return of_new_step;
+    return check_journal_misses_work(j, j->last) ? VERDICT_LEAVES_LAST
+                                                 : VERDICT_GOES_ON;
+}
+
+static void end_judge(struct replay *r, const json_t *last, bool is_at_rest)
+{
+    const struct check_journal *j = &r->journal;
+    struct verdict *v = r->verdict;
+    v->has_run_to_end = check_is(last, "type", "done") ||
+                        json_object_get(last, "start_over") != NULL;
+    enum verdict_kind kind = kind_judge(r, is_at_rest);
+    if (r->may_skip && (j->is_reopened || kind == VERDICT_LEAVES_LAST) &&
+        kind != VERDICT_GOES_ON)
+        kind = j->is_reopened ? VERDICT_UNCHECKED : VERDICT_GOES_ON;
+    if (kind <= VERDICT_UNCHECKED) {
+        *v = (struct verdict){.kind = kind};
+        if (kind == VERDICT_GOES_ON && j->has_met_goal && !r->may_skip)
+            left_note(j, v);
+        return;
+    }
+    if (kind != v->kind)
+        v->step[0] = '\0';
+    v->kind = kind;
+    if (!j->is_reopened && kind != VERDICT_LEAVES_LAST)
+        line_copy(v->stands_at, sizeof(v->stands_at), j->goal);
+    v->is_like_rename =
+        check_journal_misses_work(j, j->last) &&
+        (kind == VERDICT_LEAVES_LAST || check_journal_missed_work(j) == 1);
+    if (j->is_reopened || v->is_like_rename)
+        line_copy(v->misses, sizeof(v->misses), j->last);
+}
+
+/* Returns true if the run has ended with the failure of a stored step, beside the
+ * goal or a new step. That failure says nothing about the code. */
+static bool gives_up_beside(const struct replay *r, const json_t *last)
+{
+    return r->journal.is_reopened &&
+           (r->journal.has_met_goal || r->verdict->kind != VERDICT_GOES_ON) &&
+           json_is_true(json_object_get(last, "gives_up"));
 }
 
 void check_replay(struct check_child *c, stint *s, json_t *workflow,
                   struct verdict *v)
 {
-    json_t *task = json_object_get(workflow, "task");
-    struct replay r = replay_begin(c, task, v);
-    r.steps = json_object_get(workflow, "steps");
-    r.wanted_by = check_text(workflow, "wanted_by");
+    struct replay r = replay_begin(c, json_object_get(workflow, "task"), v);
     r.s = s;
-    r.by_name = json_object();
-    for (size_t i = 0; i < json_array_size(r.steps); i++) {
-        json_t *step = json_array_get(r.steps, i);
-        json_object_set(r.by_name, check_text(step, "name"), step);
+    r.may_skip = json_object_get(r.task, "step") != NULL;
+    check_journal_init(&r.journal, workflow);
+    bool tells_steps = json_is_true(json_object_get(c->hello, "came_to"));
+    if (!tells_steps)
+        json_object_clear(r.journal.unmet);
+    if (r.journal.is_reopened && !tells_steps) {
+        v->kind = VERDICT_UNCHECKED;
+    } else if (*r.journal.goal != '\0') {
+        json_t *last = run_send(&r) == 0 ? run_serve(&r) : NULL;
+        bool is_at_rest =
+            check_is(workflow, "status", "QUEUED") &&
+            check_is(json_object_get(r.journal.by_name, r.journal.goal),
+                     "status", "WAITING") &&
+            !r.journal.is_reopened;
+        if (!patch_note(&r, last) && (gives_up_beside(&r, last) ||
+                                      !failure_note(&r, last, VERDICT_FAILS)))
+            end_judge(&r, last, is_at_rest);
+        json_decref(last);
     }
-    json_t *last = run_send(&r) == 0 ? run_serve(&r) : NULL;
-    /* Steps that wait for their limits are not stored, and the record names only
-     * the first. It encodes a name that is not plain. */
-    const char *place = *r.wanted_by == '\0' ? place_of(workflow)
-                        : r.has_reached_wanted || strchr(r.wanted_by, '%')
-                            ? ""
-                            : r.wanted_by;
-    if (!failure_note(&r, last, VERDICT_FAILS)) {
-        /* Without a place, a new step may be the next one or an earlier one. */
-        if (*place == '\0' && *r.wanted_by == '\0' &&
-            v->kind != VERDICT_GOES_ON)
-            *v = (struct verdict){.kind = VERDICT_UNCHECKED};
-        else if (*place == '\0')
-            *v = (struct verdict){0};
-        else if (is(last, "type", "done") ||
-                 json_object_get(last, "start_over"))
-            *v = (struct verdict){.kind = VERDICT_ENDS};
-        if (v->kind > VERDICT_UNCHECKED)
-            line_copy(v->stands_at, sizeof(v->stands_at), place);
-    }
-    json_decref(last);
-    json_decref(r.by_name);
+    check_journal_close(&r.journal);
 }

@@ -4,12 +4,13 @@
 #ifndef STINT_CLI_CHECK_REPORT_H
 #define STINT_CLI_CHECK_REPORT_H
 
+#include "check.h"
 #include "check_replay.h"
 
 /* Counts n tasks. `ref` is GROUP/ID of one of them, or NULL. */
 void check_report_add(json_t *report, const char *function, const char *ref,
                       size_t n, const struct verdict *v);
 /* Returns the number of tasks that have a finding. */
-size_t check_report_print(json_t *report, bool as_json);
+size_t check_report_print(const struct check *c, bool as_json);
 
 #endif

@@ -7,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "check_groups.h"
+#include "check_journal.h"
 #include "check_report.h"
+#include "check_undos.h"
 #include "look/replay.h"
 #include "text/json_text.h"
 #include "time/clock.h"
@@ -16,30 +19,11 @@ struct listing {
     struct check *check;
     json_t *refs;   /* function -> a list of GROUP/ID */
     json_t *counts; /* function -> how many tasks it has */
+    bool wants_all; /* also the tasks of functions that the code lacks */
     size_t n_listed, n_drawn;
     uint64_t random;
     struct progress bar;
 };
-
-static bool is_ignored(const struct check *c, const char *function,
-                       const char *ref)
-{
-    for (size_t i = 0; i < c->ignored.n; i++) {
-        const char *word = c->ignored.at[i];
-        if (strcmp(word, function) == 0 || strcmp(word, ref) == 0 ||
-            strcmp(word, strchr(ref, '/') + 1) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* Returns the process that has the function, or NULL. */
-static struct check_child *child_of(struct check *c, const char *function)
-{
-    const json_t *index = json_object_get(c->functions, function);
-    return json_is_integer(index) ? &c->children[json_integer_value(index)]
-                                  : NULL;
-}
 
 /* ---- Listing ------------------------------------------------------------- */
 
@@ -47,9 +31,11 @@ static struct check_child *child_of(struct check *c, const char *function)
 static int task_list(const struct stint_status *t, void *arg)
 {
     struct listing *l = arg;
+    if (!l->wants_all && !json_object_get(l->check->functions, t->function))
+        return 0;
     json_t *ref = json_sprintf("%s/%s", t->group_name, t->id);
     if (ref == NULL ||
-        is_ignored(l->check, t->function, json_string_value(ref))) {
+        check_ignores(l->check, t->function, json_string_value(ref))) {
         json_decref(ref);
         return 0;
     }
@@ -71,14 +57,15 @@ static int task_list(const struct stint_status *t, void *arg)
     return 0;
 }
 
-static int group_list(struct listing *l, const char *group, const char *status,
+static int group_list(struct listing *l, const char *group, bool are_failed,
                       struct stint_err *err)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     char *cursor = NULL, note[64];
     int rc;
     o.group = group;
-    o.status = status;
+    o.status = are_failed ? "FAILED,TIMEOUT" : "RUNNING,ASSIGNED,QUEUED";
+    o.workflows = are_failed;
     o.limit = 1000;
     do {
         char *last = cursor;
@@ -135,24 +122,30 @@ static void parents_add(const struct check *c, json_t *task)
     json_decref(parents);
 }
 
-static bool has_ended(const char *status)
+/* Returns true if a task that was listed has nothing to be checked for. */
+static bool is_done_with(const struct check *c, const json_t *found)
 {
-    return strcmp(status, "QUEUED") != 0 && strcmp(status, "ASSIGNED") != 0 &&
-           strcmp(status, "RUNNING") != 0;
+    if (check_has_failed(found))
+        return json_object_get(found, "has_undone") != NULL;
+    return (!check_is(found, "status", "QUEUED") &&
+            !check_is(found, "status", "ASSIGNED") &&
+            !check_is(found, "status", "RUNNING")) ||
+           is_replaced(c, found);
 }
 
 /* Returns -1 if the process of the function cannot be started again. */
 static int task_judge(struct check *c, const char *function, json_t *found,
-                      bool *may_replay, struct verdict *v)
+                      bool may_replay, struct verdict *v)
 {
-    struct check_child *child = child_of(c, function);
+    struct check_child *child = check_child_of(c, function);
     json_t *task = json_object_get(found, "task");
     bool is_ending = json_object_get(found, "ending") != NULL;
-    bool is_paused =
+    bool has_steps =
         json_array_size(json_object_get(found, "steps")) > 0 && !is_ending;
+    *v = (struct verdict){0};
     if (json_object_get(c->functions, function) == NULL) {
         v->kind = VERDICT_NO_FUNCTION;
-    } else if (child == NULL || (is_paused && !*may_replay)) {
+    } else if (child == NULL || (has_steps && !may_replay)) {
         v->kind = VERDICT_UNCHECKED;
     } else if (json_object_get(found, "locked") != NULL) {
         v->kind = VERDICT_LOCKED;
@@ -161,72 +154,92 @@ static int task_judge(struct check *c, const char *function, json_t *found,
         return -1;
     } else if (!is_ending) { /* Otherwise its function never runs again. */
         check_arguments(child, task, v);
-        if (v->kind == VERDICT_GOES_ON && is_paused) {
+        if (v->kind == VERDICT_GOES_ON && has_steps) {
             parents_add(c, task);
             check_replay(child, c->s, found, v);
-            /* The code behind its last step has run, or has cost a process. */
-            *may_replay = v->kind != VERDICT_ENDS && child->pid != 0;
-        } else if (v->kind == VERDICT_GOES_ON &&
-                   json_is_true(json_object_get(found, "has_steps"))) {
-            v->kind =
-                VERDICT_UNCHECKED; /* A worker is running this workflow. */
+            v->has_run_to_end |= child->pid == 0;
         }
     }
     return 0;
 }
 
-/* Reports the undos that a workflow owes, and that the code could not run. */
-static int undos_check(struct check *c, const json_t *found, const char *ref)
+/* A workflow that has failed may never be requeued, and may well fail again. So
+ * it counts only if a requeue would repeat work, or if it cannot undo its work. */
+static void failed_judge(const json_t *found, struct verdict *v)
 {
-    const json_t *steps = json_object_get(found, "steps");
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        json_t *undo = json_array_get(steps, i);
-        const char *suffix = strrchr(check_text(undo, "name"), '#');
-        const char *function = check_text(undo, "function");
-        struct verdict v = {.kind = VERDICT_NO_FUNCTION};
-        if (suffix == NULL || strcmp(suffix, "#owed") != 0 ||
-            is_ignored(c, function, ref))
-            continue;
-        struct check_child *child = child_of(c, function);
-        if (child != NULL) {
-            if (check_child_start(child) < 0)
-                return -1;
-            if (json_object_get(json_object_get(found, "task"), "encrypted"))
-                json_put(undo, "encrypted", json_true());
-            check_arguments(child, undo, &v);
-        }
-        if (v.kind != VERDICT_GOES_ON)
-            check_report_add(c->report, function, ref, 1, &v);
+    if (v->kind == VERDICT_GOES_ON)
+        v->kind = VERDICT_MAY_REQUEUE;
+    else if (v->kind != VERDICT_RUNS_STEP && v->kind != VERDICT_WAITS &&
+             v->kind != VERDICT_LACKS_PATCH &&
+             !(v->kind == VERDICT_NO_FUNCTION && check_undos_are_owed(found)))
+        *v = (struct verdict){.kind = VERDICT_UNCHECKED,
+                              .has_run_to_end = v->has_run_to_end};
+}
+
+/* Sets *text to the task as stint_private_replay returns it, or to NULL if it is
+ * gone. */
+static int task_read(const struct check *c, const char *ref, char **text)
+{
+    struct stint_err err = {0};
+    size_t len = strcspn(ref, "/");
+    char *group = text_copy(ref, len);
+    *text = stint_private_replay(c->s, group, ref + len + 1, &err);
+    free(group);
+    return *text != NULL || err.code == STINT_NOT_FOUND ? EXIT_DONE
+                                                        : error_print(&err);
+}
+
+/* Sets *found to NULL if the task needs no verdict. */
+static int text_judge(struct check *c, const char *function, const char *text,
+                      bool may_replay, json_t **found, struct verdict *v)
+{
+    *found = text != NULL ? json_read(text, strlen(text), 0, NULL) : NULL;
+    if (*found == NULL && text != NULL) {
+        message("cannot read a task of %s", function);
+        return EXIT_FAILED;
     }
-    return 0;
+    if (*found == NULL || is_done_with(c, *found)) {
+        json_decref(*found);
+        *found = NULL;
+        return EXIT_DONE;
+    }
+    if (task_judge(c, function, *found, may_replay, v) < 0)
+        return EXIT_FAILED;
+    if (check_has_failed(*found))
+        failed_judge(*found, v);
+    return EXIT_DONE;
 }
 
 static int task_check(struct check *c, const char *function, const char *ref,
                       bool *may_replay)
 {
-    struct stint_err err = {0};
     struct verdict v = {0};
-    size_t len = strcspn(ref, "/");
-    char *group = text_copy(ref, len);
-    char *text = stint_private_replay(c->s, group, ref + len + 1, &err);
-    free(group);
-    if (text == NULL)
-        return err.code == STINT_NOT_FOUND ? EXIT_DONE : error_print(&err);
-    json_t *found = json_read(text, strlen(text), 0, NULL);
-    free(text);
-    int rc = 0;
-    if (found == NULL) {
-        message("cannot read the task %s", ref);
-        rc = -1;
-    } else if (!has_ended(check_text(found, "status")) &&
-               !is_replaced(c, found)) {
-        rc = task_judge(c, function, found, may_replay, &v);
+    json_t *found = NULL;
+    char *text = NULL, *again = NULL;
+    int status = task_read(c, ref, &text);
+    if (status == EXIT_DONE)
+        status = text_judge(c, function, text, *may_replay, &found, &v);
+    /* A workflow may move on between the reads of its record and of its steps.
+     * Then these do not go together, so a second read has to confirm a finding. */
+    if (status == EXIT_DONE && v.kind > VERDICT_UNCHECKED &&
+        json_is_true(json_object_get(found, "has_steps")) &&
+        (status = task_read(c, ref, &again)) == EXIT_DONE &&
+        (again == NULL || strcmp(text, again) != 0)) {
+        json_decref(found);
+        status = text_judge(c, function, again, *may_replay, &found, &v);
+    }
+    if (status == EXIT_DONE && found != NULL) {
+        c->n_looked_at++;
+        *may_replay &= !v.has_run_to_end;
         check_report_add(c->report, function, ref, 1, &v);
-        if (rc == 0 && child_of(c, function) != NULL)
-            rc = undos_check(c, found, ref);
+        if (check_child_of(c, function) != NULL &&
+            check_undos(c, found, ref) < 0)
+            status = EXIT_FAILED;
     }
     json_decref(found);
-    return rc < 0 ? EXIT_FAILED : EXIT_DONE;
+    free(again);
+    free(text);
+    return status;
 }
 
 /* Tries the arguments of the schedules that the code would synchronize. Their
@@ -239,13 +252,13 @@ static int declared_check(struct check *c, json_t *owners)
         for (size_t i = 0; i < json_array_size(schedules); i++) {
             json_t *task = json_array_get(schedules, i);
             const char *function = check_text(task, "function");
-            struct check_child *child = child_of(c, function);
+            struct check_child *child = check_child_of(c, function);
             struct verdict v;
             char ref[STINT_NAME_LEN + STINT_ID_LEN + 2];
             snprintf(ref, sizeof(ref), "%.*s/%.*s", STINT_NAME_LEN,
                      check_text(task, "group_name"), STINT_ID_LEN,
                      check_text(task, "id"));
-            if (child == NULL || is_ignored(c, function, ref))
+            if (child == NULL || check_ignores(c, function, ref))
                 continue;
             if (check_child_start(child) < 0)
                 return EXIT_FAILED;
@@ -284,28 +297,78 @@ static int listed_check(struct listing *l)
     return status;
 }
 
-int check_tasks(struct check *c, const struct words *groups)
+static struct listing listing_begin(struct check *c)
 {
-    static const char *const statuses[] = {"RUNNING", "ASSIGNED", "QUEUED"};
-    struct listing l = {.check = c,
-                        .refs = json_new_object(),
-                        .counts = json_new_object(),
-                        .random = (uint64_t)clock_wall_ms()};
+    return (struct listing){.check = c,
+                            .refs = json_new_object(),
+                            .counts = json_new_object(),
+                            .random = (uint64_t)clock_wall_ms()};
+}
+
+static void listing_close(struct listing *l)
+{
+    json_decref(l->refs);
+    json_decref(l->counts);
+}
+
+/* The failed workflows have a sample of their own, so that they displace no
+ * unfinished task. */
+static int groups_check(struct check *c, bool are_failed)
+{
+    struct listing l = listing_begin(c);
     struct stint_err err = {0};
+    const char *group;
+    json_t *is_served;
     int rc = 0;
     progress_start(&l.bar, 0);
-    for (size_t i = 0; rc == 0 && i < groups->n; i++)
-        for (size_t k = 0; rc == 0 && k < sizeof(statuses) / sizeof(*statuses);
-             k++)
-            rc = group_list(&l, groups->at[i], statuses[k], &err);
+    json_object_foreach (c->groups, group, is_served) {
+        l.wants_all = json_is_true(is_served);
+        if (rc == 0)
+            rc = group_list(&l, group, are_failed, &err);
+    }
     progress_end(&l.bar);
     progress_start(&l.bar, 0);
     int status = rc ? error_print(&err) : listed_check(&l);
     progress_end(&l.bar);
+    listing_close(&l);
+    return status;
+}
+
+/* If Redis knows none of the checked groups, their names may be wrong. This then
+ * reports the unfinished tasks that the code's functions have in other groups. */
+static int others_check(struct check *c)
+{
+    struct stint_err err = {0};
+    json_t *others = json_array();
+    int rc = check_groups_find_others(c, others, &err);
+    for (size_t i = 0; rc == 0 && i < json_array_size(others); i++) {
+        struct verdict v = {.kind = VERDICT_OTHER_GROUP};
+        struct listing l = listing_begin(c);
+        const char *group = json_string_value(json_array_get(others, i));
+        const char *function;
+        json_t *refs;
+        snprintf(v.error, sizeof(v.error), "%s", group);
+        rc = group_list(&l, group, false, &err);
+        json_object_foreach (l.refs, function, refs)
+            check_report_add(
+                c->report, function, json_string_value(json_array_get(refs, 0)),
+                (size_t)json_integer_value(json_object_get(l.counts, function)),
+                &v);
+        listing_close(&l);
+    }
+    json_decref(others);
+    return rc != 0 ? error_print(&err) : EXIT_DONE;
+}
+
+int check_tasks(struct check *c)
+{
+    int status = groups_check(c, false);
+    if (status == EXIT_DONE)
+        status = groups_check(c, true);
+    if (status == EXIT_DONE && c->n_looked_at == 0)
+        status = others_check(c);
     for (size_t i = 0; status == EXIT_DONE && i < c->n_children; i++)
         status =
             declared_check(c, json_object_get(c->children[i].hello, "check"));
-    json_decref(l.refs);
-    json_decref(l.counts);
     return status;
 }

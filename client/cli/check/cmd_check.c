@@ -4,22 +4,27 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "check_groups.h"
 #include "check_report.h"
 #include "check_tasks.h"
 #include "commands/fleet/worker_application.h"
+
+enum { IMPORT_LATE_S = 10 };
 
 const char cmd_check_usage[] =
     "usage: stint check [options] [-- PROGRAM [ARGUMENT...]]\n"
     "\n"
     "Loads new code, and says what it would do to the tasks that are in "
     "Redis.\n"
-    "It replays each paused workflow up to its first step without an outcome,\n"
-    "tries the arguments of tasks and schedules, and names the functions that\n"
-    "the code lacks. It exits with 1 if it has found something.\n"
+    "It replays each running, paused or failed workflow up to its wait or its\n"
+    "last completed step, tries the arguments of tasks and schedules, and\n"
+    "names the functions that the code lacks. It exits with 1 if it has found\n"
+    "something.\n"
     "\n"
     "It runs no step and no task, and changes nothing in Redis. But the code\n"
     "of a workflow outside its steps does run, and so do imports, start "
@@ -36,8 +41,12 @@ const char cmd_check_usage[] =
     "  --set KEY=VALUE   As for stint worker. Only cwd, env and start_timeout\n"
     "                    matter here.\n"
     "  --directory DIR   Work in this directory.\n"
-    "  --group G         Check the tasks of this group. For more, repeat the\n"
-    "                    option or write G,H. Default: as for the worker.\n"
+    "  --group G         Check only this group. For more, repeat the option "
+    "or\n"
+    "                    write G,H. Default: the groups of the worker, and "
+    "the\n"
+    "                    code's functions in main and in the groups they "
+    "name.\n"
     "  --ignore NAME     Leave out this function, or the task with this id.\n"
     "                    Repeat the option for more.\n"
     "  --sample N        Check only N random tasks of each function.\n";
@@ -186,50 +195,55 @@ static void children_close(struct check *c)
     free(c->children);
 }
 
-/* Adds copies of the names in a JSON list, unless there are groups already. */
-static void groups_default(struct words *groups, const json_t *names)
+static void import_on_late(int)
 {
-    for (size_t i = 0, n = groups->n; n == 0 && i < json_array_size(names);
-         i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        if (name != NULL)
-            words_add(groups, text_copy(name, strlen(name)));
-    }
+    static const char text[] = "stint: still waiting for the import of the "
+                               "code, which must not block\n";
+    int saved = errno;
+    (void)!write(STDERR_FILENO, text,
+                 sizeof(text) - 1); /* It is only a hint. */
+    errno = saved;
+}
+
+/* Says so if the code has not loaded in IMPORT_LATE_S, unless alarm(0) comes
+ * first. A signal also covers the wait for the settings of Django. */
+static void import_watch(void)
+{
+    struct sigaction action = {.sa_handler = import_on_late,
+                               .sa_flags = SA_RESTART};
+    if (sigaction(SIGALRM, &action, NULL) == 0)
+        alarm(IMPORT_LATE_S);
 }
 
 static int check_run(struct check *c, struct common *common,
                      const struct given *g, json_t *config)
 {
-    struct words groups = {0};
     int status = EXIT_FAILED;
     json_t *django = NULL;
     setenv("STINT_CHECK", "1", 1);
+    import_watch();
     if (g->child.django)
         django = application_ask(child_flags_django(&g->child));
     if (common->url == NULL)
         common->url = json_string_value(json_object_get(django, "url"));
+    unsigned left_s = alarm(0);
     c->s = common_open(common, &status);
     url_pass(common);
-    if (c->s != NULL &&
-        functions_find(c, json_object_get(config, "tasks")) < 0) {
-        status = EXIT_FAILED;
+    alarm(left_s);
+    bool has_loaded = c->s != NULL &&
+                      functions_find(c, json_object_get(config, "tasks")) == 0;
+    alarm(0);
+    if (has_loaded) {
+        check_groups_choose(c, &g->groups, django, config);
+        status = check_tasks(c);
     } else if (c->s != NULL) {
-        words_split(&g->groups, &groups);
-        groups_default(&groups, json_object_get(django, "groups"));
-        groups_default(&groups, json_object_get(config, "groups"));
-        for (size_t i = 0; i < c->n_children; i++)
-            groups_default(&groups,
-                           json_object_get(c->children[i].hello, "groups"));
-        if (groups.n == 0)
-            words_add(&groups, text_copy("main", strlen("main")));
-        status = check_tasks(c, &groups);
+        status = EXIT_FAILED;
     }
     children_close(c);
-    if (c->s != NULL && status == EXIT_DONE &&
-        check_report_print(c->report, common->json) > 0)
+    if (has_loaded && status == EXIT_DONE &&
+        check_report_print(c, common->json) > 0)
         status = EXIT_FAILED;
     stint_close(c->s);
-    words_free_copies(&groups);
     json_decref(django);
     return status;
 }
@@ -260,9 +274,15 @@ int cmd_check_run(const struct command *c, int argc, char **argv)
         json_t *config = config_make(&g, &common.words);
         check.sample = g.sample > 0 ? (size_t)g.sample : 0;
         check.functions = json_new_object();
+        check.groups = json_new_object();
+        check.left_out = json_new_object();
+        check.homes = json_new_object();
         check.report = json_new_object();
         status = config ? check_run(&check, &common, &g, config) : EXIT_USAGE;
         json_decref(check.functions);
+        json_decref(check.groups);
+        json_decref(check.left_out);
+        json_decref(check.homes);
         json_decref(check.report);
         json_decref(config);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "replay.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -102,6 +103,26 @@ static int field_add(json_t *o, const char *name, const char *record,
     return json_object_set_new(o, name, json_stringn(at, strcspn(at, " ")));
 }
 
+/* Adds the step that waits for its limits. The record has %XX for some bytes of
+ * its name. */
+static int wanted_add(json_t *o, const char *record)
+{
+    static const char key[] = " wantby=";
+    char name[STINT_STEP_NAME_LEN + 1];
+    const char *at = strstr(record, key);
+    size_t len = 0;
+    if (at == NULL)
+        return 0;
+    for (at += strlen(key); *at && *at != ' ' && len < sizeof(name); len++) {
+        bool is_coded = *at == '%' && isxdigit((unsigned char)at[1]) &&
+                        isxdigit((unsigned char)at[2]);
+        name[len] =
+            is_coded ? (char)strtol((char[]){at[1], at[2], 0}, NULL, 16) : *at;
+        at += is_coded ? 3 : 1;
+    }
+    return json_object_set_new(o, "wanted_by", json_stringn(name, len));
+}
+
 /* Decrypts the task, and gives it its saved state. */
 static int task_open(json_t *o, const struct redisReply *r)
 {
@@ -147,11 +168,12 @@ static json_t *task_read(stint *s, const char *group, const char *part,
     }
     int rc = task_open(o, r) || field_add(o, "waits_at", record, " at=") ||
                      field_add(o, "owner", record, " owner=") ||
-                     field_add(o, "wanted_by", record, " wantby=") ||
+                     wanted_add(o, record) ||
+                     field_add(o, "has_undone", record, " undone=") ||
                      field_add(o, "ending", record, " ending=")
                  ? no_memory(err)
                  : 0;
-    if (rc == 0 && st.steps > 0 && strcmp(st.status, "QUEUED") == 0)
+    if (rc == 0 && st.steps > 0)
         rc = steps_add(s, part, id, o, err);
     if (rc == 0)
         return o;

@@ -8,12 +8,13 @@
 /* Returns a JSON object as text, which you free(). It has these members:
  *   task      as in the frame "run" (worker/PROTOCOL.md), without `parents`
  *   status    the task's status
- *   steps     of a QUEUED task, as in the answer to "load"
- *   has_steps whether it has stored steps, whatever its status is
+ *   steps     as in the answer to "load"
+ *   has_steps whether it has stored steps
  *   waits_at  the index of the step at which a workflow waits, if there is one
- *   wanted_by the first step that waits for its limits, as the record has it
+ *   wanted_by the first step that waits for its limits
  *   owner     the owner of a schedule, if it has one
  *   ending    if a workflow only waits for its children, or undoes its work
+ *   has_undone  if a workflow has run all its undos
  *   locked    why something of the task cannot be decrypted, if that is so
  * Returns NULL after an error. Errors: NOT_FOUND. */
 STINT_API char *stint_private_replay(stint *s, const char *group,

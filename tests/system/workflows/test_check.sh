@@ -139,11 +139,13 @@ serving=$!
 pids+=("$serving")
 until_true 60 "a workflow is in its second step" test -e began
 exits "a running workflow is no finding" 0 "$STINT" check --python busy --group busy
-contains "but check does not claim that it goes on" "1 is not checked" "$out"
+contains "it is replayed" "1 goes on" "$out"
 kill "$serving"
 wait "$serving"
 exits "nor is one that has stopped between two steps" 0 "$STINT" check --python busy --group busy
-contains "check cannot tell whether its next step is new" "1 is not checked" "$out"
+contains "its next step may be new" "1 goes on" "$out"
+sed -i s/first/renamed/ busy.py
+exits "but none before its last one" 1 "$STINT" check --python busy --group busy
 
 echo 'raise SystemExit("broken")' >broken.py
 exits "code that does not load" 1 "$STINT" check --python broken

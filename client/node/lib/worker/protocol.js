@@ -79,7 +79,8 @@ function helloFrame(isGuest) {
             ...registry.limits && {limits: Object.fromEntries(
                 Object.entries(registry.limits).map(([name, one]) => [name, one.settings]))},
             ...!isGuest && process.env.STINT_URL && {url: process.env.STINT_URL},
-            ...checkMode.isOn && {check: checkMode.schedules},
+            ...checkMode.isOn && {check: checkMode.schedules, came_to: true, named_groups:
+                [...registry.tasks.values()].flatMap(({defaults}) => defaults.group ?? [])},
             name: `node ${process.versions.node}`};
 }
 

@@ -5,6 +5,7 @@
 'use strict';
 const {AsyncResource} = require('node:async_hooks');
 
+const {checkMode} = require('../base/check_mode.js');
 const {StepFailed, StintError} = require('../base/errors.js');
 const {STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
@@ -156,6 +157,8 @@ class Workflow {
     #waits;
     /** @type {StepRounds | undefined} once a replay has had an outcome */
     #rounds;
+    /** @type {Set<string> | undefined} under `stint check`, the stored steps to which it has yet to come */
+    #unchecked;
     #seen = 0; // see Journal.seen
     /** @type {string | undefined} a call whose children go on */
     #openCall;
@@ -332,6 +335,10 @@ class Workflow {
             this.journal.seen.set(name, this.#seen);
             this.#nBusy++;
             const fail = (err) => {
+                if (err === LEAVES && this.#unchecked?.size > 0) { // The other branches go on.
+                    this.#pause.wait ??= key;
+                    return leave(undefined, WAITS);
+                }
                 if (err === WAITS && kind === 'call')
                     this.#openCall = name;
                 if (err === WAITS && kind !== 'step')
@@ -441,6 +448,8 @@ class Workflow {
         if (this.replay !== undefined && rename !== undefined && !this.journal.steps.has(name))
             name = await rename();
         const stored = this.journal.steps.get(name), hasWork = !['COMPLETED', 'FAILED'].includes(stored?.status);
+        if (checkMode.isOn)
+            this.#checkTell(name);
         this.names.raceCheck(name, stored !== undefined);
         if (hasWork && this.#waits?.stored?.isUnproven)
             await this.#waits.prove();
@@ -461,6 +470,15 @@ class Workflow {
             return work(name, timers);
         const call = inside.run({flow: this, name}, work, name, timers);
         return this.waits.looking(stored, call);
+    }
+
+    /** Tells `stint check` that the replay has come to a step.
+     * @param {string} name */
+    #checkTell(name) {
+        this.#unchecked ??= new Set([...this.journal.steps.values()].flatMap(
+            (step) => step.kind === 'part' || step.name.startsWith('patched:') ? [] : step.name));
+        this.#unchecked.delete(name);
+        this.journal.checkTell('came_to', name, this.replay?.hasReadState);
     }
 
     /** Warns if a try goes on without the step that ran last. Call it when the stored steps have

@@ -654,7 +654,11 @@ class Session:
             "threaded": [name for name in self._overlapping
                          if not handlers[name].is_async],
             **({"url": url} if url else {}),
-            **({"check": check_mode.schedules} if check_mode.is_on else {}),
+            **({"check": check_mode.schedules, "came_to": True,
+                "named_groups": [h.defaults["group_name"]
+                                 for h in handlers.values()
+                                 if h.defaults.get("group_name")]}
+               if check_mode.is_on else {}),
             **({"limits": registry.limits} if registry.limits else {}),
             "settings": {name: dict(h.reported(), **unsynchronized(h),
                                     source=_checksum(h.origin.file))

@@ -18,6 +18,7 @@ from concurrent.futures import Future
 from functools import cached_property, lru_cache, partial
 from typing import Any, Protocol
 
+from .._base import check_mode
 from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
 from .._runs import outcome
@@ -28,6 +29,7 @@ from .branches.outside_awaits import POLL_S, Branches
 from .branches.racing_waits import Overlaps, is_raced
 from .branches.thread_waits import ThreadWait
 from .branches.wait_task import WaitTask
+from .journal.checked import CheckedReplay
 from .journal.journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line,
                               Manner, Step, Trouble, Waits, deliver, finish)
 from .journal.replay import Replay
@@ -126,6 +128,7 @@ class Workflow:
     # Few runs change these. An object with 30 attributes or more is slow.
     _open: OpenBranches | None = None  # once there may be several
     _stored_waits: StoredWaits | None = None  # once a replay has a new wait
+    _check: CheckedReplay | None = None  # under stint check
     _next: dict[str, Any] | None = None  # the arguments of start_over
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
@@ -262,6 +265,8 @@ class Workflow:
                         self._check_stored(kind, stored)
                     elif wait:
                         name = await self._name_of(manner, wait, name)
+                    if check_mode.is_on:
+                        self._checked.note_step(name)
                     self._rounds.check(kind, name)
                     if self._stored_waits and self._stored_waits.is_unproven():
                         work = partial(self._proven, self._stored_waits, work)
@@ -321,7 +326,8 @@ class Workflow:
                 if kind == "call":
                     self._open_call = name
             except Leaves:
-                if not self._starts_over():
+                if not (self._starts_over()
+                        or check_mode.is_on and self._checked.ahead):
                     self._stop(name).ending = {"left": True}
             except Trouble as why:
                 self._stop(name, outcome.final(why.error) if why.is_final
@@ -365,6 +371,12 @@ class Workflow:
     def detached(self) -> set[str]:
         """The names of the calls whose children outlive start_over."""
         return set()
+
+    @property
+    def _checked(self) -> CheckedReplay:
+        with self._lock:
+            self._check = self._check or CheckedReplay(self.run, self.journal)
+            return self._check
 
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
@@ -534,6 +546,8 @@ class Workflow:
         wait, too. Between two steps they may need a few turns of the loop, or
         await something else."""
         if not manner.is_async:
+            if check_mode.is_on and not self._pause:
+                self._checked.await_threads()
             return await self._until(manner, self.is_idle)
         branches, task = self._branches, asyncio.current_task()
         branches.waiting.add(task)

@@ -142,14 +142,20 @@ class Journal {
         return this.#retryMs !== Infinity && performance.now() >= this.#retryMs;
     }
 
+    /** Tells `stint check` of a step.
+     * @param {string} op @param {string} name @param {boolean} [hasReadState] */
+    checkTell(op, name, hasReadState) {
+        this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},${
+            JSON.stringify({op, name, has_read_state: hasReadState}).slice(1)}`);
+    }
+
     /** Tells the worker that the work of a step begins. Throws LEAVES if the run has to end: the
      * worker shuts down, another step is late, or a retry is due and no step is under way.
      * @param {string} name @param {string} op @param {number} [timeoutMs] */
     begin(name, op, detail = '', timeoutMs = undefined) {
         this.check();
         if (checkMode.isOn)
-            this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},"op":"would_begin","name":${
-                JSON.stringify(name)}}`);
+            this.checkTell('would_begin', name);
         if (this.mustLeave || (this.open.size > 0 ? this.#isOneLate() : this.isRetryDue()))
             throw LEAVES;
         if (this.restartClock === undefined)

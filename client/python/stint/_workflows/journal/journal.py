@@ -263,9 +263,7 @@ class Journal:
                            else self._retry_due)) and is_new:
             self.check()
             if check_mode.is_on:
-                self._line.tell_step(run, (
-                    f'{self._head}0,"op":"would_begin",'
-                    f'"name":{encode_basestring(name)}}}'), None)
+                self.tell_check("would_begin", name)
             raise Leaves
         if not run._has_steps:
             return False
@@ -275,6 +273,13 @@ class Journal:
         return self._line.tell_step(run, (
             f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
             f'"detail":"{detail} seen={self.seen[name]}"{own}}}'), loop)
+
+    def tell_check(self, op: str, name: str) -> None:
+        """Tells `stint check` of a step."""
+        has_read = "true" if self._run._has_read_state else "false"
+        self._line.tell_step(self._run, (
+            f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
+            f'"has_read_state":{has_read}}}'), None)
 
     def renew(self, name: str, detail: str, timeout_ms: int | None) -> None:
         """Begins the timeout of an open step anew."""
