@@ -306,6 +306,7 @@ static int bed_connect(struct bed *b, const char *name_space,
     if (err->code != STINT_OK)
         return -1;
     sw->w.slots.never_offers = 1;
+    sw->w.config->standings.is_off = true;
     worker_on_connected(&sw->w, 1);
     for (int i = 0; i < sw->w.wakeups.n; i++)
         wait_on_state(&sw->w.wakeups.at[i], 1);

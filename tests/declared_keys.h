@@ -95,6 +95,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:stops:*", "worker", KEY_LIVE},
         {"{stint:*}:idle", "group", KEY_LIVE},
         {"{stint:*}:offers", "group", KEY_LIVE},
+        {"{stint:*}:failing", "group", KEY_EXPIRES},
         {"{stint:*}:lists", "group", KEY_LIVE},
         {"{stint:*}:list:*", "group", KEY_LIVE},
         {"{stint:*}:declarers", "group", KEY_LIVE},

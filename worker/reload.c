@@ -191,6 +191,7 @@ static void config_replace(stint_worker *sw, struct config *c)
 {
     struct worker *w = &sw->w;
     struct config *old = sw->config;
+    stand_back_forget(w);
     old->older = sw->older;
     sw->older = old;
     w->config = sw->config = c;

@@ -91,6 +91,7 @@ keys.SIGNAL_OF = ':signal:' -- WORKER
 keys.STOPS_OF = ':stops:' -- WORKER
 keys.IDLE = ':idle'
 keys.OFFERS = ':offers'
+keys.FAILING = ':failing'
 keys.LISTS = ':lists'
 keys.LIST_OF = ':list:' -- LIST
 keys.DECLARERS = ':declarers'

@@ -7,6 +7,7 @@ local records = require 'base.records'
 local batches = require 'features.links.batches'
 local breaker = require 'features.limits.breaker'
 local offers = require 'features.fleet.offers'
+local standing = require 'features.fleet.standing'
 local steps = require 'features.workflows.steps'
 local facts = require 'explaining.facts'
 
@@ -15,7 +16,8 @@ local PARENTS_MAX = 20
 -- A task may have several first causes, one behind each parent. The heaviest is named. A
 -- cause is heavier if it is less likely to end by itself.
 local WEIGHTS = {
-    cause_parents = 0, cause_ended = 1, cause_running = 2, cause_worker = 3, cause_batch = 4,
+    cause_parents = 0, cause_ended = 1, cause_running = 2, cause_worker = 3, cause_stand_back = 4,
+    cause_batch = 4,
     cause_time = 5, cause_retry = 6, cause_limit = 7, cause_signal = 8, cause_breaker = 9,
     cause_no_worker = 10, cause_function = 11, cause_key = 11, cause_zone = 11, cause_paused = 12,
     cause_disabled = 13, cause_overdue = 14,
@@ -35,6 +37,8 @@ local function cause_of_due(t, r)
         return 'cause_breaker'
     elseif r.parked and r.zone_was_missing then
         return 'cause_zone'
+    elseif not r.broadcast and standing.workers_of(t.base, fn, t.now)[1] and not facts.limit_wait(t) then
+        return 'cause_stand_back'
     elseif r.parked and r.seal then
         return 'cause_key', r.seal
     elseif r.parked and not offers.functions_served(t.base, t.now)[fn] then

@@ -16,6 +16,7 @@ local callers = require 'features.workflows.callers'
 local journal = require 'features.workflows.journal'
 local limit_order = require 'features.limits.limit_order'
 local signals = require 'features.workflows.signals'
+local standing = require 'features.fleet.standing'
 local steps = require 'features.workflows.steps'
 local undo_waits = require 'features.workflows.undo_waits'
 local facts = require 'explaining.facts'
@@ -196,6 +197,15 @@ local function explain_limit(e, wait)
     end
 end
 
+local function explain_standing(e)
+    local workers = not e.r.broadcast and standing.workers_of(e.t.base, e.fn, e.t.now) or {}
+    if workers[2] then
+        say(e, 'workers_stand_back', {worker = workers[1], count = #workers - 1, fn = e.fn})
+    elseif workers[1] then
+        say(e, 'worker_stands_back', {worker = workers[1], fn = e.fn})
+    end
+end
+
 -- If no worker can run the task, adds the reasons why none can.
 local function explain_workers(e, group)
     local r, fleet = e.r, e.fleet
@@ -291,9 +301,14 @@ local function explain_queued(e)
             explain_limit(e, wait)
         end
     end
+    local n_before = 0
+    if #e.reasons == 0 then
+        explain_standing(e)
+        n_before = #e.reasons
+    end
     -- If no worker can run the task, the user wants to know that even before the task is due.
     explain_workers(e, group)
-    if #e.reasons == 0 then
+    if #e.reasons == n_before then
         explain_position(e, group)
     end
     if e.fleet.troubled > 0 then

@@ -53,6 +53,7 @@ known_keys.GROUP = {
     {keys.ALARMS, 'zset'},
     {keys.IDLE, 'zset'},
     {keys.OFFERS, 'hash'},
+    {keys.FAILING, 'zset'},
     {keys.LISTS, 'zset'},
     {keys.DECLARERS, 'hash'},
     {keys.EDITIONS, 'zset'},

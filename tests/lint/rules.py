@@ -33,7 +33,7 @@ TEXT |= {f'r.{name}' for name in tomllib.loads(
 # kind and is only what a key is made of.
 IN_ERRORS = {'LITERAL', 'num@', 'PROTOCOL', 'r.status', 'key', 'kind', 'is',
              'string.gsub@', 'string.match@'}
-WORKERS_CALL = set('''close_offer offer offer_modules
+WORKERS_CALL = set('''close_offer offer offer_modules stand_back
     assign awaited expire heartbeat progress prune recover
     release report rewind sample settle start wake load_state
     save_state complete_step fail_step sleep_step await_signal open_call

@@ -351,6 +351,18 @@ static void events(void)
          NULL, NULL);
 }
 
+/* Each worker has 32 functions, and has had the error. */
+static void failing_fleet(void)
+{
+    eval("local names = (' a_function_with_a_long_name'):rep(31) "
+         "for i = 1, 5000 do local w = 'worker' .. i "
+         "    redis.call('ZADD', '" G ":workers', 9e12, w)"
+         "    redis.call('HSET', '" G ":offers', w, names .. i .. ' f ')"
+         "    redis.call('ZADD', '" G
+         ":failing', 9e12, 'f 0123456789ab ' .. w) end",
+         NULL, NULL);
+}
+
 static void samples(void)
 {
     eval("for i = 1, 720 do redis.call('LPUSH', '" G ":history:month',"
@@ -660,6 +672,9 @@ static const struct one ones[] = {
      .n = FUNCTIONS_MAX},
     {"offer_modules", "the most functions", .args = {"w1"}, .id = "f=m",
      .n = FUNCTIONS_MAX},
+    {"stand_back", "among 5,000 workers", .prepare = failing_fleet,
+     .args = {"w1", "f", "0123456789ab", "9000"}},
+    {"set_stand_back", "off", .args = {"0"}},
     {"close_offer", "among 5,000",
      .has = {"r", 5000, RUNNING, ":running:w1", 10, 0}, .args = {"w1", "7"}},
     {"start", "20 of 1 MiB",

@@ -20,7 +20,7 @@ add_executable(sim_fleet
   sim_collect.c sim_declare.c sim_deploy.c sim_functions.c sim_seal.c
   sim_executor.c sim_family.c sim_faults.c sim_fleet.c sim_group.c sim_index.c sim_inputs.c sim_judge.c sim_kinds.c sim_limits.c sim_record.c
   sim_breaker.c sim_model.c sim_progress.c sim_difference.c sim_steps.c
-  sim_probe.c sim_redis.c sim_refuse.c sim_removed.c sim_retention.c sim_rollback.c sim_server.c sim_shrink.c sim_starve.c sim_store.c sim_unique.c sim_words.c sim_worker.c
+  sim_probe.c sim_redis.c sim_refuse.c sim_removed.c sim_retention.c sim_rollback.c sim_server.c sim_shrink.c sim_standing.c sim_starve.c sim_store.c sim_unique.c sim_words.c sim_worker.c
   ${PROJECT_SOURCE_DIR}/tests/script/server.c
   ${sim_objects})
 target_include_directories(sim_fleet PRIVATE
@@ -73,6 +73,9 @@ sim_test(busy_more --busy --from 21 --seeds 80)
 foreach(from 101 401 701)
   sim_test(busy_${from}_long --busy --from ${from} --seeds 300)
 endforeach()
+# One worker fails a function at once.
+sim_test(busy_broken --busy --faults broken --seeds 8)
+sim_test(busy_broken_long --busy --faults broken --from 9 --seeds 300)
 # The prefetched tasks of one part go back again and again.
 sim_test(busy_part --busy --seed 193)
 # A function has little room, and an empty group stands beside a backlog.

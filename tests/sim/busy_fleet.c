@@ -16,6 +16,7 @@ struct busy_run {
     struct sim_life *life;
     struct busy_task *task;
     struct run *run; /* NULL once it has ended */
+    int is_broken;   /* It fails by the fault of that name. */
 };
 
 /* ---- Runs ---------------------------------------------------------------- */
@@ -31,6 +32,7 @@ static void run_end(struct sim *s, struct busy_run *r,
         !r->task->is_broadcast;
     if (result->outcome != RUN_STOPPED)
         r->task->due_ms = r->task->place_ms = 0;
+    sim_standing_note_end(r->life, run, result->outcome);
     held_on_done(run, result, &r->life->worker);
 }
 
@@ -54,8 +56,10 @@ static void run_on_time(struct sim *s, void *arg)
     const struct busy_task *t = r->task;
     enum busy_course course = t->n_runs == 1 ? t->course : COMPLETES;
     struct run_result result = {.outcome = RUN_COMPLETED};
-    if (course == FAILS || t->function == BILLING ||
-        (t->function == MAIL && s->busy->fixed_ms == 0))
+    if (r->is_broken)
+        result = (struct run_result){.outcome = RUN_FAILED, .error = "broken"};
+    else if (course == FAILS || t->function == BILLING ||
+             (t->function == MAIL && s->busy->fixed_ms == 0))
         result = (struct run_result){.outcome = RUN_FAILED, .error = "down"};
     else if (course == PAUSES)
         result = (struct run_result){
@@ -82,6 +86,15 @@ static int64_t run_length(struct sim *s, const struct busy_task *t)
                        : sim_between(s, 3000, 8000);
 }
 
+/* Redis counts a dead worker until its lease ends, and a "no" holds for a second. */
+static int may_stand_back(const struct sim_life *life)
+{
+    const struct sim *s = life->sim;
+    int64_t settled_ms = s->now_ms - 2 * s->heartbeat_ms - 1200;
+    return busy_is_served(s) && s->busy->workers[0].begin_ms < settled_ms &&
+           s->busy->workers[life->slot].begin_ms < settled_ms;
+}
+
 static void executor_start(struct executor *base, struct run *run)
 {
     struct sim_life *life = ((struct sim_executor *)base)->life;
@@ -89,7 +102,12 @@ static void executor_start(struct executor *base, struct run *run)
     struct busy_task *t = busy_find(s, run->id);
     struct busy_run *r = malloc(sizeof(*r));
     check(r != NULL);
-    *r = (struct busy_run){s->busy->runs, life, t, run};
+    /* Other tasks may wait for the single ones, or follow their course. */
+    int is_broken =
+        strcmp(t->cause, "backlog") == 0 && sim_is_broken(life, run->function);
+    *r = (struct busy_run){s->busy->runs, life, t, run, is_broken};
+    if (t->function == ALPHA)
+        sim_standing_count_victim(life, is_broken && may_stand_back(life));
     s->busy->runs = run->slot = r;
     sim_trace(s, "%s: runs %s of %s in %s (%s)", life->worker.name, t->id,
               run->function, sim_groups[t->part], t->cause);
@@ -100,7 +118,7 @@ static void executor_start(struct executor *base, struct run *run)
     t->n_runs++;
     t->extra_cost = t->holds = 0;
     s->n_runs++;
-    sim_push(s, s->now_ms + run_length(s, t), run_on_time, r);
+    sim_push(s, s->now_ms + (is_broken ? 1 : run_length(s, t)), run_on_time, r);
 }
 
 static void executor_stop(struct executor *base, struct run *run, int at_once)
@@ -157,7 +175,9 @@ static void worker_draw(struct sim *s, struct busy_worker *w, int is_first)
 
 void busy_fleet_draw(struct sim *s)
 {
-    s->n_workers = (int)sim_between(s, 1, 3);
+    s->n_workers = (int)sim_between(s, s->faults & FAULT_BROKEN ? 2 : 1, 3);
+    /* The ledger expects no breaker for the function that the fault fails. */
+    s->busy->has_breakers &= !(s->faults & FAULT_BROKEN);
     s->busy->is_reversed = sim_chance(s, 500);
     for (int i = 0; i < s->n_workers; i++)
         worker_draw(s, &s->busy->workers[i], i == 0);
@@ -222,7 +242,8 @@ int busy_could_run(const struct sim *s, int slot, const struct busy_task *t)
                                 : t->rec.lost && life->worker.held.suspects)
         return 0;
     return w->weights[t->named] > 0 && w->knows[t->function] &&
-           w->n_live[t->function] < w->rooms[t->function];
+           w->n_live[t->function] < w->rooms[t->function] &&
+           !sim_stands_back(life, s->busy->functions[t->function], t->part);
 }
 
 int busy_is_served(const struct sim *s)

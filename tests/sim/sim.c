@@ -66,8 +66,9 @@ static int sim_draw_faults(struct sim *s)
 {
     int faults = 0, is_calm = sim_chance(s, 200);
     int is_clock = sim_chance(s, 40);
+    uint64_t dice = s->seed * 0xa0761d6478bd642fu + 11;
     for (int i = 0; i < SIM_FAULTS_N; i++)
-        if (sim_chance(s, 330))
+        if (i == FAULT_BROKEN_AT ? dice_chance(&dice, 330) : sim_chance(s, 330))
             faults |= 1 << i;
     return is_calm ? 0 : is_clock ? FAULT_CLOCK : faults;
 }
@@ -190,6 +191,8 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->finds = o->finds;
     s->find_list = o->find_list;
     sim_set_clock(s->now_ms, seed);
+    if (o->is_busy && o->faults >= 0) /* A busy fleet has no other fault. */
+        s->faults = o->faults & FAULT_BROKEN;
     if (o->is_busy)
         busy_begin(s, o->is_idle);
     else

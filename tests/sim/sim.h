@@ -31,6 +31,7 @@
  *   sim_progress.c  what can run ends, and nothing is left
  *   sim_fleet.c     commands for workers
  *   sim_starve.c    what is due starts
+ *   sim_standing.c  a broken worker stands back
  *   sim_group.c     groups, their parts and pauses
  *   sim_removed.c   a change of many tasks misses none; what it removes does
  *                   not run
@@ -100,7 +101,8 @@ int sim_group_named(int group);                  /* of which it is a part */
     X(FAULT_REFUSE, "refuse", "Redis is read-only, full, busy, loading")       \
     X(FAULT_ROLLBACK, "rollback", "Redis restarts with older data")            \
     X(FAULT_FAILOVER, "failover", "a replica that lagged takes over")          \
-    X(FAULT_ROLL, "roll", "a worker is replaced by one with other functions")
+    X(FAULT_ROLL, "roll", "a worker is replaced by one with other functions")  \
+    X(FAULT_BROKEN, "broken", "one worker fails one function at once")
 
 enum sim_fault_at {
 #define SIM_FAULT_AT(name, word, text) name##_AT,
@@ -377,8 +379,9 @@ struct sim_run {
     int64_t missed;           /* and its rule then */
     int is_thread;
     enum run_outcome outcome;
-    int signal;   /* that it died by; 0: by none */
-    int is_final; /* its function calls the error final */
+    int signal;    /* that it died by; 0: by none */
+    int is_final;  /* its function calls the error final */
+    int is_broken; /* It fails by the fault of that name. */
     int has_result;
     struct run_again again; /* of RUN_CONTINUED */
     char state[24];         /* the last one that it made; "": none */
@@ -452,6 +455,17 @@ struct sim_declarer {
 struct sim_deployed {
     int rank[SIM_SETS + 1]; /* a newer set has a higher one; 0: not seen */
     int n_seen, in_force;
+};
+
+#define SIM_FUNCTIONS_MAX 4 /* of one worker */
+
+/* What a function of a live worker is to sim_standing.c. */
+struct sim_standing {
+    int64_t until_ms[SIM_GROUPS]; /* Each part lets it stand back until then. */
+    int was_allowed;              /* One has ever done so. */
+    /* The runs that the fault has failed beside a sound worker, and since when. */
+    int n_victims;
+    int64_t victims_ms;
 };
 
 struct sim_life {
@@ -534,6 +548,7 @@ struct sim {
 
     struct sim_life *lives;                    /* all that were, newest first */
     struct sim_life *workers[SIM_WORKERS_MAX]; /* NULL: none at present */
+    struct sim_standing standings[SIM_WORKERS_MAX][SIM_FUNCTIONS_MAX];
     int n_workers;
     int groups; /* bits: those of the named that are in use */
     int64_t heartbeat_ms;
@@ -834,6 +849,20 @@ void sim_cast_gone(struct sim *s, const struct sim_call_view *c,
                    struct sim_task *part);
 void sim_cast_look(struct sim *s, const struct sim_call_view *c);
 void sim_cast_end(struct sim *s);
+
+/* sim_standing.c */
+void sim_standing_start(struct sim_life *life);
+int sim_is_broken(const struct sim_life *life, const char *function);
+void sim_standing_note_end(struct sim_life *life, const struct run *run,
+                           enum run_outcome outcome);
+void sim_standing_look(struct sim *s, const struct sim_call_view *c);
+/* Returns 1 if the rule lets the worker leave that function's tasks in the part. */
+int sim_stands_back(const struct sim_life *life, const char *function,
+                    int group);
+int sim_has_stood_back(const struct sim_life *life);
+/* Call it for each run of the function. A victim fails by the fault, although a
+ * sound worker is there. This checks that few of them follow each other. */
+void sim_standing_count_victim(struct sim_life *life, int is_victim);
 
 /* sim_starve.c */
 void sim_starve_begin(struct sim *s);

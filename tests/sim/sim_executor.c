@@ -94,7 +94,9 @@ static void run_deliver(struct sim *s, void *arg)
     } else if (r->outcome != RUN_COMPLETED && r->outcome != RUN_CONTINUED) {
         r->is_parted |=
             r->outcome == RUN_FAILED && (locked != NULL || r->flow.is_locked);
-        result.error = locked != NULL ? locked : "as the seed wants";
+        result.error = locked != NULL ? locked
+                       : r->is_broken ? "this worker is broken"
+                                      : "as the seed wants";
         result.has_exit = r->signal != 0 ? 2 : 0;
         result.signal = r->signal;
         if (r->is_final && r->outcome == RUN_FAILED && r->signal == 0)
@@ -106,6 +108,7 @@ static void run_deliver(struct sim *s, void *arg)
         sim_collect_note_end(s, r);
     r->run = NULL;
     r->executor->n_live--;
+    sim_standing_note_end(r->life, run, r->outcome);
     held_on_done(run, &result, &r->life->worker);
 }
 
@@ -179,6 +182,11 @@ static void executor_start(struct executor *base, struct run *run)
                              : RUN_TIMEOUT;
     if (run->collection == NULL)
         sim_breaker_start(s, r);
+    r->is_broken = sim_is_broken(e->life, run->function);
+    if (r->is_broken) {
+        r->outcome = RUN_FAILED;
+        length %= 3;
+    }
     if (length >= run->timeout_ms && !e->is_thread) {
         length = run->timeout_ms;
         r->outcome = RUN_TIMEOUT;

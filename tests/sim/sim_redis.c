@@ -310,6 +310,7 @@ static redisReply *redis_rules(struct sim *s, const char *who, int argc,
     struct sim_look look = {0};
     if (c.group >= 0)
         sim_look_open(&look, s->server, c.key);
+    sim_standing_look(s, &c);
     int changed = s->busy != NULL ? busy_check_call(s, &c, &look)
                                   : sim_declare_check(s, &c, &look);
     if (changed && s->server->m != NULL && s->busy == NULL)

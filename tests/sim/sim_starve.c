@@ -37,7 +37,8 @@ static int has_room(const struct sim *s, const struct sim_life *life,
            w->stop.n_asked == 0 && !w->is_disabled && !life->rests[t->group] &&
            life->lease_ms[t->group] >= sim_redis_ms(s) &&
            (t->rec.lost == 0 || w->held.suspects == 0) &&
-           sim_seal_may_run(life, t);
+           sim_seal_may_run(life, t) &&
+           !sim_stands_back(life, t->function, t->group);
 }
 
 static const struct sim_life *starve_find(const struct sim *s,

@@ -266,6 +266,7 @@ void sim_worker_start(struct sim *s, int slot)
     if (s->busy != NULL)
         busy_fill(life);
     sim_seal_worker(life);
+    sim_standing_start(life);
     sim_trace(s, "%s: starts, %d functions, %d at once, %d ahead",
               life->worker.name, life->config.n_types, life->config.concurrency,
               life->worker.slots.prefetch);

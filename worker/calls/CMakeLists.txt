@@ -20,6 +20,7 @@ target_sources(stintworker PRIVATE
   pieces.c
   record.c
   slow_link.c
+  stand_back.c
   state.c
   step_answer.c
   steps.c

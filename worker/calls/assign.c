@@ -154,7 +154,7 @@ char *args_add_functions(struct args *a, const struct worker *w,
 }
 
 /* Does what args_add_functions does, by the difference to our list in Redis. That
- * has the functions that are not down. The caller frees the result. */
+ * has the functions whose room is at least 0. The caller frees the result. */
 static char *args_add_list(struct args *a, const struct worker *w,
                            const char *list, int least)
 {
@@ -278,7 +278,9 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     int least = w->rooms.is_tight && !rests ? w->rooms.least : ROOM_DOWN;
     /* Redis skips a broadcast whose function is left out. That is right only
      * for a function that is down. */
-    int may_cast = least == 0 || (least == ROOM_DOWN && w->rooms.n_down == 0);
+    int may_cast = least == ROOM_BACK ||
+                   (least == 0 && w->config->standings.n_back == 0) ||
+                   (least == ROOM_DOWN && w->rooms.n_down == 0);
     int casts = rests || !g->has_casts || !may_cast ? 0 : worker_free_casts(w);
     /* Take one suspect at a time, so that no other is blamed if it ends the
      * worker. */

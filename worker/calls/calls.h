@@ -67,6 +67,14 @@ void call_load_state(struct worker *w, struct held *h);
 /* Sends h->step.unsaved. */
 void call_save_state(struct worker *w, struct held *h);
 
+/* stand_back.c. Asks each part whether we may stand back from the function. */
+void call_stand_back(struct worker *w, struct task_type *t);
+/* Tells each part that we do not stand back from it. */
+void call_stand_back_end(struct worker *w, struct task_type *t);
+/* Ends standing back from all functions. Call it before the configuration is
+ * replaced. */
+void stand_back_forget(struct worker *w);
+
 /* ---- The steps of workflows ---------------------------------------------- */
 
 /* steps.c. Sends the calls that are due. Returns the next deadline. */

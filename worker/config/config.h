@@ -9,6 +9,7 @@
 
 #include "bounds.h"
 #include "run/executor.h"
+#include "standing.h"
 
 struct json_t;
 
@@ -42,8 +43,9 @@ struct task_type {
     int is_irreplaceable;
     /* A checksum of that module's file, or 0 if that is not known. */
     int64_t source;
+    struct standing standing;
     /* The rest is for decide/rooms.c. */
-    int room; /* how many runs can start now, or ROOM_DOWN */
+    int room; /* how many runs can start now, or ROOM_BACK or ROOM_DOWN */
     /* How many of these a loaded process can begin at once, or INT_MAX. */
     int ready;
     int may_grow;   /* Some of the room needs a further process. */
@@ -74,6 +76,7 @@ struct config {
     int n_pools;
     void *modules[FUNCTIONS_MAX]; /* dlopen handles, closed with the config */
     int n_modules;
+    struct standings standings;
     /* The rest says what uses the configuration. */
     /* These are borrowed. One that is not needed is NULL. */
     struct executor *executors[EXECUTOR_N];

@@ -8,5 +8,6 @@ target_sources(stintworker PRIVATE
   offers.c
   rooms.c
   share.c
+  standing.c
   stop.c
   tick.c)

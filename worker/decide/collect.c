@@ -20,7 +20,8 @@ static int slots_left(const struct worker *w)
 static int gathering_may_grow(const struct worker *w, const struct gathering *g)
 {
     return !g->is_closed && !worker_rests(w) && w->redis.is_connected &&
-           g->config == w->config && w->held.n < HELD_MAX;
+           g->config == w->config && w->held.n < HELD_MAX &&
+           g->type->standing.stage != STANDING_BACK;
 }
 
 /* Returns 1 if the look waits for a reply. */

@@ -41,6 +41,12 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
  * room. */
 int rooms_keep_tasks_waiting(const struct worker *w);
 
+/* standing.c. Asks whether to stand back from functions, and times their
+ * trials. */
+int64_t standing_tick(struct worker *w, int64_t now_ms);
+/* Lowers the function's room if the worker stands back from it, or is about to. */
+void standing_limit_room(const struct worker *w, struct task_type *t);
+
 /* assigned.c. Starts ASSIGNED tasks, has processes prepared for them, or
  * releases them. */
 int64_t assigned_tick(struct worker *w, int64_t now_ms);

@@ -102,14 +102,18 @@ static int64_t nothing_found(struct worker *w, const struct sum *sum,
                              int64_t now_ms)
 {
     struct drain *d = &w->drain;
-    if (sum->n_groups == 1 && sum->waiting == 0)
+    /* A function from which we stand back counts as unknown if its other workers
+     * have left. We take it again after our next question. */
+    int may_go_on = sum->waiting > 0 ||
+                    (sum->unknown > 0 && w->config->standings.n_back > 0);
+    if (sum->n_groups == 1 && !may_go_on)
         return worker_end(w, sum, now_ms);
     if (d->quiet_mono_ms == 0 || d->ended != sum->ended) {
         d->quiet_mono_ms = now_ms;
         d->ended = sum->ended;
         return look_again(w, now_ms);
     }
-    if (sum->waiting > 0 && now_ms - d->quiet_mono_ms < w->times.lease_ms)
+    if (may_go_on && now_ms - d->quiet_mono_ms < w->times.lease_ms)
         return look_again(w, now_ms + LOOK_MS);
     return worker_end(w, sum, now_ms);
 }

@@ -86,13 +86,13 @@ static void room_note(struct worker *w, struct task_type *t)
         w->groups.at[i].is_hungry = 1;
 }
 
-/* Releases the prefetched tasks of functions that are down. They would wait
- * here until their function is back. */
+/* Releases the prefetched tasks of functions that are down, or from which the
+ * worker stands back. They would wait here until that is over. */
 static void prefetched_release(struct worker *w)
 {
     for (struct held *h = w->held.in[HELD_ASSIGNED].first, *next; h; h = next) {
         next = h->next;
-        if (h->config == w->config && h->type->room == ROOM_DOWN)
+        if (h->config == w->config && h->type->room < 0)
             held_move(&w->held, h, HELD_DONE);
     }
 }
@@ -143,7 +143,8 @@ void rooms_look(struct worker *w)
     struct room_query q;
     int claims = 0, has_trouble = 0, has_marker = has_function_marker(w);
     int n_unloaded = 0;
-    int has_processes = c->n_pools > 0 || c->executors[EXECUTOR_PROGRAM];
+    int may_be_tight = c->n_pools > 0 || c->executors[EXECUTOR_PROGRAM] ||
+                       w->config->standings.has_rows;
     r->is_tight = r->narrowest = r->n_full = r->n_down = r->n_starting = 0;
     r->is_growing = 0;
     r->widest = r->least = ROOM_DOWN;
@@ -153,9 +154,9 @@ void rooms_look(struct worker *w)
         q.lack = NULL; /* "*" is no function that a child could lack. */
         has_trouble = trouble_note(w, &q);
     }
-    for (int i = 0; i < c->n_types && has_processes; i++) {
+    for (int i = 0; i < c->n_types && may_be_tight; i++) {
         struct task_type *t = &c->types[i];
-        int was_down = t->room == ROOM_DOWN;
+        int was_named = t->room >= 0;
         t->room = t->ready = INT_MAX;
         t->has_marker &= has_marker;
         if (room_ask(w, t, &q)) {
@@ -168,7 +169,8 @@ void rooms_look(struct worker *w)
             r->is_growing |= q.is_growing;
             has_trouble = has_trouble || trouble_note(w, &q);
         }
-        if (was_down != (t->room == ROOM_DOWN)) /* See functions_name. */
+        standing_limit_room(w, t);
+        if (was_named != (t->room >= 0)) /* See functions_name. */
             for (int k = 0; k < w->groups.n; k++)
                 w->groups.at[k].offer.has_functions = 0;
         room_note(w, t);
@@ -179,7 +181,7 @@ void rooms_look(struct worker *w)
     }
     if (!has_trouble)
         trouble_clear(w, "tasks");
-    if (r->n_down > 0)
+    if (r->n_down > 0 || c->standings.n_back > 0)
         prefetched_release(w);
 }
 
@@ -200,7 +202,9 @@ void rooms_expect(const struct worker *w, const struct task_type *t, int n)
 int rooms_for_any(const struct worker *w)
 {
     const struct worker_rooms *r = &w->rooms;
-    return r->is_tight && r->n_full + r->n_down > 0 ? 0 : r->ready;
+    return r->is_tight && (r->n_full + r->n_down > 0 || r->widest < 0)
+               ? 0
+               : r->ready;
 }
 
 int rooms_are_asked_for(const struct worker *w)
@@ -213,7 +217,7 @@ int rooms_are_asked_for(const struct worker *w)
 int rooms_prefetch(const struct worker *w)
 {
     if (w->is_disabled || w->slots.are_slow ||
-        (w->rooms.is_tight && w->rooms.widest == ROOM_DOWN))
+        (w->rooms.is_tight && w->rooms.widest < 0))
         return 0;
     /* A group cannot take its share while its assign is under way. */
     for (int i = 0; w->slots.prefetch > 0 && i < w->groups.n; i++) {
@@ -270,8 +274,9 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
          * on. */
         least = ROOM_DOWN;
         n = n_prefetch = 0;
-    } else if (has_casts && least > 0) {
-        least = n = n_prefetch = 0;
+    } else if (has_casts && (least > 0 || w->config->standings.n_back > 0)) {
+        least = ROOM_BACK;
+        n = n_prefetch = 0;
     }
     for (int i = 0; i < w->config->n_types; i++)
         w->config->types[i].is_omitted |= w->config->types[i].room < least;

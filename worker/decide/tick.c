@@ -306,6 +306,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
         return sooner(next, lull_ms);
     next = sooner(next, groups_look(w, now_ms));
     next = sooner(next, unwoken_tick(w, now_ms));
+    next = sooner(next, standing_tick(w, now_ms));
     rooms_look(w);
     /* This comes before a heartbeat lists what we hold. */
     offers_tick_close(w, now_ms);

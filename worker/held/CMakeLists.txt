@@ -10,6 +10,7 @@ target_sources(stintworker PRIVATE
   sealed.c
   step.c
   spent.c
+  standing.c
   step_calls.c
   step_clock.c
   step_end.c

@@ -7,6 +7,7 @@
 #include "err.h"
 #include "held/gathering.h"
 #include "held/held.h"
+#include "held/standing.h"
 #include "run/result.h"
 #include "task/task_run_text.h"
 #include "text/json_text.h"
@@ -118,6 +119,7 @@ void held_run(struct worker *w, struct held *h)
         held_end(w, h, RUN_STOPPED, "missed: it is over a minute late");
         return;
     }
+    standing_note_begin(w, h);
     if (h->locked != NULL || h->lacked_key != 0) {
         held_end(w, h, RUN_FAILED, h->locked);
         return;

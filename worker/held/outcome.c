@@ -12,6 +12,7 @@
 
 #include "err.h"
 #include "held/held.h"
+#include "held/standing.h"
 #include "names/key_text.h"
 #include "task/keyed_digest.h"
 #include "text/error_digest.h"
@@ -308,6 +309,7 @@ void held_note_end(struct worker *w, const struct held *h,
 {
     int is_well = r->outcome == RUN_COMPLETED || r->outcome == RUN_CONTINUED;
     w->record.n_failed += !is_well && !h->is_missed;
+    standing_note_end(w, h, r);
     if (is_well && !w->log_runs)
         return;
     /* The estimate of Redis's clock may have gone back during a short run. */

@@ -192,7 +192,8 @@ struct run {
 /* A task waits no longer than this in a worker, for a process or a thread. */
 #define WAIT_MS 500
 
-#define ROOM_DOWN (-1) /* the function cannot run here at present */
+#define ROOM_BACK (-1) /* the worker runs only broadcasts of the function */
+#define ROOM_DOWN (-2) /* the function cannot run here at present */
 
 /* A question to an executor: how many runs of a function can it start now? */
 struct room_query {

@@ -485,7 +485,7 @@ struct worker_rooms {
     /* If this is 0, every function can fill the slots, and the rest is
      * unused. */
     int is_tight;
-    /* The most room that a function has, or ROOM_DOWN if all are down. */
+    /* The most room that a function has, which may be ROOM_BACK or ROOM_DOWN. */
     int widest;
     int narrowest; /* The least room above 0, or 0 if no function has room. */
     int n_full;    /* functions that have no room, but are not down */

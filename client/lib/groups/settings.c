@@ -17,6 +17,7 @@
 #include "handle/audit.h"
 #include "handle/parts.h"
 #include "redis/part.h"
+#include "stand_back.h"
 #include "task/task.h"
 
 #define SPREAD_TRIES 20 /* how often it copies while others make changes */
@@ -230,6 +231,31 @@ int stint_retention(stint *s, const char *group, int64_t *seconds,
         return -1;
     const char *at = strstr(text, mark);
     *seconds = at != NULL ? strtoll(at + sizeof(mark) - 1, NULL, 10) : 0;
+    return 0;
+}
+
+int stint_private_set_stand_back(stint *s, const char *group, bool is_on,
+                                 struct stint_err *err)
+{
+    ERR_OWN(err);
+    struct args a;
+    args_init(&a);
+    args_add_i64(&a, is_on);
+    int rc = group_check(s, group, err) ||
+             part_tell(s, SCRIPT_SET_STAND_BACK, group, 0, &a, err) ||
+             client_register(s, group, err) || settings_spread(s, group, err);
+    args_close(&a);
+    return rc ? -1 : 0;
+}
+
+int stint_private_stand_back(stint *s, const char *group, bool *is_on,
+                             struct stint_err *err)
+{
+    ERR_OWN(err);
+    char text[SETTINGS_CAP];
+    if (group_check(s, group, err) || settings_see(s, group, text, err))
+        return -1;
+    *is_on = strstr(text, "standback=0") == NULL;
     return 0;
 }
 

@@ -178,7 +178,7 @@ function measures.count_run(base, kind, fn, ms)
 end
 
 -- Returns how many runs of a function have ever completed.
-local function count_completed(key, fn)
+function measures.count_completed(key, fn)
     local fields, sum = {}, 0
     for i = 1, #measures.BOUNDS + 1 do
         fields[2 * i - 1], fields[2 * i] = 'C' .. num(i) .. ' ' .. fn, 'H' .. num(i) .. ' ' .. fn
@@ -201,7 +201,7 @@ end
 local function note_failures(key, fn, n, now)
     local s = read_spans(redis.pcall('HGET', key, 'w ' .. fn))
     if math.abs(now - s[4]) >= SPAN_MS then
-        s = {s[4], s[5], s[6], now, count_completed(key, fn), 0}
+        s = {s[4], s[5], s[6], now, measures.count_completed(key, fn), 0}
     end
     redis.pcall('HSET', key, 'w ' .. fn,
                 string.format('%d %d %d %d %d %d', s[1], s[2], s[3] + n, s[4], s[5], s[6] + n))
@@ -213,7 +213,7 @@ function measures.recent_runs(key, fn, text, now)
     local s = read_spans(text)
     for i = 1, 4, 3 do
         if math.abs(now - s[i]) < 2 * SPAN_MS then
-            return s[i + 2], math.max(count_completed(key, fn) - s[i + 1], 0)
+            return s[i + 2], math.max(measures.count_completed(key, fn) - s[i + 1], 0)
         end
     end
 end

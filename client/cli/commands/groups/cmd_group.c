@@ -8,6 +8,7 @@
 #include "commands/record.h"
 #include "commands/unused.h"
 #include "groups/archive.h"
+#include "groups/stand_back.h"
 
 const char cmd_group_usage[] =
     "usage: stint group GROUP [options]\n"
@@ -24,6 +25,9 @@ const char cmd_group_usage[] =
     "                    the same error within that time. 0 means never.\n"
     "  --close-breaker FUNCTION\n"
     "                    Release the held tasks of this function.\n"
+    "  --stand-back on|off\n"
+    "                    With off, a worker that keeps failing a function\n"
+    "                    does not leave it to the others. The default is on.\n"
     "  --retention SECONDS\n"
     "                    Keep finished tasks for at most this long, even "
     "those\n"
@@ -192,16 +196,21 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
     struct showing g = {.json = json};
     g.table.colour = colour;
     int64_t retention = 0;
+    bool stands_back = true;
     struct stint_err why = {0};
     int rc = stint_parts(s, group, part_show, &g, err);
     /* Settings are read by a verb that may write. The counts are of use even if
      * Redis refuses that verb. */
-    if (!rc && stint_retention(s, group, &retention, &why) &&
+    if (!rc &&
+        (stint_retention(s, group, &retention, &why) ||
+         stint_private_stand_back(s, group, &stands_back, &why)) &&
         why.code != STINT_AUTH)
         message("the group's retention cannot be read: %s", why.text);
     if (g.all) {
         if (retention > 0)
             json_put(g.all, "retention", json_of_number(retention));
+        if (!stands_back)
+            json_put(g.all, "stand_back", json_false());
         if (g.has_archive)
             json_put(g.all, "unarchived", json_of_number(g.unarchived));
         if (!rc)
@@ -213,6 +222,8 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
         table_print(&g.table);
         if (retention > 0)
             printf("retention: at most %" PRId64 " s\n", retention);
+        if (!stands_back)
+            printf("stand back: off\n");
         if (g.has_archive)
             printf("archive: on, %" PRId64 " to be written\n", g.unarchived);
         rc = breakers_show(s, group, colour, err);
@@ -223,10 +234,11 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
 
 struct group_options {
     const char *group;
-    int64_t parts;       /* 0 if it is not given */
-    int64_t keep;        /* how many events; -1 leaves it as it is */
-    int64_t retention;   /* in seconds; -1 leaves it as it is */
-    const char *archive; /* "on", "off" or NULL */
+    int64_t parts;          /* 0 if it is not given */
+    int64_t keep;           /* how many events; -1 leaves it as it is */
+    int64_t retention;      /* in seconds; -1 leaves it as it is */
+    const char *archive;    /* "on", "off" or NULL */
+    const char *stand_back; /* the same */
     /* The text of --breaker, from which the next two are read, or NULL. */
     const char *breaker;
     int64_t failures;
@@ -258,7 +270,7 @@ static int group_show(const struct common *common,
         return status;
     struct record r = {.kind = "groups", .name = g->group};
     if (g->parts || g->keep >= 0 || g->breaker || g->close || g->pause ||
-        g->resume || g->retention >= 0 || g->archive)
+        g->resume || g->retention >= 0 || g->archive || g->stand_back)
         r = record_begin(s, r);
     int rc =
         g->parts
@@ -280,6 +292,12 @@ static int group_show(const struct common *common,
         rc = group_record(s, &r, "archive",
                           stint_private_set_archive(
                               s, g->group, !strcmp(g->archive, "on"), &err));
+    if (!rc && g->stand_back) {
+        bool is_on = !strcmp(g->stand_back, "on");
+        rc = group_record(
+            s, &r, is_on ? "stand-back-on" : "stand-back-off",
+            stint_private_set_stand_back(s, g->group, is_on, &err));
+    }
     if (!rc && g->retention >= 0)
         rc = group_record(s, &r, "retention",
                           stint_set_retention(s, g->group, g->retention, &err));
@@ -334,6 +352,11 @@ static int group_check(const struct command *c, struct group_options *g,
                           "--breaker: must be N/SECONDS, such as 20/60, or 0");
     if (g->archive && strcmp(g->archive, "on") && strcmp(g->archive, "off"))
         return usage_fail(c, "--archive: must be on or off");
+    if (g->stand_back && strcmp(g->stand_back, "on") &&
+        strcmp(g->stand_back, "off"))
+        return usage_fail(c, "--stand-back: must be on or off");
+    if (g->purge && g->stand_back)
+        return usage_fail(c, "--stand-back does not go with --purge");
     if (g->purge && g->archive)
         return usage_fail(c, "--purge changes no archive");
     if (g->purge && g->retention >= 0)
@@ -373,6 +396,7 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
         {"events", OPTION_TEXT, &events},
         {"retention", OPTION_TEXT, &retention},
         {"archive", OPTION_TEXT, &g.archive},
+        {"stand-back", OPTION_TEXT, &g.stand_back},
         {"breaker", OPTION_TEXT, &g.breaker},
         {"close-breaker", OPTION_TEXT, &g.close},
         {"pause", OPTION_FLAG, &g.pause},

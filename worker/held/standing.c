@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: MIT */
+/* A worker that fails a function at once is the fastest one, and would take most
+ * of its tasks. So after a *row* of failures with one error it *stands back*: it
+ * leaves the function to the other workers, and takes only *trials*, at a falling
+ * pace. Redis forbids that if most workers have had the same row
+ * (lua/features/fleet/standing.lua).
+ *
+ * This file follows the runs and the answers. decide/standing.c says when to ask
+ * and how much room is left, and calls/stand_back.c asks.
+ *
+ * The rule that must not break: this only decides which tasks the worker takes.
+ * It changes no report, so no task runs more often because of it. */
+#include "held/standing.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define PAUSE_MIN_MS 1000
+#define REFUSAL_MS   1000 /* how long a "no" of Redis holds */
+/* After so long without a run, no task has been waiting for the worker. */
+#define IDLE_MS 60000
+
+/* Returns the function of a run that counts, and otherwise NULL. */
+static struct task_type *type_of(const struct worker *w, const struct held *h)
+{
+    return h->config != w->config || h->is_cast || w->config->standings.is_off
+               ? NULL
+               : &w->config->types[h->type - w->config->types];
+}
+
+static void trial_put_off(const struct worker *w, struct standing *s)
+{
+    s->may_try = false;
+    s->trial_mono_ms = w->clock.mono_ms() + s->pause_ms;
+}
+
+void standing_end(struct worker *w, struct task_type *t, const char *why)
+{
+    struct standing *s = &t->standing;
+    if (s->stage == STANDING_BACK)
+        log_info(w->log, log_event("stand_back"), log_text("function", t->name),
+                 log_text("cause", why), log_text("text", "it is over"));
+    w->config->standings.n_back -= s->stage == STANDING_BACK;
+    s->stage = STANDING_IN;
+    s->tried_mono_ms = 0;
+    s->may_try = s->must_ask = false;
+}
+
+/* ---- Runs ---------------------------------------------------------------- */
+
+static void row_forget(struct standing *s)
+{
+    s->row = s->n_failed_trials = 0;
+    s->pause_ms = s->stalled_mono_ms = 0;
+}
+
+void standing_note_begin(struct worker *w, const struct held *h)
+{
+    struct task_type *t = w->config->standings.has_rows ? type_of(w, h) : NULL;
+    if (t == NULL)
+        return;
+    struct standing *s = &t->standing;
+    /* Nothing has completed only because there was nothing to run. */
+    if (s->stalled_mono_ms != 0 &&
+        w->clock.mono_ms() > s->stalled_mono_ms + IDLE_MS)
+        row_forget(s);
+    if (!s->may_try)
+        return;
+    if (s->tried_mono_ms == 0)
+        s->tried_mono_ms = h->run_mono_ms;
+    trial_put_off(w, s);
+}
+
+static void success_note(struct worker *w, struct task_type *t)
+{
+    struct standing *s = &t->standing;
+    if (s->stage == STANDING_BACK)
+        s->ask_mono_ms = 0;
+    standing_end(w, t, "a run has succeeded");
+    row_forget(s);
+}
+
+static void failure_note(struct worker *w, struct standing *s,
+                         const struct held *h, const char *digest)
+{
+    int64_t now_ms = w->clock.mono_ms();
+    if (strncmp(s->digest, digest, ERROR_DIGEST_LEN) != 0) {
+        snprintf(s->digest, sizeof(s->digest), "%s", digest);
+        s->row = 0;
+        s->was_refused = s->must_ask = false;
+        s->ask_mono_ms = 0;
+    }
+    s->row = MIN(s->row + 1, STANDING_ROW);
+    s->key = h->record.seal;
+    if (s->stalled_mono_ms != 0)
+        s->stalled_mono_ms = now_ms;
+    if (s->tried_mono_ms != 0 && h->run_mono_ms >= s->tried_mono_ms) {
+        s->n_failed_trials++;
+        s->pause_ms = MIN(2 * s->pause_ms, STANDING_LONG_MS);
+        s->ask_mono_ms = 0;
+        trial_put_off(w, s);
+    } else if (s->stage == STANDING_IN && s->row == STANDING_ROW) {
+        s->must_ask = w->config->standings.has_rows = true;
+        /* A worker that expects another "no" does not wait for it. */
+        if (!s->was_refused)
+            s->stage = STANDING_ASKING;
+    }
+}
+
+void standing_note_end(struct worker *w, const struct held *h,
+                       const struct run_result *r)
+{
+    struct task_type *t = type_of(w, h);
+    if (t == NULL || r->outcome == RUN_STOPPED)
+        return;
+    if (r->outcome == RUN_FAILED || r->outcome == RUN_TIMEOUT)
+        failure_note(w, &t->standing, h, strchr(h->status, '#') + 1);
+    else if (t->standing.row > 0)
+        success_note(w, t);
+}
+
+/* ---- Answers ------------------------------------------------------------- */
+
+static void standing_begin(struct worker *w, struct task_type *t)
+{
+    struct standing *s = &t->standing;
+    log_warn(w->log, log_event("stand_back"), log_text("function", t->name),
+             log_text("text", "it keeps failing here with one error, so this "
+                              "worker leaves it to the others"));
+    s->stage = STANDING_BACK;
+    w->config->standings.n_back++;
+    s->was_refused = false;
+    s->pause_ms = MAX(s->pause_ms, PAUSE_MIN_MS);
+    s->n_failed_trials = 0;
+    s->completed_mono_ms = w->clock.mono_ms();
+    trial_put_off(w, s);
+}
+
+void standing_hear(struct worker *w, struct task_type *t)
+{
+    struct standing *s = &t->standing;
+    const struct standing_answers *a = &s->answers;
+    int64_t now_ms = w->clock.mono_ms();
+    bool was_stalled = s->stalled_mono_ms != 0;
+    if (a->n_lost == 0 && a->completed != s->completed) {
+        s->completed = a->completed;
+        s->completed_mono_ms = now_ms;
+        s->stalled_mono_ms = 0;
+    }
+    if (s->stage == STANDING_IN && s->row < STANDING_ROW)
+        return; /* The row has ended meanwhile. */
+    /* A part that does not answer keeps the worker where it is. */
+    if (a->n_no > 0 || s->stalled_mono_ms != 0 ||
+        (s->stage != STANDING_BACK && (a->n_lost > 0 || a->n_yes == 0))) {
+        standing_end(w, t, "too few other workers are sound, or it is off");
+        s->was_refused = true;
+        s->ask_mono_ms =
+            was_stalled && s->stalled_mono_ms == 0 ? 0 : now_ms + REFUSAL_MS;
+        return;
+    }
+    if (s->stage != STANDING_BACK)
+        standing_begin(w, t);
+    s->ask_mono_ms = now_ms + w->times.heartbeat_ms;
+}
