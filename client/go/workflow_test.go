@@ -5,7 +5,6 @@ package stint
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -41,25 +40,6 @@ func TestAStepOnAnotherGoroutine(t *testing.T) {
 	equal(t, successes.Load()+steps.Load(), int32(0))
 }
 
-func TestSignalsAndStartingOver(t *testing.T) {
-	f := begin(t)
-	session := Define("session", func(ctx context.Context, heard string) (string, error) {
-		name, n, err := WaitForAny[int](ctx, []string{"add", "end"}, time.Hour)
-		if heard += fmt.Sprint(name, n); name == "add" {
-			return "", StartOver(ctx, heard)
-		}
-		_, _, late := WaitForAny[int](ctx, []string{"add", "end"}, 0)
-		is(t, late, ErrNoSignal)
-		return heard, err
-	}, f.in)
-	job := must(session.Queue(f.ctx, f.c, ""))
-	for i, name := range []string{"add", "add", "end"} {
-		must(0, job.Signal(f.ctx, name, i))
-	}
-	f.serve(Worker{}, session)
-	equal(t, must(job.Wait(f.ctx)), "add0add1end2")
-}
-
 func TestChildrenInParts(t *testing.T) {
 	f := begin(t)
 	f.stint("group", f.group, "--parts", "3")
@@ -92,36 +72,6 @@ func TestChildrenInParts(t *testing.T) {
 		}}}}, plain, unique, limited, flow)
 	equal(t, must(call(f, flow, none{})), make([]int, 12))
 	equal(t, runs.Load(), int32(12))
-}
-
-func TestUndo(t *testing.T) {
-	f := begin(t)
-	did := make(chan string, 10)
-	var tries atomic.Int32
-	cancel := Define("cancel", func(ctx context.Context, what string) (any, error) {
-		if tries.Add(1) == 1 {
-			return nil, errors.New("busy")
-		}
-		value, ok, err := Undone[int](ctx)
-		did <- fmt.Sprint(what, value, ok)
-		return nil, err
-	}, f.in, WithRetryFailed(1), WithRetryDelay(0))
-	trip := Define("trip", func(ctx context.Context, how string) (int, error) {
-		must(0, Undo(ctx, "book", cancel, "hotel"))
-		must(Step(ctx, "book", func(context.Context) (int, error) { return 7, nil }))
-		if how == "bug" {
-			return 0, errors.New("a bug")
-		}
-		must(0, Undo(ctx, "book", cancel, "flight"))
-		return Step(ctx, "book", func(context.Context) (int, error) { return 0, errors.New("sold out") })
-	}, f.in)
-	f.serve(Worker{}, trip, cancel)
-	for _, how := range []string{"bug", "step"} {
-		equal(t, len(did), 0)
-		_, err := call(f, trip, how)
-		is(t, err, ErrFailed)
-	}
-	equal(t, []string{<-did, <-did}, []string{"flight0 false", "hotel7 true"})
 }
 
 func TestOptionsOfAStep(t *testing.T) {

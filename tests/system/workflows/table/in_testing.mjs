@@ -12,7 +12,8 @@ host.hang = () => t.skip(60);
 for await (const line of createInterface({input: process.stdin})) {
     const [name, ...args] = JSON.parse(line);
     const method = name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-    console.log(JSON.stringify(await (method in t ? t : t.client)[method](...args).then(
-        (result) => ({result}), (err) => ({error: err.stack}))));
+    const answer = await (method in t ? t : t.client)[method](...args).then(
+        (result) => ({result}), (err) => ({error: err.stack}));
+    console.log(JSON.stringify(answer, (_, value) => typeof value === 'bigint' ? JSON.rawJSON(value) : value));
 }
 await t.close();

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,7 +20,7 @@ import (
 
 type call struct {
 	Step, Blob, Plain, Sleep, Call, Map, Undo, Patched, Raise string
-	Effect, Does, With, Until, Function, Before               string
+	Effect, Does, With, Until, Function, Before, Integer      string
 	Wait, Value                                               any
 	Fails, Bytes, Times                                       int
 	Final                                                     bool
@@ -119,6 +120,8 @@ func work(ctx context.Context, trial, name string, c call, value json.RawMessage
 		return nil, stint.Permanent(err)
 	case tries <= c.Fails:
 		return nil, err
+	case c.Integer != "":
+		return strconv.ParseInt(c.Integer, 10, 64)
 	case c.Bytes > 0:
 		return strings.Repeat("x", c.Bytes), nil
 	case c.Value != nil:

@@ -27,6 +27,8 @@ async function work(run, trial, name, c, shown, signal = run.signal) {
     }
     if (tries <= c.fails)
         throw new (c.final ? NoRetry : Error)(`${name} fails`);
+    if (c.integer)
+        return BigInt(c.integer);
     return c.bytes ? 'x'.repeat(c.bytes) : c.value ?? name;
 }
 

@@ -44,6 +44,8 @@ def work(trial: str, name: str, c: Call, *shown: Any) -> Any:
             note(trial, "end of " + name)
     if tries <= c.get("fails", 0):
         raise (NoRetry if c.get("final") else OSError)(name + " fails")
+    if "integer" in c:
+        return int(c["integer"])
     return "x" * c["bytes"] if "bytes" in c else c.get("value", name)
 
 

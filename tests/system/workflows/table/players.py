@@ -119,6 +119,7 @@ class NodeTesting(Player):
                 text=True,
             )
         )
+        self.set_parts(3, group="other")
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
         def call(*args: Any, **options: Any) -> Any:
