@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # What the commands share.
 target_sources(stint-cli PRIVATE
+  archive_hint.c
   matching.c
   record.c
   unused.c)

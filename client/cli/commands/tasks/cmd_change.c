@@ -2,6 +2,7 @@
 /* The commands of the actions, such as stint stop-task. They change the tasks whose
  * IDs are given and print a line about each, or with --matching change all tasks
  * that fit. */
+#include "commands/archive_hint.h"
 #include "commands/matching.h"
 
 #include <string.h>
@@ -84,6 +85,7 @@ struct requeued {
     int status;
     size_t n_dependents;
     int64_t n_done;
+    bool has_missing;
 };
 
 static void requeued_print(const struct stint_requeued *t, void *arg)
@@ -95,6 +97,7 @@ static void requeued_print(const struct stint_requeued *t, void *arg)
     if (t->warning)
         message("warning: %s: %s", t->id, t->warning);
     r->n_done += !t->why;
+    r->has_missing |= t->why && t->why->code == STINT_NOT_FOUND;
     if (status > r->status)
         r->status = status;
 }
@@ -132,6 +135,8 @@ static int requeue_all(stint *s, const struct common *common,
                                        requeued_print, &r, &err);
     record.n_tasks = r.n_done;
     record_end(s, record, r.n_done > 0);
+    if (r.has_missing)
+        archive_hint(s, p->group, n == 1 ? ids[0] : NULL);
     if (rc)
         return error_print(&err);
     if (!p->dependents && r.status == EXIT_DONE &&
@@ -150,6 +155,7 @@ struct changed {
     const char *word;
     int status; /* the worst exit status so far */
     int64_t n_done;
+    bool has_missing;
 };
 
 /* A stint_changed_fn. It gives up when Redis is lost. */
@@ -162,6 +168,7 @@ static int changed_print(const char *id, int is_stopping,
         result_print(c->json, id, is_stopping ? "STOPPING" : c->word, NULL,
                      NULL);
     c->n_done += !why;
+    c->has_missing |= why && why->code == STINT_NOT_FOUND;
     if (status > c->status)
         c->status = status;
     return status == EXIT_REDIS;
@@ -182,6 +189,9 @@ static int change_named(stint *s, const struct common *common,
         changed_print, &c, &err);
     record.n_tasks = c.n_done;
     record_end(s, record, c.n_done > 0);
+    if (c.has_missing)
+        archive_hint(s, p->group,
+                     common->words.n == 1 ? common->words.at[0] : NULL);
     return rc ? error_print(&err) : c.status;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "commands/archive_hint.h"
 
 const char cmd_follow_usage[] =
     "usage: stint follow ID [options]\n"
@@ -54,17 +55,20 @@ static int stream_print(const struct common *common, const char *group,
     struct stint_following at = {.after = after};
     int rc =
         stint_follow(s, group, p.id, &at, timeout_s, entry_print, &p, &err);
+    bool is_missing = err.code == STINT_NOT_FOUND;
+    if (is_missing) {
+        message("%s: %s", p.id, *at.status ? "is gone" : "no such task");
+        archive_hint(s, group, p.id);
+    }
     stint_close(s);
     if (rc == 0 && strcmp(at.status, "COMPLETED") == 0)
         return EXIT_DONE;
     if (rc == 0)
         message("%s: %s", p.id, at.status);
-    else if (err.code == STINT_NOT_FOUND)
-        message("%s: %s", p.id, *at.status ? "is gone" : "no such task");
     else if (err.code == STINT_TIMEOUT && *at.status)
         message("%s: is still %s. To go on: --after %" PRId64, p.id, at.status,
                 at.after);
-    else if (rc < 0)
+    else if (rc < 0 && !is_missing)
         return error_print(&err);
     return EXIT_FAILED;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* stint graph: the tasks a task depends on and those that depend on it. */
 #include "cli.h"
+#include "commands/archive_hint.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -232,10 +233,12 @@ static int graph_show(const struct common *common, const char *group,
     struct stint_err err = {0};
     struct graph g = {0};
     if (stint_graph(s, group, id, limit, row_add, &g, &err)) {
-        if (err.code == STINT_NOT_FOUND)
+        if (err.code == STINT_NOT_FOUND) {
             message("%s: no such task", id);
-        else if (err.code == STINT_TOO_BIG)
+            archive_hint(s, group, id);
+        } else if (err.code == STINT_TOO_BIG) {
             message("%s; see --limit", err.text);
+        }
         status = err.code == STINT_NOT_FOUND || err.code == STINT_TOO_BIG
                      ? EXIT_FAILED
                      : error_print(&err);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "commands/archive_hint.h"
 #include "commands/record.h"
 
 const char cmd_signal_usage[] =
@@ -36,12 +37,15 @@ static int signal_send(const struct common *common, const char *group,
     if (what >= 0 && what != STINT_SIGNAL_AGAIN)
         record_change(
             s, (struct record){"signal", "tasks", id, 1, .group = group});
-    stint_close(s);
-    if (err.code == STINT_NOT_FOUND || err.code == STINT_STATE) {
-        message("%s: %s", id,
-                err.code == STINT_STATE ? err.text : "no such task");
-        return EXIT_FAILED;
+    if (err.code == STINT_NOT_FOUND) {
+        message("%s: no such task", id);
+        archive_hint(s, group, id);
+    } else if (err.code == STINT_STATE) {
+        message("%s: %s", id, err.text);
     }
+    stint_close(s);
+    if (err.code == STINT_NOT_FOUND || err.code == STINT_STATE)
+        return EXIT_FAILED;
     if (what < 0)
         return error_print(&err);
     if (*awaited)

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cli.h"
+#include "commands/archive_hint.h"
 #include "follow.h"
 
 const char cmd_task_result_usage[] =
@@ -57,6 +58,8 @@ static int result_show(const struct common *common, const char *group)
                                                STINT_WITH_OUTPUT, &err);
     if (!t) {
         status = error_print(&err);
+        if (err.code == STINT_NOT_FOUND)
+            archive_hint(s, group, common->words.at[0]);
     } else if (t->result || t->result_bytes ||
                !strcmp(t->status, "COMPLETED")) {
         status = result_print(s, t);

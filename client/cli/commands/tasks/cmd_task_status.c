@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* stint task-status: one task. */
+#include "commands/archive_hint.h"
 #include "err.h"
 #include "follow.h"
 
@@ -235,6 +236,7 @@ static int status_show(const struct common *common, const char *group,
                             : text_show(s, common, t, flags, &err);
     if (rc && err.code == STINT_NOT_FOUND) {
         message("%s: no such task" ERR_WHY_GONE, id);
+        archive_hint(s, group, id);
         status = EXIT_FAILED;
     } else if (rc) {
         status = error_print(&err);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "commands/archive_hint.h"
 
 const char cmd_wait_usage[] =
     "usage: stint wait ID... [options]\n"
@@ -217,6 +218,8 @@ static int wait_for(const struct common *common, const struct words *ids,
         status = wait_end(&w, common->json);
     else {
         status = error_print(&err);
+        if (err.code == STINT_NOT_FOUND)
+            archive_hint(s, group, ids->n == 1 ? ids->at[0] : NULL);
         if (err.code == STINT_TIMEOUT && timeout_s >= 0)
             status = EXIT_FAILED;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* stint why: what keeps a task from running, or what became of it. */
 #include "cli.h"
+#include "commands/archive_hint.h"
 #include "err.h"
 
 const char cmd_why_usage[] =
@@ -36,8 +37,10 @@ static int why_show(const struct common *common, const char *group)
     struct stint_err err = {0};
     struct stint_why why;
     if (stint_why(s, group, id, &why, &err)) {
-        if (err.code == STINT_NOT_FOUND)
+        if (err.code == STINT_NOT_FOUND) {
             message("%s: no such task" ERR_WHY_GONE, id);
+            archive_hint(s, group, id);
+        }
         status = err.code == STINT_NOT_FOUND ? EXIT_FAILED : error_print(&err);
     } else if (common->json)
         why_json(id, &why);

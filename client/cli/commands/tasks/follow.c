@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "commands/archive_hint.h"
 #include "output/terminal.h"
 #include "time/clock.h"
 
@@ -209,6 +210,8 @@ int follow_task(stint *s, const struct common *common, const char *group,
     if (stint_follow_task(s, group, id, wanted, follow_on_status, &f, &err)) {
         if (err.code == STINT_NOT_FOUND)
             message("%s: %s", id, f.is_found ? "is gone" : "no such task");
+        if (err.code == STINT_NOT_FOUND && !f.is_found)
+            archive_hint(s, group, id);
         line_close(&f);
         f.status =
             err.code == STINT_NOT_FOUND ? EXIT_FAILED : error_print(&err);
