@@ -91,6 +91,11 @@ local function find_member(object, name)
     end
 end
 
+-- Returns the JSON of the object's own member `name`, or nil if there is none near the end.
+function json.member(object, name)
+    return (find_member(object, name))
+end
+
 -- Returns the value of the object's own member `name` if it is a string, with its escapes and
 -- without its quotes. Returns nil if there is no such member near the end of the object.
 function json.string_member(object, name)

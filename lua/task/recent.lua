@@ -67,6 +67,12 @@ function recent.note(r, status, now, is_retried)
     end
 end
 
+-- Notes for this call that a round has ended with `status`: no retry follows. `due` is the time for which
+-- it was planned. features/retention/archive_rounds.lua reads the note.
+function recent.end_round(r, status, due)
+    r.ended_round = {status = status, due = tonumber(due or r.planned or r.next)}
+end
+
 -- Notes since when a schedule has been failing with the error `digest`, which the history forgets
 -- after 20 runs. Call it before note(). An error that the recent runs lack counts as new.
 function recent.note_error(r, digest, now)

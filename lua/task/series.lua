@@ -210,12 +210,16 @@ function series.judge(r, status, now, next_match, advice)
     end
     -- The skip that follows resume_task stands for no planned run.
     local is_no_run = advice == '!missed' and r.dropped_due == num(r.next) and not r.planned
+    local planned = r.planned or r.next
     local ended, due = judge_run(r, status, now, next_match, advice)
     if (r.repeats or r.has_cronline) and recent.is_schedule(r) then
         local has_failed = status == 'FAILED' or status == 'TIMEOUT'
         local is_retried = has_failed and not ended and r.times_failed ~= r.earlier_failures
         if not is_no_run then
             recent.note(r, status, now, is_retried)
+        end
+        if not is_no_run and not is_retried then
+            recent.end_round(r, status, planned)
         end
         r.settled_as = not is_retried and status -- see measures.tally_requeued
         r.dropped_due = nil

@@ -47,14 +47,15 @@ function(system_test name script)
     COMMAND bash ${path} ${arg_ARGS})
 endfunction()
 
-stint_find_tests(names system/*/test_*.sh test_archive test_embedded test_golden_agents
-  test_golden_celery test_init test_table test_tutorial)
+stint_find_tests(names system/*/test_*.sh test_archive test_archive_workflows test_embedded
+  test_golden_agents test_golden_celery test_init test_table test_tutorial)
 foreach(name IN LISTS names)
   system_test(system/${name} ${name})
 endforeach()
 system_test(system/test_embedded test_embedded NEEDS embedded_helper
   ARGS $<TARGET_FILE:embedded_helper>)
 system_test(system/test_archive test_archive WITH duckdb)
+system_test(system/test_archive_workflows test_archive_workflows WITH duckdb)
 system_test(system/test_archive_guide test_guides WITH duckdb ARGS archive.md)
 system_test(system/test_golden_agents test_golden_agents
   WITH pydantic-ai-new pydantic-ai-needs ai-sdk-new)

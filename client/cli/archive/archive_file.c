@@ -127,17 +127,31 @@ int archive_file_add(struct archive_file *f, const char *line, int64_t end_ms)
                : 0;
 }
 
-static int file_publish(const struct archive_file *f)
+static struct tm time_split(int64_t ms)
 {
-    char word[64], hour[PATH_MAX], final[PATH_MAX];
-    time_t seconds = (time_t)(f->first_ms / 1000);
+    time_t seconds = (time_t)(ms / 1000);
     struct tm tm = {0};
     gmtime_r(&seconds, &tm);
+    return tm;
+}
+
+static int hour_path_make(char path[static PATH_MAX], const char *folder,
+                          int64_t ms)
+{
+    char word[64];
+    struct tm tm = time_split(ms);
     strftime(word, sizeof word, "%Y-%m-%dT%H", &tm);
-    if (path_make(hour, f->folder, "hour=", word))
-        return -1;
-    snprintf(word, sizeof word, "%02d%02d-%s", tm.tm_min, tm.tm_sec, f->word);
-    if (path_make(final, hour, word, ".jsonl.zst"))
+    return path_make(path, folder, ARCHIVE_HOUR, word);
+}
+
+static int file_publish(const struct archive_file *f)
+{
+    char own[64], hour[PATH_MAX], final[PATH_MAX];
+    struct tm tm = time_split(f->first_ms);
+    snprintf(own, sizeof own, "%02d%02d-%s" ARCHIVE_LINES_END, tm.tm_min,
+             tm.tm_sec, f->word);
+    if (hour_path_make(hour, f->folder, f->first_ms) ||
+        path_make(final, hour, f->name != NULL ? f->name : own, ""))
         return -1;
     for (int i = 1;; i++) {
         if (mkdir(hour, 0700) != 0 && errno != EEXIST)
@@ -170,4 +184,22 @@ void archive_file_drop(struct archive_file *f)
     ZSTD_freeCCtx(f->zstd);
     *f = (struct archive_file){.folder = f->folder};
     errno = e;
+}
+
+int archive_value_store(const char *folder, int64_t end_ms, const char *name,
+                        const char *json)
+{
+    struct archive_file f = {.folder = folder, .name = name};
+    if (archive_file_add(&f, json, end_ms) == 0)
+        return archive_file_finish(&f);
+    archive_file_drop(&f);
+    return -1;
+}
+
+void archive_value_delete(const char *folder, int64_t end_ms, const char *name)
+{
+    char hour[PATH_MAX], path[PATH_MAX];
+    if (hour_path_make(hour, folder, end_ms) == 0 &&
+        path_make(path, hour, name, "") == 0)
+        unlink(path);
 }

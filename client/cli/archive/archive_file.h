@@ -11,12 +11,17 @@
 #include <stdio.h>
 #include <zstd.h>
 
+/* How the name of an hour's folder begins, and how that of a file of lines ends. */
+#define ARCHIVE_HOUR      "hour="
+#define ARCHIVE_LINES_END ".jsonl.zst"
+
 enum { ARCHIVE_HOUR_MS = 3600000, ARCHIVE_WORD_CAP = 17 };
 
 /* Zero it, and set `folder`. */
 struct archive_file {
     const char *folder;
-    FILE *out; /* NULL while no file is begun */
+    const char *name; /* its final name, or NULL for a file of lines */
+    FILE *out;        /* NULL while no file is begun */
     ZSTD_CCtx *zstd;
     char word[ARCHIVE_WORD_CAP]; /* makes its names unique */
     char path[PATH_MAX];         /* its present name */
@@ -36,5 +41,11 @@ int archive_file_add(struct archive_file *f, const char *line, int64_t end_ms);
 int archive_file_finish(struct archive_file *f);
 /* Deletes the file if it is unfinished, and frees the memory. Keeps errno. */
 void archive_file_drop(struct archive_file *f);
+
+/* Writes a whole file with this name into the folder of the hour of end_ms. */
+int archive_value_store(const char *folder, int64_t end_ms, const char *name,
+                        const char *json);
+/* Deletes such a file, if it can. */
+void archive_value_delete(const char *folder, int64_t end_ms, const char *name);
 
 #endif

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "archive_line.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "err.h"
 #include "fleet/parameters.h"
+#include "task/seal.h"
 #include "text/json_text.h"
 
 static const struct task_json shown = {.flags =
@@ -88,26 +90,96 @@ static void workflow_put(json_t *o, const char *caller)
                        : json_null());
 }
 
-char *archive_line_make(struct archive_line *l, const struct stint_status *t,
-                        int64_t end_ms, const char *caller,
-                        struct stint_err *err)
+/* Applies --no-values, and returns the line. */
+static json_t *line_finish(const struct archive_line *l, json_t *o,
+                           struct stint_err *err)
 {
-    json_t *o = task_json(t, &shown);
-    char *line = NULL;
-    json_put(o, "end_time", json_of_time(end_ms));
-    workflow_put(o, caller);
-    json_put(o, "steps", l->steps != NULL ? l->steps : json_new_array());
-    l->steps = NULL;
-    l->err = err;
-    if (l->no_values)
+    if (l->no_values) {
         values_drop(o);
+        json_put(o, "omitted", json_of_text("all values, by --no-values"));
+    }
     const char *locked = locked_find(o);
     if (locked != NULL)
         err_set(err, STINT_STATE, "%s", locked);
-    else
-        hide_json(&l->hide, o, parameters_get, l);
-    if (err->code == STINT_OK && (line = json_write(o, JSON_COMPACT)) == NULL)
+    return o;
+}
+
+json_t *archive_line_of_task(struct archive_line *l,
+                             const struct stint_status *t, int64_t end_ms,
+                             const char *caller, struct stint_err *err)
+{
+    json_t *o = task_json(t, &shown);
+    json_put(o, "end_time", json_of_time(end_ms));
+    json_put(o, "round", json_false());
+    workflow_put(o, caller);
+    json_put(o, "steps", l->steps != NULL ? l->steps : json_new_array());
+    l->steps = NULL;
+    return line_finish(l, o, err);
+}
+
+static void member_copy(json_t *to, const json_t *from, const char *name)
+{
+    json_t *v = json_object_get(from, name);
+    json_put(to, name, v != NULL ? json_incref(v) : json_null());
+}
+
+static void time_copy(json_t *to, const json_t *from, const char *name)
+{
+    json_put(to, name,
+             json_of_time(json_integer_value(json_object_get(from, name))));
+}
+
+/* Returns NULL if the text is no JSON. */
+static json_t *part_parse(const char *text, size_t len)
+{
+    json_t *o = json_read(text, len, JSON_ALLOW_NUL, NULL);
+    check(o != NULL || errno != ENOMEM);
+    return o;
+}
+
+/* lua/features/retention/archive_rounds.lua describes the entry. */
+json_t *archive_line_of_round(struct archive_line *l, const char *group,
+                              const struct archive_end *end,
+                              struct stint_err *err)
+{
+    char why[KEYRING_WHY];
+    size_t len = strcspn(end->name, "\n");
+    const char *rest = end->name + len;
+    json_t *head = part_parse(end->name, len);
+    json_t *outcome = part_parse(rest, strlen(rest)), *o = json_new_object();
+    member_copy(o, head, "id");
+    member_copy(o, head, "function");
+    json_put(o, "group_name", json_of_text(group));
+    member_copy(o, head, "status");
+    json_put(o, "round", json_true());
+    member_copy(o, head, "run_id");
+    member_copy(o, head, "tags");
+    time_copy(o, head, "start_time");
+    time_copy(o, head, "last_run_time");
+    json_put(o, "end_time", json_of_time(end->ms));
+    if (seal_open(NULL, "", outcome, why))
+        json_put(o, "locked", json_of_text(why));
+    member_copy(o, outcome, "result");
+    member_copy(o, outcome, "error");
+    member_copy(o, outcome, "error_class");
+    if (json_is_true(json_object_get(head, "omitted")))
+        json_put(o, "omitted",
+                 json_of_text("the result or the error is too long for a "
+                              "round"));
+    workflow_put(o, "");
+    json_decref(head);
+    json_decref(outcome);
+    return line_finish(l, o, err);
+}
+
+char *archive_line_write(struct archive_line *l, json_t *line,
+                         struct stint_err *err)
+{
+    char *text = NULL;
+    l->err = err;
+    hide_json(&l->hide, line, parameters_get, l);
+    if (err->code == STINT_OK &&
+        (text = json_write(line, JSON_COMPACT)) == NULL)
         err_set(err, STINT_NOMEM, "out of memory");
-    json_decref(o);
-    return line;
+    return text;
 }

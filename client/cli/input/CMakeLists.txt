@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Reads options, filters, files of tasks and crontabs.
 target_sources(stint-cli PRIVATE
+  archive_lines.c
   crontab.c
   crontab_import.c
   csv.c

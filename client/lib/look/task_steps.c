@@ -5,6 +5,7 @@
  * thousandfold. */
 #include "task_steps.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,8 @@ enum { FIRST_ROW = 3, ROW = 3 }; /* in a reply of load_steps */
 struct journal {
     struct redisReply **pages;
     size_t n_pages, room;
+    const struct redisReply *given; /* the only page, or NULL; borrowed */
+    json_t *tagged;                 /* see steps_viewer, or NULL */
     /* Both have the names of calls as keys. `children` has the list of a call's
      * children, and `locked` why one of its parts cannot be decrypted. */
     json_t *children, *locked;
@@ -79,8 +82,8 @@ static int rows_visit(struct journal *j, int parts, row_fn *fn,
                       struct stint_err *err)
 {
     int rc = 0;
-    for (size_t p = 0; p < j->n_pages; p++) {
-        const struct redisReply *r = j->pages[p];
+    for (size_t p = 0; p < (j->given != NULL ? 1 : j->n_pages); p++) {
+        const struct redisReply *r = j->given != NULL ? j->given : j->pages[p];
         for (size_t i = FIRST_ROW; rc == 0 && i + ROW <= reply_n(r); i += ROW) {
             struct row row;
             size_t len;
@@ -162,6 +165,25 @@ static void fields_drop(json_t *data)
         fields_drop(one);
 }
 
+char *tagged_value_show(char *text, struct stint_err *err)
+{
+    if (strstr(text, "\"fields\"") == NULL)
+        return text;
+    json_t *value =
+        json_read(text, strlen(text), JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    bool is_read = value != NULL || errno == ENOMEM;
+    free(text);
+    fields_drop(value);
+    text = value != NULL ? json_write(value, JSON_COMPACT | JSON_ENCODE_ANY)
+                         : NULL;
+    json_decref(value);
+    if (!is_read)
+        err_set(err, STINT_NOT_FOUND, "the value is no JSON");
+    else if (text == NULL)
+        no_memory(err);
+    return text;
+}
+
 /* Adds what the value and the parts say, and calls the user's function. */
 static int step_finish(struct journal *j, struct stint_step *step,
                        const json_t *value, struct stint_err *err)
@@ -204,9 +226,13 @@ static int step_show(struct journal *j, struct row *row, struct stint_err *err)
         value == NULL
             ? why.text
             : json_string_value(json_object_get(j->locked, step.name));
-    if (json_is_true(json_object_get(value, "tagged")))
+    bool is_tagged = json_is_true(json_object_get(value, "tagged"));
+    if (is_tagged)
         fields_drop(json_object_get(value, "result"));
-    int rc = step_finish(j, &step, value, err);
+    int rc = is_tagged && j->tagged != NULL && large_bytes(value) > 0 &&
+                     json_object_set_new(j->tagged, step.name, json_true())
+                 ? no_memory(err)
+                 : step_finish(j, &step, value, err);
     json_decref(value);
     return rc;
 }
@@ -250,6 +276,29 @@ static int journal_show(struct journal *j, struct stint_err *err)
     return rc ? -1 : 0;
 }
 
+static int journal_read(stint *s, const char *part, const char *id,
+                        struct journal *j, struct stint_err *err)
+{
+    int rc = j->given != NULL ? 0 : pages_read(s, part, id, j, err);
+    if (rc == 0)
+        rc = journal_show(j, err);
+    for (size_t i = 0; i < j->n_pages; i++)
+        client_reply_free(j->pages[i]);
+    free(j->pages);
+    return rc;
+}
+
+int steps_show(stint *s, const char *part, const char *id,
+               const struct redisReply *page, const struct steps_viewer *viewer,
+               struct stint_err *err)
+{
+    struct journal j = {.given = page,
+                        .tagged = viewer->tagged,
+                        .fn = viewer->fn,
+                        .arg = viewer->arg};
+    return journal_read(s, part, id, &j, err);
+}
+
 int stint_private_task_steps(stint *s, const char *group, const char *id,
                              int with_pending, stint_step_fn fn, void *arg,
                              struct stint_err *err)
@@ -261,14 +310,7 @@ int stint_private_task_steps(stint *s, const char *group, const char *id,
     group_name named, part;
     task_ref_split(&group, &id, named);
     int rc = status_find(s, group, id, part, err);
-    if (rc == 0)
-        rc = pages_read(s, part, id, &j, err);
-    if (rc == 0)
-        rc = journal_show(&j, err);
-    for (size_t i = 0; i < j.n_pages; i++)
-        client_reply_free(j.pages[i]);
-    free(j.pages);
-    return rc;
+    return rc ? rc : journal_read(s, part, id, &j, err);
 }
 
 int stint_task_steps(stint *s, const char *group, const char *id,

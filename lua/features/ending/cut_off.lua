@@ -6,6 +6,7 @@ local payloads = require 'base.payloads'
 local moves = require 'task.moves'
 local recent = require 'task.recent'
 local series = require 'task.series'
+local archive_rounds = require 'features.retention.archive_rounds'
 local events = require 'features.observing.events'
 local measures = require 'features.observing.measures'
 local stopping = require 'features.ending.stopping'
@@ -25,9 +26,13 @@ function cut_off.goes_on(r, now)
         and (r.has_cronline and now or series.next_run(r, now)) <= tonumber(r.stop_time or math.huge)
 end
 
--- Gives up the run of a task that has left its set. `outcome` says why, if the task ends.
+-- Gives up the run of a task that has left its set. `outcome` says why.
 function cut_off.give_up(w, id, r, task, now, outcome)
     r.token = '-'
+    if recent.is_schedule(r) then
+        recent.end_round(r, 'FAILED')
+        archive_rounds.add(w, id, r, now, outcome)
+    end
     if not cut_off.goes_on(r, now) then
         moves.finish(w, id, r, 'FAILED', now, outcome)
         return

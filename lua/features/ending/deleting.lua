@@ -1,7 +1,7 @@
 -- Deletes a task because a user asks for it. The tasks that a workflow has called are deleted with
 -- it, unless they are detached or shared (features/workflows/callers.lua). Those that have not
 -- ended are stopped first, and have the field `is_dropped` until they end. One that has failed
--- and owes undos stays.
+-- and owes undos stays. One that waits for an archiver keeps that field until it is written.
 --
 -- What is left to do stands in :endings (callers.deletion_entry), where the verb settle finds it.
 local keys = require 'base.keys'
@@ -13,6 +13,8 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local phases = require 'task.phases'
+local retention = require 'task.retention'
+local archive = require 'features.retention.archive'
 local batches = require 'features.links.batches'
 local callers = require 'features.workflows.callers'
 local dependencies = require 'features.links.dependencies'
@@ -56,6 +58,18 @@ function deleting.delete(w, id, r, task, now, now_us)
     redis.call('UNLINK', base .. keys.CHILDREN_OF .. id)
 end
 
+-- Leaves an ended task to the archiver, and flushes `w`. The tasks that it has called need not wait. Its
+-- release makes prune look at a held task, and prune hands it back to this module.
+local function leave_to_archiver(w, id, r, now)
+    if r.life then
+        put(w, 'ZADD', w.base .. keys.ENDINGS, num(now), callers.deletion_entry(id, r.life))
+    end
+    r.is_dropped = '1'
+    moves.save(w, id, r)
+    put(w, 'ZADD', w.base .. keys.FINISHED, retention.held_score(retention.next_question(r.stop, now)), id)
+    writer.flush(w, now)
+end
+
 -- Deletes or stops the task `id`, if is_meant(r) says so. `c` has the base and the times of the call,
 -- its budget, and as a list the entries of :endings that it has still to handle.
 local function drop(c, id, is_meant)
@@ -67,6 +81,9 @@ local function drop(c, id, is_meant)
     local w = hooks.writer(c.base, 'delete_task')
     if ENDED[r.status] then
         c[#c + 1] = r.life and callers.deletion_entry(id, r.life)
+        if archive.needs(w, id) then
+            return leave_to_archiver(w, id, r, c.now)
+        end
         return deleting.delete(w, id, r, task, c.now, c.now_us)
     end
     r.is_dropped = '1'

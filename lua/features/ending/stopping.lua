@@ -15,7 +15,9 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local phases = require 'task.phases'
+local recent = require 'task.recent'
 local series = require 'task.series'
+local archive_rounds = require 'features.retention.archive_rounds'
 local events = require 'features.observing.events'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
@@ -98,6 +100,10 @@ function stopping.go_on(w, id, r, status, now, outcome, next_match)
     end
     local due = now
     if next_match or r.moved_due or not r.has_cronline then
+        if not r.ended_round then -- No worker has reported the run.
+            recent.end_round(r, status)
+            archive_rounds.add(w, id, r, now, outcome)
+        end
         due = series.next_run(r, now, next_match)
         r.times_failed, r.planned, r.free_failures = r.earlier_failures, false, nil
     else

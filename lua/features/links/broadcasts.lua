@@ -29,6 +29,7 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local absences = require 'features.links.absences'
+local archive_rounds = require 'features.retention.archive_rounds'
 local events = require 'features.observing.events'
 local functions = require 'features.fleet.functions'
 local measures = require 'features.observing.measures'
@@ -139,6 +140,7 @@ local function judge_broadcast(r, now)
     elseif status ~= 'LOST' then
         if recent.is_schedule(r) then
             recent.note(r, status, now)
+            recent.end_round(r, status)
         end
         return status, nil, outcome
     elseif r.blame and series.lose_run(r, 'maybe', now) then
@@ -174,6 +176,7 @@ function broadcasts.copies_ended(w, id, ended, now)
         return
     end
     local status, due, outcome = judge_broadcast(r, now)
+    archive_rounds.add(w, id, r, now, outcome)
     put(w, 'ZREM', w.base .. keys.CASTING, id)
     r.copies_run, r.copies_failed, r.copies_lost, r.open_copies, r.copies = nil, nil, nil, nil, nil
     local is_tried, next_match = outcome or not r.zone_was_missing, tonumber(r.next_match or nil)

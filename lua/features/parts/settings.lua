@@ -126,6 +126,7 @@ function settings.take_settings(base, now, text)
     end
     if new.archive ~= '1' then
         put(w, 'UNLINK', base .. keys.UNARCHIVED)
+        put(w, 'UNLINK', base .. keys.ENDED_ROUNDS)
     end
     local has_changed_limits = w.limits and w.limits.touched -- The flush forgets them.
     writer.flush(w, now)

@@ -2,7 +2,8 @@
 --
 -- Each end enters keys.UNARCHIVED with its time. A task that stands there is needed
 -- (features/retention/needs.lua). The verb unarchived hands such tasks to an archiver, and the verb
--- archived takes them out. A requeue or a deletion takes the task out, too.
+-- archived takes them out. A requeue or a deletion takes the task out, too. Only the children of a
+-- deleted workflow stay (features/ending/deleting.lua). archive_rounds.lua keeps the rounds of schedules.
 --
 -- The setting is 1, or 0 if the group once had an archive.
 local keys = require 'base.keys'
@@ -70,10 +71,15 @@ function archive.release(w, ids, now)
     end
 end
 
--- Returns how many tasks wait for an archiver, and when the first of them has ended, or 0.
+-- Returns how many tasks and rounds wait for an archiver, and when the first of them has ended, or 0.
 function archive.lag(base)
-    local key = base .. keys.UNARCHIVED
-    return redis.call('ZCARD', key), tonumber(ranges.first_score(key) or 0)
+    local n, oldest = 0, nil
+    for _, name in ipairs({keys.UNARCHIVED, keys.ENDED_ROUNDS}) do
+        local first = tonumber(ranges.first_score(base .. name) or nil)
+        n = n + redis.call('ZCARD', base .. name)
+        oldest = first and math.min(first, oldest or first) or oldest
+    end
+    return n, oldest or 0
 end
 
 return archive

@@ -31,6 +31,8 @@ local put = require('base.writer').put
 local failures = require 'task.failures'
 local moves = require 'task.moves'
 local retention = require 'task.retention'
+local archive = require 'features.retention.archive'
+local callers = require 'features.workflows.callers'
 local declared = require 'features.schedules.declared'
 local events = require 'features.observing.events'
 local needs = require 'features.retention.needs'
@@ -241,6 +243,11 @@ end
 
 -- Gives an ended task a new score if it has to stay (task/retention.lua), and returns true then.
 local function keep_longer(w, id, r, now, reason)
+    if r.is_dropped and archive.needs(w, id) then
+        return hold_if_needed(w, id, r, now)
+    elseif r.is_dropped then -- It has stayed only for an archiver: see features/ending/deleting.lua.
+        put(w, 'ZADD', w.base .. keys.ENDINGS, num(now), callers.deletion_entry(id))
+    end
     if not reason and retention.is_owed(r, now) then
         put(w, 'ZADD', w.base .. keys.FINISHED, retention.spared_score(r), id)
         failures.index(w, id, r) -- An older version may have stored the task.

@@ -30,6 +30,9 @@ return function(KEYS, ARGV)
     local ids = wanted == '0'
         and redis.call('ZRANGE', base .. keys.UNARCHIVED, '0', num(bounds.STEP - 1)) or {}
     archive.release(w, ids, now)
+    if wanted == '0' and old == '1' then
+        writer.put(w, 'UNLINK', base .. keys.ENDED_ROUNDS)
+    end
     writer.flush(w, now)
     if #ids < bounds.STEP and wanted ~= old then
         redis.call('HSET', base .. keys.SETTINGS, 'archive', wanted)

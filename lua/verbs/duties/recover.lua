@@ -88,9 +88,9 @@ local function lose_run(w, id, r, task, lost, now)
     if cut_off.is_final(r) and cut_off.goes_on(r, now) then
         -- No retry and no end of the task will show this loss, so the run itself has failed.
         recent.note(r, 'FAILED', now)
-        moves.add_to_history(w, id, r, 'FAILED', now,
-                             outcome_of(lost, ', and the run is not repeated (max_crashes)'))
-        cut_off.give_up(w, id, r, task, now)
+        local outcome = outcome_of(lost, ', and the run is not repeated (max_crashes)')
+        moves.add_to_history(w, id, r, 'FAILED', now, outcome)
+        cut_off.give_up(w, id, r, task, now, outcome)
         return
     end
     moves.add_to_history(w, id, r, 'LOST', now, outcome_of(lost))

@@ -34,34 +34,13 @@ local numbers = require 'base.numbers'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
-local records = require 'base.records'
 local outcomes = require 'task.outcomes'
+local details = require 'features.observing.details'
 local kept_ids = require 'features.retention.kept_ids'
-local signals = require 'features.workflows.signals'
-local steps = require 'features.workflows.steps'
 
 local find, match = string.find, string.match
 
 local WHOLE_ROOM = 4194304 -- bytes in a reply with the detail 1, 2 or 3, which has no next page
-
--- Returns the earlier runs of a task from the nth on, and true if there may be more. This function
--- stops after `room` bytes, but returns at least one run. Redis cannot tell the length of a list's
--- element in advance, so the runs are read one by one.
-local function read_runs(base, id, n, room)
-    local key, runs, bytes = base .. keys.RUN_OF .. id, {}, 0
-    while n < bounds.COPIES_MAX do
-        if bytes >= room and #runs > 0 then
-            return runs, true
-        end
-        local run = redis.call('LINDEX', key, num(n))
-        if not run then
-            break
-        end
-        runs[#runs + 1] = run
-        bytes, n = bytes + #run, n + 1
-    end
-    return runs, false
-end
 
 -- Each of the next four functions answers one form of ARGV[3]. It fills the lists in `found`.
 
@@ -91,14 +70,10 @@ local function look_at_runs(base, id, record, first, found)
     if first == 0 then
         found.tasks = reads.fetch(base .. keys.TASK, {id})
         found.outcomes = reads.fetch(base .. keys.RUN, {id})
-        found.last = find(record or '', ' saved=', 1, true) -- saved= is the field has_state
-            and redis.pcall('HMGET', steps.key(base, id), 'state')[1]
-        -- kept= and sent= are the fields named_kept and signals_sent.
-        found.unread = record and (find(record, ' kept=', 1, true) or find(record, ' sent=', 1, true))
-            and signals.unread(base, id, records.decode(record))
+        found.last, found.unread = details.saved_state(base, id, record), details.unread(base, id, record)
         bytes = #(found.tasks[1] or '') + #(found.outcomes[1] or '') + #(found.last or '')
     end
-    local runs, has_more = read_runs(base, id, first, bounds.ROOM - bytes)
+    local runs, has_more = details.runs(base, id, first, bounds.ROOM - bytes)
     if has_more then
         runs[#runs + 1] = 'MORE'
     end
@@ -128,7 +103,7 @@ local function look_by_number(base, ids, detail, found)
         found.outcomes = reads.fetch(base .. keys.RUN, ids)
     end
     for i = 1, detail == '3' and #ids or 0 do
-        found.runs[i] = read_runs(base, ids[i], 0, room)
+        found.runs[i] = details.runs(base, ids[i], 0, room)
         for _, run in ipairs(found.runs[i]) do
             room = room - #run
         end

@@ -63,6 +63,7 @@ local recent = require 'task.recent'
 local series = require 'task.series'
 local simple = require 'task.simple'
 local archive = require 'features.retention.archive'
+local archive_rounds = require 'features.retention.archive_rounds'
 local batches = require 'features.links.batches'
 local breaker = require 'features.limits.breaker'
 local costs = require 'features.limits.costs'
@@ -289,6 +290,9 @@ local function end_run(c, id, r, result, outcome)
         recent.note_error(r, result.digest, now)
     end
     local ended, due = series.judge(r, status, now, result.next_match, result.advice)
+    if r.ended_round then
+        archive_rounds.add(w, id, r, now, outcome)
+    end
     if result.late then
         r.start = math.max(r.start, math.min(r.start + result.late, now))
     end

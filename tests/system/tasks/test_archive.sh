@@ -46,8 +46,8 @@ touch broken
 exits "a disk that cannot sync" 1 env STINT_EIO="$tmp/broken" ASAN_OPTIONS=verify_asan_link_order=0 \
     LD_PRELOAD="$(dirname "$NOOP_MODULE")/eio.so" "${once[@]}" "$tmp"
 contains "is named" "Input/output error. The tasks stay in Redis" "$errout"
-full() { (trap '' XFSZ && ulimit -f 0 && "${once[@]}" a 2>&1) | cat; }
-contains "and so is one without room" "The tasks stay in Redis" "$(full)"
+full() { (ulimit -f 0 && "${once[@]}" a 2>&1) | cat; }
+contains "and so is a limit on the size of files" "File too large. The tasks stay in Redis" "$(full)"
 equal "neither leaves a file, or loses a task" 2 "$(find . -name '*.zst' -o -name '.unfinished*')$(waiting)"
 
 end=$(test_redis ZSCORE '{stint:main}:unarchived' bad)
@@ -84,11 +84,26 @@ S key add --file keys
 export STINT_KEY_FILE=$tmp/keys
 worker sealed
 S queue-task echo --id secret --args '["swordfish"]' --wait
+keyless S queue-task echo --id later --start-time +1h
+keyless S stop-task later
 exits "an encrypted task is an error" 1 "${once[@]}" b
 contains "which names the options" "task main/secret is encrypted, and stays in Redis" "$errout"
+equal "the task behind it is written" "['later'] 1" "$(ask b 'list(t),') $(waiting)"
 exits "also without its key" 1 env -u STINT_KEY_FILE "${once[@]}" b --decrypt
 exits "with the key" 0 "${once[@]}" b --decrypt
 equal "it is readable" "['swordfish'] 4711" "$(ask b 't["secret"]["args"], t["secret"]["result"]["pin"]')"
+
+# --once passes over the set again after it has met such a task, as a service does.
+for i in {1..150}; do echo '{"function": "echo", "args": ["x"], "start_time": "+1h", "tags": ["many"]}'; done >many.json
+S queue-task --file many.json --yes
+S stop-task --matching --tag many --yes
+S queue-task echo --id rounds --args '["swordfish"]' --repeats 0 --period 3600
+has_round() { [ "$(test_redis ZCARD '{stint:main}:rounds')" = 1 ]; }
+until_true 30 "an encrypted round ends" has_round
+exits "many tasks without a key" 1 "${once[@]}" b
+equal "are read and reported once" "2 1" "$(wc -l <<<"$errout") $(grep -c '150 more cannot be decrypted' <<<"$errout")"
+exits "and written with the key" 0 "${once[@]}" b --decrypt
+equal "the round, too" "True 4711" "$(ask b 't["rounds"]["round"], t["rounds"]["result"]["pin"]')"
 S queue-task echo --id secret2 --args '["swordfish"]' --wait
 unset STINT_KEY_FILE
 S queue-task echo --id open --args '["swordfish"]' --wait

@@ -17,5 +17,6 @@ target_sources(stint-cli PRIVATE
   cmd_wait.c
   cmd_why.c
   follow.c
+  queue_archived.c
   queue_file.c
   steps_print.c)

@@ -4,6 +4,7 @@
 #include "commands/schedules.h"
 #include "commands/unused.h"
 #include "follow.h"
+#include "queue_archived.h"
 #include "queue_file.h"
 
 #include <jansson.h>
@@ -21,7 +22,8 @@
 
 const char cmd_queue_task_usage[] =
     "usage: stint queue-task FUNCTION [options]\n"
-    "       stint queue-task [FUNCTION] --file FILE "
+    "       stint queue-task [FUNCTION] --file FILE [options]\n"
+    "       stint queue-task --from-archive FILE "
     "[options]\n" TASK_OPTIONS_HELP "\nHow to queue:\n"
     "  --function NAME       Another way to give the FUNCTION.\n"
     "  --file FILE           Queue the tasks of this file; - is stdin.\n"
@@ -33,6 +35,12 @@ const char cmd_queue_task_usage[] =
     "                        all tasks that do not set them. All tasks\n"
     "                        are checked first, and may depend on tasks\n"
     "                        of later lines.\n"
+    "  --from-archive FILE   Queue a new task for each line of an archive in\n"
+    "                        this file; - is stdin. The task gets the line's\n"
+    "                        function, arguments, group, limits, tags and\n"
+    "                        context. Nothing is queued if a line is a child\n"
+    "                        of a workflow, has the handle of a blob, or\n"
+    "                        lacks values.\n"
     "  --dry-run             Check the tasks and print them as JSON, but\n"
     "                        queue nothing.\n"
     "  --yes                 Queue a file of which Stint has doubts, such as\n"
@@ -59,7 +67,7 @@ struct queue_options {
     struct stint_task_options task;
     const char *numbers[FIELDS_N]; /* indexed like option_table */
     struct words lists[FIELDS_N];
-    const char *file;
+    const char *file, *archived;
     int waits, replaces, dry_run, yes;
     char times[2][TIME_TEXT_LEN]; /* see times_rewrite */
 };
@@ -480,8 +488,9 @@ static int file_run(const struct common *common, struct queue_options *q)
                            .yes = q->yes};
     q->task.batch = NULL;
     f.options = options_members(q, &errors);
-    int status = errors.n ? task_refused(common, &errors, &err)
-                          : queue_file_run(common, &f);
+    int status = errors.n      ? task_refused(common, &errors, &err)
+                 : q->archived ? queue_archived_run(common, &f)
+                               : queue_file_run(common, &f);
     json_decref(f.options);
     return status;
 }
@@ -529,6 +538,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         {"spool", OPTION_TEXT, &common.spool},
         {"spool-max", OPTION_COUNT, &common.spool_max},
         {"file", OPTION_TEXT, &q.file},
+        {"from-archive", OPTION_TEXT, &q.archived},
     };
     struct option_row rows[FIELDS_N + sizeof own / sizeof *own];
     size_t n = 0;
@@ -542,6 +552,12 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "unexpected word %s", common.words.at[1]);
     if (common.words.n)
         q.task.function = common.words.at[0];
+    if (status < 0 && q.archived &&
+        (q.file || q.task.function || q.task.id || q.waits || q.replaces))
+        status = usage_fail(c, "--from-archive goes with none of FUNCTION, "
+                               "--file, --id, --wait and --replace");
+    if (q.archived)
+        q.file = q.archived;
     if (status < 0 && q.waits && (q.file || common.spool))
         status = usage_fail(c, "--wait goes with neither --file nor --spool");
     if (status < 0 && q.file && q.task.id)

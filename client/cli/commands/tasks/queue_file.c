@@ -575,7 +575,9 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     struct bulk b = {.common = common,
                      .batch = f->batch,
                      .replaces = f->replaces,
-                     .name = strcmp(path, "-") ? path : "stdin"};
+                     .name = f->name             ? f->name
+                             : strcmp(path, "-") ? path
+                                                 : "stdin"};
     if (entries_open(&b.in, path)) {
         message("%s: %s", b.name, strerror(errno));
         return EXIT_USAGE;

@@ -7,6 +7,7 @@
 
 struct queue_file {
     const char *path;  /* "-" is stdin */
+    const char *name;  /* for messages, or NULL for the path */
     const char *batch; /* a valid name, for tasks that name no batch; or NULL */
     json_t *options;   /* for all tasks: see input/entry_options.h */
     bool is_export;    /* the file has only the vars */
