@@ -196,6 +196,41 @@ TEST(test_a_step_holds_only_its_key)
     GETS("y");
 }
 
+/* The step s fails and holds api. The workflow then pauses for that limit, and
+ * another of its steps completes. Returns to the next try of s. */
+static void hold_and_wait(int round)
+{
+    char other[16];
+    snprintf(other, sizeof other, "other%d", round);
+    TAKE("OK", "s", "limit=api");
+    STEP_OK("fail_step", "s", "1 holds retry=1,500,1,0", "{}");
+    GIVE("s", "hold=api:500");
+    ENDS("FAILED !500 &api");
+    rules_now += 500;
+    ASK("set_limit", "api", "hold", "100");
+    GETS("a");
+    DONE(other);
+    TAKE("WAITING", "s", "limit=api");
+    PAUSES();
+    rules_now += 100;
+    GETS("a");
+}
+
+TEST(test_a_step_holds_only_100_times_for_free_until_a_requeue)
+{
+    ASK("set_limit", "api", "running", "9");
+    flow_start("");
+    for (int round = 0; round < 101; round++) /* The last uses the retry. */
+        hold_and_wait(round);
+    STEP_OK("fail_step", "s", "1 holds retry=1,500,1,0", "{}");
+    ENDS("FAILED !never");
+    STATUS_IS("a", "FAILED");
+    EXPECT_START("OK", "requeue_task", "a", "0");
+    GETS("a");
+    for (int round = 101; round < 104; round++)
+        hold_and_wait(round);
+}
+
 TEST(test_a_step_that_holds_another_limit_waits_for_that_time)
 {
     ASK("set_limit", "api", "running", "9");

@@ -16,7 +16,7 @@ local CLAIMS_READ = 20
 local limit_holds = {}
 
 limit_holds.MS_MAX = 31 * DAY
-limit_holds.FREE_MAX = 100 -- how many runs in a row may hold a limit without costing an attempt
+limit_holds.FREE_MAX = 100 -- how often a step, or a task in a row, may hold a limit at no cost
 
 -- Lets the hold of a limit end at `ends`. With a time that has passed, it ends now.
 function limit_holds.set(w, name, ends)

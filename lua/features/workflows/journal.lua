@@ -17,8 +17,9 @@
 -- A decoded step is a table with index, name, kind, status, attempts, start, stop, deadline (the
 -- word UNTIL) and extra, and perhaps with its value and children as texts. EXTRA depends on the
 -- status. REQUEUES and ROUND are what the record had when it was written.
---   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how many of its
---                   failures since the last requeue count against its retries
+--   RETRYING        "FENCE.REQUEUES.TRIES[.HOLDS]": the run that last failed it, how many of its
+--                   failures since the last requeue count against its retries, and how many do
+--                   not because they have held a limit
 --   WAITING (call)  "REQUEUES". So one addition to r.requeues makes all open calls REQUEUED
 --   WAITING (signal) "NAME|NAME": its signals, unless it waits for the one with its name
 --                   (features/workflows/signals.lua)
@@ -88,8 +89,14 @@ end
 -- Returns how many of its tries a step has used, and the fence of the run that last failed it, or
 -- nil.
 function journal.tries(r, step)
-    local fence, requeues, tries = match(step.extra or '', '^(%d+)%.(%d+)%.(%d+)$')
+    local fence, requeues, tries = match(step.extra or '', '^(%d+)%.(%d+)%.(%d+)')
     return requeues == (r.requeues or '0') and tries + 0 or 0, fence
+end
+
+-- Returns how often a step has held a limit without using a try.
+function journal.holds(r, step)
+    local requeues, holds = match(step.extra or '', '^%d+%.(%d+)%.%d+%.(%d+)$')
+    return requeues == (r.requeues or '0') and holds + 0 or 0
 end
 
 -- Returns when a RETRYING step may be tried again, or 0 if it may now.

@@ -20,7 +20,7 @@
 --                     step has ended, the run's failure then costs no attempt, and the workflow
 --                     replays at once.
 --                   - `holds` says that the run will hold a limit for DELAY. The failure then
---                     costs no try, up to 100 times in a row.
+--                     costs no try, up to 100 times for each step.
 --                   - `retry=` has the step's own `retry_failed`, `retry_delay` in ms,
 --                     `retry_backoff` and `retry_max_delay` in ms. For an empty one, the task's
 --                     counts. UNTIL then says when the step is tried again, and a run that fails
@@ -98,10 +98,11 @@ local function has_retry(r, tries, own)
 end
 
 -- `due` is 0 if the step has no delay of its own.
-local function retry(c, tries, due)
+local function retry(c, tries, holds, due)
     local r, step = c.r, c.step
     step.status, step.stop, step.deadline = 'RETRYING', math.max(c.now, step.start), due
     step.extra = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
+        .. (holds > 0 and string.format('.%d', holds) or '')
     journal.set_value(c.w, c.id, r, step, c.value)
     journal.save(c.w, c.id, step)
     if c.detail.own then
@@ -121,13 +122,16 @@ local function fail(c)
         return
     end
     step.attempts = step.attempts + 1
+    -- The step counts its holds itself, because a pause or another step resets r.times_held.
+    local holds = journal.holds(r, step)
     -- A stop may itself have caused the error, and an open breaker decides when to try again.
     if r.stopping or not c.detail.is_final and breaker.would_spare(c.w, c.id, r, c.now) then
-        retry(c, tries, 0)
-    elseif c.detail.holds and tonumber(r.times_held or 0) < limit_holds.FREE_MAX then
-        retry(c, tries, series.next_try(r, c.now, tries + 1, own)) -- The run's report holds the limit.
+        retry(c, tries, holds, 0)
+    elseif c.detail.holds and math.max(holds, tonumber(r.times_held or 0)) < limit_holds.FREE_MAX then
+        -- The run's report holds the limit.
+        retry(c, tries, holds + 1, series.next_try(r, c.now, tries + 1, own))
     elseif not c.detail.is_final and has_retry(r, tries + 1, own) then
-        retry(c, tries + 1, own and series.next_try(r, c.now, tries + 1, own) or 0)
+        retry(c, tries + 1, holds, own and series.next_try(r, c.now, tries + 1, own) or 0)
     else
         step_verbs.finish(c, 'FAILED', c.value)
     end
