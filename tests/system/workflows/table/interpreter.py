@@ -10,7 +10,15 @@ from pathlib import Path
 from typing import Any
 
 import stint
-from stint import Blob, ChildFailed, NoRetry, Retry, StepFailed, current_run, task
+from stint import (
+    Blob,
+    ChildFailed,
+    NoRetry,
+    Retry,
+    StepFailed,
+    current_run,
+    task,
+)
 
 type Call = dict[str, Any]
 
