@@ -114,6 +114,7 @@
 #define COLLECT_WAIT_S      60            /* `wait` of `collect`: it takes a
                                              slot */
 #define TROUBLES_MAX        8             /* problems that it shows at once */
+#define STANDINGS_MAX       16 /* functions from which it says that it stands back */
 #define TROUBLE_BYTES_MAX   240           /* message of a problem */
 #define ECHO_LINE_BYTES_MAX (1024 * 1024) /* a line that it copies to its
                                              output: a longer one is split */

@@ -118,6 +118,7 @@ static int see_worker(const struct stint_worker_status *w, void *arg)
              is_loading ? "LOADING" : w->status);
     one->is = *w;
     one->is.troubles = NULL; /* only their number is kept */
+    one->is.standings = NULL;
     one->name = strdup(w->name);
     one->host = strdup(w->host);
     one->groups = strdup(w->groups);

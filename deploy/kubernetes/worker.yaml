@@ -13,7 +13,8 @@ spec:
   selector:
     matchLabels: {app: stint-worker}
   # An old pod leaves when a new one has loaded its tasks and has stayed ready.
-  minReadySeconds: 10
+  # A new one that keeps failing a function within that time stops the rollout.
+  minReadySeconds: 60
   progressDeadlineSeconds: 300
   strategy:
     rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
@@ -57,7 +58,7 @@ spec:
               value: /run/stint/password/worker
           readinessProbe:
             exec:
-              command: [stint, healthy, worker]
+              command: [stint, healthy, worker, --ready]
             periodSeconds: 10
             timeoutSeconds: 6
           # No liveness probe that asks Redis: while it is away a worker keeps

@@ -122,6 +122,15 @@ groups:
         annotations:
           summary: "{{ $labels.worker }} cannot do all of its work"
           description: stint doctor says more, and what to do.
+      - alert: StintWorkerStandsBack
+        expr: >-
+          max by (function) (label_replace(stint_trouble{job="stint",code="worker_stands_back"},
+          "function", "$1", "subject", "(.*)"))
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.function }} keeps failing on some workers, while others complete it"
+          description: stint doctor says more, and what to do.
       - alert: StintOutboxGrows
         expr: max(stint_trouble{job="stint",code="results_waiting"})
         for: 5m
@@ -176,7 +185,7 @@ groups:
         expr: >-
           max by (code, shard, group) (stint_trouble{job="stint",severity="warning",
           code!~"group_.*|workers_behind|function_unserved|breaker_open|limit_clogged",
-          code!~"runs_failing|release_failing|worker_dead|worker_impaired|results_waiting",
+          code!~"runs_failing|release_failing|worker_(dead|impaired|stands_back)|results_waiting",
           code!~"archive_behind|no_workers|runs_lost|undos_owed|schedule_(failing|late|overdue)"})
         for: 5m
         labels: {severity: ticket}

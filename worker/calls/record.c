@@ -133,6 +133,37 @@ static void record_troubles(const struct worker *w, json_t *o)
     json_object_set_new(o, "troubles", texts);
 }
 
+static json_t *record_standing(const struct task_type *t)
+{
+    const struct standing *s = &t->standing;
+    return json_pack("{s:s, s:b, s:b, s:b, s:s*, s:s*}", "function", t->name,
+                     "stands_back", s->stage == STANDING_BACK, "is_problem",
+                     s->is_problem, "is_unready", s->is_unready, "trial_id",
+                     s->is_problem ? s->trial_id : NULL, "trial_group",
+                     s->is_problem ? s->trial_group : NULL);
+}
+
+/* Returns how much people need to know of a function, from 0 to 3. */
+static int standing_weight(const struct standing *s)
+{
+    return s->is_problem ? 3 : s->is_unready ? 2 : s->stage == STANDING_BACK;
+}
+
+/* The error is left out: not all who may read the fleet may read tasks. */
+static void record_standings(const struct worker *w, json_t *o)
+{
+    const struct config *c = w->config;
+    json_t *all = json_array();
+    for (int weight = 3; weight > 0 && w->config->standings.has_rows; weight--)
+        for (int i = 0; i < c->n_types && json_array_size(all) < STANDINGS_MAX;
+             i++)
+            if (standing_weight(&c->types[i].standing) == weight)
+                json_array_append_new(all, record_standing(&c->types[i]));
+    if (json_array_size(all) > 0)
+        json_object_set(o, "standing", all);
+    json_decref(all);
+}
+
 char *record_write(const struct worker *w)
 {
     json_t *o = record_names(w);
@@ -153,6 +184,7 @@ char *record_write(const struct worker *w)
         json_object_set_new(o, "load", json_real(w->record.load()));
     record_counts(w, o);
     record_troubles(w, o);
+    record_standings(w, o);
     if (w->fleet.is_known) /* see data_lost.c */
         record_add(o, "heard_ms", w->fleet.heard_redis_ms);
     if (*w->fleet.note.path != '\0')

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stint/stint.h>
 
 #include "text/error_digest.h"
 
@@ -50,6 +51,14 @@ struct standing {
     /* None has completed for so long that the worker must not stand back. This
      * is when it noticed that or last failed a run since, and otherwise 0. */
     int64_t stalled_mono_ms;
+
+    /* What people are told. */
+    int64_t completed_before; /* `completed` when it began to stand back */
+    bool is_problem;          /* Its trials fail, while others complete runs. */
+    bool has_succeeded;       /* A run has, under this configuration. */
+    bool is_unready;          /* It has been a problem, and none has. */
+    char trial_id[STINT_ID_LEN + 1]; /* the task of the last failed trial */
+    const char *trial_group;         /* its group; borrowed from the worker */
 };
 
 /* The same for all functions. */

@@ -12,12 +12,17 @@
  * It changes no report, so no task runs more often because of it. */
 #include "held/standing.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
-#define PAUSE_MIN_MS 1000
-#define REFUSAL_MS   1000 /* how long a "no" of Redis holds */
+#include "task/standing_words.h"
+#include "text/name_map.h"
+
+#define PAUSE_MIN_MS   1000
+#define PROBLEM_TRIALS 3    /* so many must fail before people are told */
+#define REFUSAL_MS     1000 /* how long a "no" of Redis holds */
 /* After so long without a run, no task has been waiting for the worker. */
 #define IDLE_MS 60000
 
@@ -35,9 +40,31 @@ static void trial_put_off(const struct worker *w, struct standing *s)
     s->trial_mono_ms = w->clock.mono_ms() + s->pause_ms;
 }
 
+/* Makes it a problem that the worker stands back, or ends that problem. */
+static void problem_set(struct worker *w, struct task_type *t, bool is_problem)
+{
+    struct standing *s = &t->standing;
+    char key[TROUBLE_KEY_CAP];
+    if (s->is_problem == is_problem)
+        return;
+    s->is_problem = is_problem;
+    s->is_unready |= !s->has_succeeded;
+    w->fleet.due_mono_ms = 0; /* Publish it at once. */
+    /* A name may be too long for a key. */
+    snprintf(key, sizeof(key), "stand_back/%016" PRIx64, name_hash(t->name));
+    if (is_problem)
+        trouble_set(w, key,
+                    TROUBLE_STANDS_BACK "%s: its trials keep failing, while "
+                                        "other workers complete their runs",
+                    t->name);
+    else
+        trouble_clear(w, key);
+}
+
 void standing_end(struct worker *w, struct task_type *t, const char *why)
 {
     struct standing *s = &t->standing;
+    problem_set(w, t, false);
     if (s->stage == STANDING_BACK)
         log_info(w->log, log_event("stand_back"), log_text("function", t->name),
                  log_text("cause", why), log_text("text", "it is over"));
@@ -79,6 +106,10 @@ static void success_note(struct worker *w, struct task_type *t)
         s->ask_mono_ms = 0;
     standing_end(w, t, "a run has succeeded");
     row_forget(s);
+    if (s->is_unready)
+        w->fleet.due_mono_ms = 0;
+    s->is_unready = false;
+    s->has_succeeded = true;
 }
 
 static void failure_note(struct worker *w, struct standing *s,
@@ -97,6 +128,8 @@ static void failure_note(struct worker *w, struct standing *s,
         s->stalled_mono_ms = now_ms;
     if (s->tried_mono_ms != 0 && h->run_mono_ms >= s->tried_mono_ms) {
         s->n_failed_trials++;
+        snprintf(s->trial_id, sizeof(s->trial_id), "%s", h->run.id);
+        s->trial_group = h->group->shown;
         s->pause_ms = MIN(2 * s->pause_ms, STANDING_LONG_MS);
         s->ask_mono_ms = 0;
         trial_put_off(w, s);
@@ -116,7 +149,7 @@ void standing_note_end(struct worker *w, const struct held *h,
         return;
     if (r->outcome == RUN_FAILED || r->outcome == RUN_TIMEOUT)
         failure_note(w, &t->standing, h, strchr(h->status, '#') + 1);
-    else if (t->standing.row > 0)
+    else if (t->standing.row > 0 || !t->standing.has_succeeded)
         success_note(w, t);
 }
 
@@ -133,6 +166,7 @@ static void standing_begin(struct worker *w, struct task_type *t)
     s->was_refused = false;
     s->pause_ms = MAX(s->pause_ms, PAUSE_MIN_MS);
     s->n_failed_trials = 0;
+    s->completed_before = s->completed;
     s->completed_mono_ms = w->clock.mono_ms();
     trial_put_off(w, s);
 }
@@ -161,5 +195,8 @@ void standing_hear(struct worker *w, struct task_type *t)
     }
     if (s->stage != STANDING_BACK)
         standing_begin(w, t);
+    if (s->n_failed_trials >= PROBLEM_TRIALS &&
+        s->completed >= s->completed_before + STANDING_ROW)
+        problem_set(w, t, true);
     s->ask_mono_ms = now_ms + w->times.heartbeat_ms;
 }

@@ -1135,6 +1135,20 @@ STINT_API STINT_CHECKED int stint_graph(stint *s, const char *group,
 
 /* ---- Workers and groups -------------------------------------------------- */
 
+/* A function that a worker keeps failing. */
+struct stint_standing {
+    const char *function;
+    /* 1 while the worker leaves the function to the other workers. */
+    int stands_back;
+    /* 1 if three of its trials have failed while others have completed runs. */
+    int is_problem;
+    /* 1 if that has been so, and the worker has not completed the function since
+     * its start or reload. */
+    int is_unready;
+    /* With `is_problem`, the task of the last failed trial. Otherwise "". */
+    const char *trial_group, *trial_id;
+};
+
 /* A worker as of its last heartbeat. Its strings are valid during the callback.
  * The counts run from the worker's start, and are 0 if its version lacks
  * them. */
@@ -1197,6 +1211,9 @@ struct stint_worker_status {
     /* 1 if it is dead, and a later worker with the same groups has run for a
      * minute and has left since. */
     int was_replaced;
+    /* The functions from which it stands back or has stood back, at most 16. */
+    const struct stint_standing *standings;
+    int64_t n_standings;
 };
 
 /* Receives one worker. Return non-zero to stop. */

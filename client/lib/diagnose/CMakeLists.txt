@@ -17,6 +17,7 @@ target_sources(stintcore PRIVATE
   trouble_runs.c
   trouble_schedules.c
   trouble_shards.c
+  trouble_standing.c
   trouble_table.c
   trouble_undos.c
   trouble_waits.c

@@ -8,6 +8,8 @@
 #include "handle/ask.h"
 #include "names/key_text.h"
 
+struct json_t;
+
 /* In the order of the table. */
 enum trouble_code {
     TROUBLE_SHARD_AWAY,
@@ -27,6 +29,7 @@ enum trouble_code {
     TROUBLE_LOAD_FAILING,
     TROUBLE_NO_WORKERS,
     TROUBLE_WORKER_IMPAIRED,
+    TROUBLE_WORKER_STANDS_BACK,
     TROUBLE_WORKER_DEAD,
     TROUBLE_APPLICATION_ENDED,
     TROUBLE_RUNS_LOST,
@@ -183,6 +186,12 @@ int trouble_look_workers(struct trouble_look *l);
 /* Returns 1 if the name is like that of a group for Celery's beat_schedule
  * (client/python/stint/celery/_names.py). */
 int trouble_is_beat_group(const char *name);
+/* trouble_standing.c. Adds the worker's problems of standing back to `found`, an
+ * object. Returns -1 without memory. */
+int trouble_note_standings(struct json_t *found,
+                           const struct stint_worker_status *w);
+/* Passes one trouble to l->fn for each function in `found`. */
+void trouble_tell_standings(struct trouble_look *l, struct json_t *found);
 int trouble_look_strays(struct trouble_look *l);
 int trouble_look_releases(struct trouble_look *l);
 int trouble_look_notices(struct trouble_look *l);

@@ -8,6 +8,7 @@
 #include <jansson.h>
 
 #include "fleet/load_errors.h"
+#include "task/standing_words.h"
 #include "trouble.h"
 
 enum {
@@ -29,6 +30,7 @@ struct fleet {
      * serves them and has outlived its start. */
     json_t *youngest;
     json_t *unloaded;     /* Its keys are GROUP+RELEASE of each load_failing. */
+    json_t *standings;    /* for trouble_standing.c */
     int64_t data_lost_ms; /* the latest time that a live worker has noted */
 };
 
@@ -64,14 +66,15 @@ static double age_of(const struct trouble_look *l,
     return (double)l->now_ms + (double)w->skew_ms - (double)w->started_ms;
 }
 
-/* Returns the worker's first trouble that is not part of a normal start, or NULL.
- * The sentence is that of worker/decide/rooms.c. */
+/* Returns the worker's first trouble that is not part of a normal start and has
+ * no code of its own, or NULL. The sentence is that of worker/decide/rooms.c. */
 static const char *impairment_of(const struct trouble_look *l,
                                  const struct stint_worker_status *w)
 {
     for (int64_t i = 0; i < w->n_troubles; i++)
-        if (age_of(l, w) >= START_MS ||
-            strcmp(w->troubles[i], "it is still loading its tasks") != 0)
+        if (!trouble_is_standing_back(w->troubles[i]) &&
+            (age_of(l, w) >= START_MS ||
+             strcmp(w->troubles[i], "it is still loading its tasks") != 0))
             return w->troubles[i];
     return NULL;
 }
@@ -120,6 +123,15 @@ static int death_judge(const struct stint_worker_status *w, void *arg)
     return 0;
 }
 
+/* The free slots of such a worker may be of no use to the tasks that wait. */
+static bool stands_back(const struct stint_worker_status *w)
+{
+    for (int64_t i = 0; i < w->n_standings; i++)
+        if (w->standings[i].stands_back)
+            return true;
+    return false;
+}
+
 static int worker_judge(const struct stint_worker_status *w, void *arg)
 {
     struct fleet *fleet = arg;
@@ -140,10 +152,12 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
         : is_active   ? &l->n_active
                       : &l->n_resting);
     if (!w->is_loading)
-        groups_note(l, w->groups, is_active && w->busy < w->concurrency,
+        groups_note(l, w->groups,
+                    is_active && w->busy < w->concurrency && !stands_back(w),
                     (double)l->now_ms - age_ms);
     if (w->data_lost_ms > fleet->data_lost_ms)
         fleet->data_lost_ms = w->data_lost_ms;
+    l->lacks_memory |= trouble_note_standings(fleet->standings, w) < 0;
     const char *impairment = impairment_of(l, w);
     if (impairment != NULL)
         worker_tell(l, w,
@@ -247,6 +261,7 @@ static int fleet_judge(struct fleet *fleet)
         stint_workers(l->s, worker_judge, fleet, l->err) ||
         load_errors_each(l->s, load_error_judge, fleet, l->err))
         return -1;
+    trouble_tell_standings(l, fleet->standings);
     if (l->n_active == 0)
         absence_judge(fleet);
     return fleet->n_dead > 0 ? stint_workers(l->s, death_judge, fleet, l->err)
@@ -255,11 +270,14 @@ static int fleet_judge(struct fleet *fleet)
 
 int trouble_look_workers(struct trouble_look *l)
 {
-    struct fleet fleet = {
-        .look = l, .youngest = json_object(), .unloaded = json_object()};
+    struct fleet fleet = {.look = l,
+                          .youngest = json_object(),
+                          .unloaded = json_object(),
+                          .standings = json_object()};
     int failed = fleet_judge(&fleet);
     json_decref(fleet.youngest);
     json_decref(fleet.unloaded);
+    json_decref(fleet.standings);
     if (failed)
         return -1;
     if (fleet.data_lost_ms <= 0)

@@ -64,6 +64,26 @@ static int64_t record_troubles(const json_t *o, const char *texts[TROUBLES_MAX])
     return n;
 }
 
+/* Does the same for the functions that the worker keeps failing. */
+static int64_t record_standings(const json_t *o,
+                                struct stint_standing all[STANDINGS_MAX])
+{
+    size_t i;
+    const json_t *v;
+    int64_t n = 0;
+    json_array_foreach (json_object_get(o, "standing"), i, v) {
+        if (n < STANDINGS_MAX)
+            all[n++] = (struct stint_standing){
+                .function = record_text(v, "function"),
+                .stands_back = json_is_true(json_object_get(v, "stands_back")),
+                .is_problem = json_is_true(json_object_get(v, "is_problem")),
+                .is_unready = json_is_true(json_object_get(v, "is_unready")),
+                .trial_group = record_text(v, "trial_group"),
+                .trial_id = record_text(v, "trial_id")};
+    }
+    return n;
+}
+
 /* ---- All workers ----------------------------------------------------------- */
 
 /* Where a worker's three elements begin in a page. */
@@ -184,6 +204,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
     failed |= json_is_array(shown) && runs == NULL;
     const char *busy = json_object_get(o, "busy") ? "busy" : "running";
     const char *troubles[TROUBLES_MAX];
+    struct stint_standing standings[STANDINGS_MAX];
     struct stint_worker_status w = {
         .name = row->name,
         .host = record_text(o, "host"),
@@ -213,6 +234,8 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .run_lost_ms = record_i64(o, "run_lost_ms"),
         .is_loading = !dead && json_is_true(json_object_get(o, "loading")),
         .was_replaced = json_is_true(json_object_get(o, "replaced")),
+        .standings = standings,
+        .n_standings = record_standings(o, standings),
         .troubles = troubles,
         .n_troubles = record_troubles(o, troubles)};
     int stop =

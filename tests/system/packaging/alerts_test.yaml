@@ -26,6 +26,7 @@ tests:
       - {series: 'stint_trouble{job="stint",code="runs_failing",severity="warning",group="h"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="worker_dead",severity="warning",subject="v"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="worker_impaired",severity="warning",subject="w"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="worker_stands_back",severity="warning",subject="mail"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="results_waiting",severity="warning",subject="w"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="archive_behind",severity="warning",group="j"}', values: '1x30'}
       - {series: 'stint_trouble{job="stint",code="undos_owed",severity="warning",group="k"}', values: '1x30'}
@@ -98,6 +99,13 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "1 workers died without a word"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintWorkerStandsBack
+        exp_alerts:
+          - exp_labels: {severity: ticket, function: mail}
+            exp_annotations:
+              summary: "mail keeps failing on some workers, while others complete it"
               description: *doctor
       - eval_time: 12m
         alertname: StintWorkerTrouble

@@ -4,6 +4,7 @@
 # is not the worker. bench/stand_back compares the times.
 # shellcheck disable=SC2317 # until_true calls functions
 . "$(dirname "$0")/../lib.sh"
+. "$here/broker.sh"
 cd "$tmp" || exit 1
 
 # run WORKER FUNCTION fails at once while FUNCTION.WORKER or FUNCTION.all exists.
@@ -24,7 +25,7 @@ chmod +x run
 # serve NAME [options]
 serve() {
     local function entries=
-    for function in plain retried held outage spread unruled; do
+    for function in plain retried held sick outage spread unruled; do
         entries+=",\"$function\": {\"exec\": [\"$tmp/run\", \"$1\", \"$function\"]}"
     done
     echo "{\"tasks\": {${entries#,}}}" >"$1.json"
@@ -44,6 +45,8 @@ queue() {
 count() { "$STINT" list --function "$1" --status "$2" --limit 0 --json | grep -c .; }
 has_ended() { [ "$(count "$1" QUEUED,ASSIGNED,RUNNING)" = 0 ]; }
 drain() { until_true 60 "all tasks of $1 end" has_ended "$1"; }
+# feed FUNCTION COMMAND...: keeps tasks coming while the command fails
+feed() { "${@:2}" || { ! has_ended "$1" || queue 40 "$1" >/dev/null; false; }; }
 # under WHAT BOUND NUMBER
 under() {
     [ "$3" -lt "$2" ] || fail "$1: $3, and not under $2"
@@ -96,10 +99,7 @@ contains "because it reaches the broken worker, too" "1 of 4 runs did not comple
 
 # ---- It is fixed, and works again without help ---------------------------------------
 rm plain.bad
-is_back() {
-    grep -q bad plain.done || { ! has_ended plain || queue 50 plain >/dev/null; false; }
-}
-until_true 120 "its trial succeeds" is_back
+until_true 120 "its trial succeeds" feed plain grep -q bad plain.done
 until_true 30 "which ends standing back" logged bad plain "a run has succeeded"
 drain plain
 
@@ -119,11 +119,42 @@ until_true 30 "why knows that" why_is_silent
 rm held.hold
 drain held
 
+# ---- Its trials fail, while others complete their runs -------------------------------
+has_problem() { [[ $("$STINT" doctor) = *"[worker_stands_back]"* ]]; }
+until_true 30 "no problem is left from before the reload" eval '! has_problem'
+exits "so far, the host is ready" 0 "$STINT" healthy worker --ready
+exits "a broker has no such check" 2 "$STINT" healthy broker --ready
+touch sick.bad
+until_true 120 "it becomes a problem" feed sick has_problem
+exits "doctor" 0 "$STINT" doctor
+out=$(tr -s ' \n' ' ' <<<"$out")
+contains "names the function, the worker and its release" \
+    "sick keeps failing on worker bad (release v2), while" "$out"
+contains "and the error" "no setting SMTP_HOST" "$out"
+[[ $out != *worker_impaired* ]] || fail "doctor has the problem twice"
+contains "stint workers shows it" "it stands back from sick" "$("$STINT" workers | grep ^bad)"
+broker b
+contains "so does the API of the dashboard" '"worker_stands_back"' "$(curl -s "$url/api/v1/troubles")"
+contains "and a gauge" 'stint_trouble{code="worker_stands_back",severity="warning",subject="sick"} 1' \
+    "$(curl -s "$url/metrics")"
+out=$(test_redis HVALS "{stint}:workers")
+[[ $out = *trial_id* && $out != *SMTP_HOST* ]] || fail "the list of workers has the error"
+exits "the host is not ready" 1 "$STINT" healthy worker --ready
+contains "which is explained" "worker bad has kept failing sick" "$errout"
+exits "but it is healthy" 0 "$STINT" healthy worker
+drain sick
+
 # ---- The switch ----------------------------------------------------------------------
 exits "a wrong word" 2 "$STINT" group main --stand-back no
 exits "off" 0 "$STINT" group main --stand-back off
 contains "the group shows it" "stand back: off" "$out"
 contains "also as JSON" '"stand_back":false' "$("$STINT" group main --json)"
+until_true 60 "that ends standing back" eval '! has_problem'
+exits "the host is still not ready" 1 "$STINT" healthy worker --ready
+rm sick.bad
+is_ready() { "$STINT" healthy worker --ready 2>/dev/null; }
+until_true 60 "until the worker completes the function" feed sick is_ready
+drain sick
 touch unruled.bad unruled.hold
 queue 80 unruled
 has_failed_many() { [ "$(count unruled FAILED)" -ge 60 ]; }
@@ -152,5 +183,6 @@ until_true 60 "then the first one stands back" is_spared
 rm spread.hold
 drain spread
 
+! grep 'event=trouble.*stands back' good?.log || fail "a sound worker has had a problem"
 fsck_clean
 passed

@@ -21,7 +21,12 @@ const char cmd_healthy_usage[] =
     "127.0.0.1, at the port STINT_HEALTH_PORT or 7420.\n"
     "\n"
     "Without an argument, it checks whichever of the two it finds among the\n"
-    "processes of the container. If it finds neither, it fails.\n";
+    "processes of the container. If it finds neither, it fails.\n"
+    "\n"
+    "  --ready           With worker: also fail if a worker of this host has\n"
+    "                    had the problem worker_stands_back with a function\n"
+    "                    that it has not completed since its start or reload.\n"
+    "                    Use it only for a readiness probe.\n";
 
 enum { TIMEOUT_S = 4, CMDLINE_CAP = 4096, HOST_CAP = 65 };
 
@@ -104,6 +109,8 @@ static int broker_check(void)
 struct finding {
     char host[HOST_CAP];
     bool is_healthy, is_loading;
+    /* A worker that is not ready, and the function that it fails, or "". */
+    char unready[STINT_NAME_LEN + 1], function[STINT_NAME_LEN + 1];
 };
 
 static int worker_see(const struct stint_worker_status *w, void *arg)
@@ -117,15 +124,22 @@ static int worker_see(const struct stint_worker_status *w, void *arg)
         return 0;
     for (int64_t i = 0; i < w->n_troubles; i++)
         is_loading |= !strncmp(w->troubles[i], unloaded, sizeof unloaded - 1);
+    for (int64_t i = 0; i < w->n_standings; i++)
+        if (w->standings[i].is_unready) {
+            snprintf(f->unready, sizeof f->unready, "%s", w->shown);
+            snprintf(f->function, sizeof f->function, "%s",
+                     w->standings[i].function);
+        }
     *(is_loading ? &f->is_loading : &f->is_healthy) = true;
     return 0;
 }
 
-static int worker_check(const struct common *common)
+static int worker_check(const struct common *common, bool must_be_ready)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_err err = {0};
     struct finding f = {.host = ""};
+    int status = EXIT_FAILED;
     if (common_options(common, &o))
         return EXIT_FAILED;
     o.timeout_s = TIMEOUT_S;
@@ -137,8 +151,14 @@ static int worker_check(const struct common *common)
         message(f.is_loading ? "the worker of host %s has not loaded its tasks"
                              : "Redis lists no live worker of host %s",
                 f.host);
+    else if (must_be_ready && *f.function != '\0')
+        message("worker %s has kept failing %s while other workers completed "
+                "it, and has not completed it since its start or reload",
+                f.unready, f.function);
+    else
+        status = EXIT_DONE;
     stint_close(s);
-    return f.is_healthy ? EXIT_DONE : EXIT_FAILED;
+    return status;
 }
 
 static int kinds_check(int kinds, const struct common *common)
@@ -149,21 +169,27 @@ static int kinds_check(int kinds, const struct common *common)
     }
     if ((kinds & BROKER) && broker_check() != EXIT_DONE)
         return EXIT_FAILED;
-    return kinds & WORKER ? worker_check(common) : EXIT_DONE;
+    return kinds & WORKER ? worker_check(common, false) : EXIT_DONE;
 }
 
 int cmd_healthy_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
-    int status = options_parse(c, NULL, 0, &common, argc, argv);
+    int ready = 0;
+    const struct option_row rows[] = {{"ready", OPTION_FLAG, &ready}};
+    int status =
+        options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     const char *word = common.words.n > 0 ? common.words.at[0] : "";
     if (status < 0 && common.words.n > 1)
         status = usage_fail(c, "unexpected word %s", common.words.at[1]);
     if (status < 0 && *word != '\0' && kind_of_word(word) == 0)
         status = usage_fail(c, "%s: give worker or broker", word);
+    if (status < 0 && ready && kind_of_word(word) != WORKER)
+        status = usage_fail(c, "--ready goes with worker");
     if (status < 0)
-        status =
-            kinds_check(*word ? kind_of_word(word) : kinds_find(), &common);
+        status = ready ? worker_check(&common, true)
+                       : kinds_check(*word ? kind_of_word(word) : kinds_find(),
+                                     &common);
     words_free(&common.words);
     return status;
 }
