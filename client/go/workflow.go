@@ -99,7 +99,10 @@ func (r *Run) post(f object) {
 
 // ask ends the run if the frame is refused. Send a frame that may have a large value with store.
 func (r *Run) ask(f object) frame {
-	answer, _ := r.store(f)
+	answer, err := r.store(f)
+	if err != nil {
+		r.exit(failure(err))
+	}
 	return answer
 }
 
@@ -114,6 +117,9 @@ func (r *Run) store(f object) (frame, error) {
 			return answer, nil
 		} else if answer.Code == "TOOBIG" && f["large"] == true { // Another try would repeat the work.
 			return answer, Permanent(errorf(answer.Code, "%s", answer.Error))
+		} else if value, _ := f["value"].(object); answer.Code == "TOOBIG" && value["result"] != nil {
+			f["large"] = true // The journal is full, but has room for a reference.
+			return r.store(f)
 		} else if err := errors.New(answer.Error); answer.Code == "INVALID" || answer.Code == "TOOBIG" {
 			r.exit(failure(Permanent(err)))
 		} else {

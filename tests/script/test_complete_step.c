@@ -117,8 +117,15 @@ TEST(test_the_bounds_of_a_journal)
     rules_redis("HSET {stint:main}:state a %s",
                 rules_text("%s steps=1 bytes=16777213", head));
     STEP_REFUSED("-TOOBIG the steps of a workflow can store at most 16777216",
-                 "complete_step", "y", "0", "123");
-    DONE("y");
+                 "complete_step", "y", "0", rules_text("%0257d", 0));
+    /* What cannot become a large value has a reserve. */
+    STEP_OK("complete_step", "y", "0", rules_text("%0256d", 0));
+    STEP_OK("fail_step", "bad", "0 never", rules_text("%0999d", 0));
+    rules_redis("HSET {stint:main}:state a %s",
+                rules_text("%s steps=3 bytes=20971517", head));
+    STEP_REFUSED("-TOOBIG the steps of a workflow can store at most 20971520",
+                 "complete_step", "w", "0", "123");
+    DONE("w");
     rules_redis("HSET {stint:main}:state a %s",
                 rules_text("%s steps=9999 bytes=1", head));
     DONE("last");

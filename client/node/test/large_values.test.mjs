@@ -40,6 +40,15 @@ const overflows = task('overflows', async (run, size) => {
     await run.sleep('rest', 0.01);
     return refused.map((one) => one === true);
 });
+// Its last steps find the journal full, and so does its call.
+const fullJournal = task('full_journal', async (run) => {
+    const wanted = 'x'.repeat(200 << 10), values = [];
+    for (let i = 0; i < 86; i++)
+        values.push(await run.step('page', () => wanted));
+    const result = await run.call('call', write, 200 << 10);
+    await run.sleep('rest', 0.01);
+    return values.every((one) => one === wanted) && result === text(200 << 10);
+});
 const PIPELINE = [true, true, true, text(SIZE).length, 'NaN'];
 
 async function rulesCheck() {
@@ -91,5 +100,6 @@ for (const keys of [undefined, KEYS]) {
         assert.deepEqual(await (await overflows.delay(5 * SIZE)).result(), [true, true, true]);
         await server.cli('CONFIG', 'SET', 'maxmemory', '0');
         await rulesCheck();
+        assert.equal(await (await fullJournal.delay()).result(), true);
     });
 }

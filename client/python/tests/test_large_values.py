@@ -89,6 +89,20 @@ def too_much():
 
 
 @task
+def full_journal():
+    """Its last steps find the journal full, and so do both calls."""
+    run, wanted = current_run(), "x" * (200 * KIB)
+    are_whole = [run.step("page", str, wanted) == wanted for _ in range(86)]
+    are_whole.append(run.call("child", write, 200 * KIB) == text(200 * KIB))
+    try:
+        run.map("write", write, [200 * KIB, None])
+    except stint.ChildFailed as e:
+        are_whole.append(e.results[0] == text(200 * KIB))
+    run.sleep("rest", 0.01)
+    return sum(are_whole)
+
+
+@task
 def twice(size):
     run = current_run()
     return [len(run.step(name, text, size, name)) for name in "ab"]
@@ -193,6 +207,9 @@ class WithRedis(Rules, WithKeys, WithWorker):
 
     def pieces(self):
         return self.redis.keys("*:piece:*")
+
+    def test_a_full_journal_stores_further_values_as_large_ones(self):
+        self.assertEqual(full_journal.delay().get(), 88)
 
     def test_a_map_may_have_more_than_the_journal(self):
         self.assertEqual(fan_out.delay(90, 200 * KIB).get(), [90, True])

@@ -36,6 +36,9 @@ local find, match = string.find, string.match
 
 local NAME_MAX, REF_MAX = 128, 261 -- bytes of a step's whole name, and of PART/ID
 local FIRST_CHILD = 8
+-- Beyond bounds.JOURNAL_MAX, the journal keeps so many bytes for all that cannot become a large value. A
+-- value of up to SHORT_BYTES is hardly longer than its reference would be.
+local RESERVE_BYTES, SHORT_BYTES = 4194304, 256
 
 local step_verbs = {}
 
@@ -135,17 +138,31 @@ local function check_step(c, verb)
     end
 end
 
-local function check_size(r)
+-- Returns a true value if the run can send the value of the call again as a large one. That takes a result,
+-- which a call does not have if its parts hold the results.
+local function may_become_large(c, verb)
+    if #c.value <= SHORT_BYTES or large.digest_in(c.value) then
+        return false
+    elseif verb.name == 'complete_step' then
+        return c.step.kind == 'step' or not journal.find(c.w.base, c.id, c.r, string.format('%s#results0', c.name))
+    end
+    return verb.kind == 'part' and find(c.name, '#results%d+$')
+end
+
+local function check_size(c, verb)
+    local r = c.r
     if r.ending then -- Each undo has reserved room for its step.
         return nil
     elseif r.step_count + (r.undos or 0) > bounds.STEPS_MAX then
         return redis.error_reply('TOOBIG a workflow can have at most ' .. num(bounds.STEPS_MAX)
             .. ' steps, so a plain requeue fails again. Let a long loop call start_over')
-    elseif tonumber(r.journal_bytes) > bounds.JOURNAL_MAX then
-        return redis.error_reply('TOOBIG the steps of a workflow can store at most '
-            .. num(bounds.JOURNAL_MAX)
-            .. ' bytes, so a plain requeue fails again. Store bulky values with run.blob, which do '
-            .. 'not count here. Let a long loop call start_over')
+    end
+    local bytes, most = tonumber(r.journal_bytes), bounds.JOURNAL_MAX
+    most = bytes > most and not may_become_large(c, verb) and most + RESERVE_BYTES or most
+    if bytes > most then
+        return redis.error_reply('TOOBIG the steps of a workflow can store at most ' .. num(most)
+            .. ' bytes beside their large values, so a plain requeue fails again. Let a long loop call '
+            .. 'start_over')
     end
 end
 
@@ -164,7 +181,7 @@ end
 local function change(base, c, verb)
     local w, r = hooks.writer(base, verb.name), c.r
     c.w = w
-    local refusal = verb.apply(c) or check_size(r)
+    local refusal = verb.apply(c) or check_size(c, verb)
         or c.value ~= '' and c.step and c.step.value == c.value and follow_value(base, c)
     if refusal then
         return refusal

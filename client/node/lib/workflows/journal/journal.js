@@ -32,6 +32,14 @@ const WAITS = Symbol('the step waits');
 
 const REPLAY_TICK_MS = 10; // A replay tells the worker of one step in this time.
 
+/** Returns the members of a frame that stores the same result as a large value, if it has a result.
+ * @param {string} members */
+function asLarge(members) {
+    const [, head, rest = ''] = /^(.*?),"value":(.*)$/s.exec(members) ?? [];
+    const key = /^\{"(?:result|outcomes)":/;
+    return key.test(rest) && `${head},"large":true,"value":${rest.replace(key, '{"result":')}`;
+}
+
 class Journal {
     /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
@@ -72,7 +80,7 @@ class Journal {
     #send;
     #n = 0;
     /** @type {Map<number, {resolve: (answer: any) => void, reject: (why: Trouble) => void,
-     *     name?: string, hasPieces?: boolean}>} */
+     *     name?: string, hasPieces?: boolean, members: string}>} */
     #asked = new Map();
     /** @type {Trouble | undefined} */
     #end;
@@ -89,6 +97,11 @@ class Journal {
     hear(answer) {
         const asked = this.#asked.get(answer.n);
         this.#asked.delete(answer.n);
+        const large = answer.code === 'TOOBIG' && asked && !asked.hasPieces && asLarge(asked.members);
+        if (large) { // The journal is full, but has room for a reference.
+            this.#post({...asked, members: large, hasPieces: true});
+            return;
+        }
         if (asked?.name !== undefined)
             this.heard.set(asked.name, this.place());
         if (this.open.size === 0)
@@ -186,12 +199,16 @@ class Journal {
      * @returns {Promise<Record<string, any>>} */
     #exchange(members, name, hasPieces) {
         return new Promise((resolve, reject) => {
-            const n = this.#n++;
-            this.#asked.set(n, {resolve, reject, name, hasPieces});
             // Even a cancelled run stores the children that it has queued, but it does not wait.
-            this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`, true);
+            this.#post({resolve, reject, name, hasPieces, members});
             this.check();
         });
+    }
+
+    #post(asked) {
+        const n = this.#n++;
+        this.#asked.set(n, asked);
+        this.#send(`{"type":"step","run":${this.#runId},"n":${n},${asked.members}}`, true);
     }
 
     /** Asks for the slots of a step.

@@ -603,7 +603,7 @@ class Children:
                     failed.append(one)
                 else:
                     self._note_defaults(one[0])
-                n_bytes = len(_text(one).encode("utf-8")) + 1
+                n_bytes = outcome.size_of(_text(one)) + 1
                 if page and size + n_bytes > PAGE_BYTES:
                     await self._page_store(n_parts, page)
                     page, size, n_parts = [], 0, n_parts + 1

@@ -11,6 +11,7 @@ import asyncio
 import itertools
 import math
 import queue
+import re
 import threading
 import time
 import types
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
 
 REPLAY_TICK_S = 0.01  # A replay tells the worker of one step in this time.
 CANCEL = "cancelled by asyncio"  # see branches/lost_races.py
+# How a value begins that can be stored as a large one.
+_RESULT = re.compile(r'\{"(result|outcomes)":')
 
 T = TypeVar("T")
 Step = dict[str, Any]
@@ -319,15 +322,20 @@ class Journal:
 
     async def _exchange(self, manner: Manner, members: str,
                         is_urgent: bool = False, *,
+                        value: Sequence[str] = (),
                         has_pieces: bool = False) -> dict[str, Any]:
+        """value: the JSON of the member `value`, in parts. It may be long, so
+        only the frame joins them."""
         run, n, blocks = self._run, next(self._numbers), not manner.is_async
         box: Any = manner.box()
         self.asked[n] = box
         loop = None if blocks else box.get_loop()
         try:
             # A cancelled run still stores its children, but does not wait.
-            answer = self._line.ask_step(run, f"{self._head}{n},{members}}}", n,
-                                         loop, is_urgent, len(self.seen) == 1)
+            answer = self._line.ask_step(
+                run, "".join((f'{self._head}{n},{members},"value":', *value,
+                              "}")) if value else f"{self._head}{n},{members}}}",
+                n, loop, is_urgent, len(self.seen) == 1)
             if answer is None and not (run._reason or run._is_over):
                 answer = box.get() if blocks else await box
             elif answer is not None and not blocks:
@@ -341,6 +349,12 @@ class Journal:
         if run._has_steps and not self.open:
             run._restart_clock()
         if "code" in answer:
+            if (answer["code"] == "TOOBIG" and value and not has_pieces
+                    and (found := _RESULT.match(value[0]))):
+                # The journal is full, but has room for a reference.
+                return await self._exchange(
+                    manner, members + ',"large":true', True, has_pieces=True,
+                    value=('{"result":', value[0][found.end():], *value[1:]))
             kind = (TooLarge if has_pieces and answer["code"] == "TOOBIG"
                     else Trouble)
             raise kind(Error(answer["error"], answer["code"]),
@@ -405,16 +419,16 @@ class Journal:
         how = ('"large":true' if "blob" in found
                else '"brief":true,"large":true' if is_large(result)
                else '"brief":true')
+        rest = ""
         for key, value in found.items():
             if value:
-                result += f',"{key}":' + (
+                rest += f',"{key}":' + (
                     str(value) if type(value) is int else _json.dumps(value))
         # Real work is stored before another step can block the loop or crash.
         return self._exchange(manner, (
             f'"op":"complete",{how},"name":{encode_basestring(name)},'
-            f'"detail":"{ms} seen={self.seen[name]}",'
-            f'"value":{{"result":{result}}}'), ms > 0,
-            has_pieces="large" in how)
+            f'"detail":"{ms} seen={self.seen[name]}"'), ms > 0,
+            value=('{"result":', result, rest, "}"), has_pieces="large" in how)
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:
@@ -429,11 +443,10 @@ class Journal:
                    f'"detail":{encode_basestring(detail)}')
         if has_pieces := value.startswith('{"result":') and is_large(value):
             members += ',"large":true'
-        if value:
-            members += ',"value":' + value
         if children:
             members += ',"children":["%s"]' % '","'.join(children)
-        answer = await self._exchange(manner, members, has_pieces=has_pieces)
+        answer = await self._exchange(manner, members, has_pieces=has_pieces,
+                                      value=(value,) if value else ())
         if op == "call":
             self.callers[name] = answer["caller"]
         return self.step_of(name, answer)

@@ -125,6 +125,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             text, value = "null", None
             if returned is not None:
                 text, found, value = stored_form(flow, fn, name, returned)
+                del returned  # It may be large.
         except Leaves:
             raise
         except Exception as e:
