@@ -22,7 +22,7 @@ static const char *context_write(char to[static CONTEXT_CAP],
                                  const struct piece_name *name)
 {
     snprintf(to, CONTEXT_CAP, "piece %s %" PRId64 " %" PRId64 " %s %s",
-             name->digest, name->k, name->n, name->id, name->place);
+             name->digest, name->k, name->n, name->id, name->step);
     return to;
 }
 

@@ -6,11 +6,11 @@
 #define TWO "2222222222222222222222222222222222222222"
 
 #define REFERENCE(digest) "{\"sealed\":\"999999999." digest "\",\"rest\":{}}"
-#define PUT_SIZED(place, digest, k, n, size, most)                             \
-    ASK("put_piece", "a", rules_ticket("a"), place, digest, k, n, size, most,  \
+#define PUT_SIZED(step, digest, k, n, size, most)                             \
+    ASK("put_piece", "a", rules_ticket("a"), step, digest, k, n, size, most,  \
         "f", "=abc")
-#define PUTS(verdict, place, digest, k, n)                                     \
-    assert_string_equal(PUT_SIZED(place, digest, k, n, "6", "0"), verdict)
+#define PUTS(verdict, step, digest, k, n)                                     \
+    assert_string_equal(PUT_SIZED(step, digest, k, n, "6", "0"), verdict)
 #define REPORTS(verdict, digest)                                               \
     EXPECT(verdict, "report", "w1", "a", rules_ticket("a"),                    \
            "COMPLETED !large @f", REFERENCE(digest))
@@ -19,11 +19,11 @@
                  value)
 #define PIECES(n) REDIS(n, "EVAL return(#redis.call('KEYS','*:piece:*')) 0")
 
-static void store(const char *place, const char *digest, int n)
+static void store(const char *step, const char *digest, int n)
 {
     rules_is_quick = 1;
     for (int k = 0; k < n; k++)
-        PUTS("OK", place, digest, rules_text("%d", k), rules_text("%d", n));
+        PUTS("OK", step, digest, rules_text("%d", k), rules_text("%d", n));
     rules_is_quick = 0;
 }
 
@@ -64,7 +64,7 @@ TEST(test_no_reference_is_stored_without_all_its_pieces)
     REPORTS("AGAIN", ONE);
 }
 
-TEST(test_a_place_has_one_value)
+TEST(test_a_step_has_one_value)
 {
     rules_bring("a", "RUNNING", "");
     store("s", ONE, 3);

@@ -315,7 +315,7 @@ static json_t *large_next(const struct held *h, struct piece_name *next)
             continue;
         *next = (struct piece_name){
             .id = json_string_value(json_object_get(one, "id")),
-            .place = "",
+            .step = "",
             .digest = json_string_value(json_object_get(one, "digest")),
             .k = h->parents.loading->k};
         return one;

@@ -157,7 +157,7 @@ void call_get_piece(struct worker *w, const char *part,
     struct args a;
     args_init(&a);
     args_add_str(&a, name->id);
-    args_add_str(&a, name->place);
+    args_add_str(&a, name->step);
     args_add_str(&a, name->digest);
     args_add_i64(&a, name->k);
     script_call(w->redis.caller, SCRIPT_GET_PIECE, part, &a, fn, arg);
@@ -188,7 +188,7 @@ static void call_put_piece(struct worker *w, struct step_call *call)
     args_init(&a);
     args_add_str(&a, name.id);
     args_add_str(&a, h->record.ticket);
-    args_add_str(&a, name.place);
+    args_add_str(&a, name.step);
     args_add_str(&a, name.digest);
     args_add_i64(&a, name.k);
     args_add_i64(&a, name.n);

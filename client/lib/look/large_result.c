@@ -21,7 +21,7 @@ static int piece_load(stint *s, const char *part, struct piece_name *name,
     size_t len;
     args_init(&a);
     args_add_str(&a, name->id);
-    args_add_str(&a, name->place);
+    args_add_str(&a, name->step);
     args_add_str(&a, digest);
     args_add_i64(&a, name->k);
     struct redisReply *r = client_call(s, SCRIPT_GET_PIECE, part, &a, err);
@@ -38,12 +38,12 @@ static int piece_load(stint *s, const char *part, struct piece_name *name,
 
 /* With `fn`, it empties `to` after each piece. */
 static int pieces_load(stint *s, const char *part, const char *id,
-                       const char *place, struct buf *to, stint_piece_fn fn,
+                       const char *step, struct buf *to, stint_piece_fn fn,
                        void *arg, struct stint_err *err)
 {
     char digest[LARGE_DIGEST_CAP] = "";
     struct piece_name name = {
-        .id = id, .place = place, .digest = digest, .n = 1};
+        .id = id, .step = step, .digest = digest, .n = 1};
     for (; name.k < name.n; name.k++) {
         if (piece_load(s, part, &name, digest, to, err))
             return -1;
@@ -56,11 +56,11 @@ static int pieces_load(stint *s, const char *part, const char *id,
 }
 
 char *large_value_load(struct stint *s, const char *part, const char *id,
-                       const char *place, struct stint_err *err)
+                       const char *step, struct stint_err *err)
 {
     struct buf text;
     buf_init(&text, LARGE_BYTES_MAX);
-    if (pieces_load(s, part, id, place, &text, NULL, NULL, err))
+    if (pieces_load(s, part, id, step, &text, NULL, NULL, err))
         buf_close(&text);
     return buf_take(&text);
 }

@@ -1,12 +1,12 @@
 -- Stores large values in *pieces*, so that no call passes more than one piece through Lua, and no
 -- key is large. The outcome or the step holds a *reference* instead (docs/keys.md, Large values).
 --
--- A value belongs to one *place* of one task: '' is the result, and any other place is the name of a
--- step. A place has one value, so nothing has to be collected. The hash :result:ID lists the result,
+-- A value belongs to one step of one task, and the result counts as the step with the name ''.
+-- A step has one value, so nothing has to be collected. The hash :result:ID lists the result,
 -- and :values:ID the values of the steps. Each of the two is a *shelf*, with these fields:
 --   shelf   "NAME NEXT BYTES FUNCTION". Its pieces are the keys :piece:ID@NAME:N, with N below NEXT.
 --           They take BYTES in Redis
---   =PLACE  "DIGEST FENCE FIRST STORED PIECES SIZE BYTES". The run with FENCE has stored so many of
+--   =STEP   "DIGEST FENCE FIRST STORED PIECES SIZE BYTES". The run with FENCE has stored so many of
 --           the value's pieces, from the number FIRST on. SIZE is that of the value's JSON
 -- The record's result_bytes and values_bytes add up the SIZEs of each shelf.
 --
@@ -57,17 +57,17 @@ end
 
 -- ---- Reading ----------------------------------------------------------------------
 
--- Returns the key of the shelf that has this place, and the field of the record for its size.
-local function shelf_of(base, id, place)
-    if place == large.RESULT then
+-- Returns the key of the shelf that has this step, and the field of the record for its size.
+local function shelf_of(base, id, step)
+    if step == large.RESULT then
         return base .. keys.RESULT_OF .. id, 'result_bytes'
     end
     return base .. keys.VALUES_OF .. id, 'values_bytes'
 end
 
--- Returns the shelf and the value at the place. Each is nil if there is none.
-local function read(key, place)
-    local found = redis.pcall('HMGET', key, 'shelf', format('=%s', place))
+-- Returns the shelf and the value of the step. Each is nil if there is none.
+local function read(key, step)
+    local found = redis.pcall('HMGET', key, 'shelf', format('=%s', step))
     local name, next_number, bytes, fn = match(found[1] or '', '^(%x+) (%d+) (%d+) (%S+)$')
     local digest, fence, first, stored, pieces, size, taken = match(
         found[2] or '', '^(%x+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+)$')
@@ -86,15 +86,15 @@ local function is_whole(value, digest)
 end
 
 -- Returns a true value if Redis has all pieces of the value with this digest.
-function large.is_whole(base, id, place, digest)
-    local _, value = read(shelf_of(base, id, place), place)
+function large.is_whole(base, id, step, digest)
+    local _, value = read(shelf_of(base, id, step), step)
     return is_whole(value, digest)
 end
 
 -- Returns piece k of the value with this digest, how many pieces there are, and the digest. Returns a
 -- false value if there is no such piece. If `digest` is nil, any will do.
-function large.piece(base, id, place, digest, k)
-    local shelf, value = read(shelf_of(base, id, place), place)
+function large.piece(base, id, step, digest, k)
+    local shelf, value = read(shelf_of(base, id, step), step)
     if value and is_whole(value, digest or value.digest) and k < value.pieces then
         return redis.call('GET', piece_key(base, format('%s@%s', id, shelf.name), value.first + k)),
             value.pieces, value.digest
@@ -133,9 +133,9 @@ local function drop_pieces(w, id, shelf, first, n, bytes)
     count(w, shelf, -bytes)
 end
 
-local function drop_shelf(w, id, r, place)
-    local key, field = shelf_of(w.base, id, place)
-    local shelf = r[field] and read(key, place)
+local function drop_shelf(w, id, r, step)
+    local key, field = shelf_of(w.base, id, step)
+    local shelf = r[field] and read(key, step)
     if shelf then
         drop_pieces(w, id, shelf, 0, shelf.next, shelf.bytes)
     end
@@ -217,15 +217,15 @@ local function refusal(total, most)
     end
 end
 
--- Makes room for the value `p` at its place, in place of `old`. Returns the shelf and the value, or
+-- Makes room for the value `p` of its step, in place of `old`. Returns the shelf and the value, or
 -- nil and an error reply.
 local function begin_value(w, id, r, p, shelf, old)
-    local _, field = shelf_of(w.base, id, p.place)
-    if p.place ~= large.RESULT and r.result_bytes then -- An earlier run has left it.
+    local _, field = shelf_of(w.base, id, p.step)
+    if p.step ~= large.RESULT and r.result_bytes then -- An earlier run has left it.
         large.drop_result(w, id, r)
     end
     local own = math.max((shelf and r[field] or 0) - (old and old.size or 0), 0) + p.size
-    local why = refusal(own + (p.place == large.RESULT and r.values_bytes or 0), p.most)
+    local why = refusal(own + (p.step == large.RESULT and r.values_bytes or 0), p.most)
     if why then
         return nil, why
     end
@@ -243,8 +243,8 @@ end
 -- and an error reply. A failover may lose pieces that were acknowledged, so each piece must follow
 -- the one before it.
 function large.put(w, id, r, p)
-    local key = shelf_of(w.base, id, p.place)
-    local shelf, value = read(key, p.place)
+    local key = shelf_of(w.base, id, p.step)
+    local shelf, value = read(key, p.step)
     if not value or value.digest ~= p.digest or value.fence ~= r.fence or value.pieces ~= p.pieces then
         if p.k > 0 then
             return 'MISSING'
@@ -259,7 +259,7 @@ function large.put(w, id, r, p)
     put(w, 'SET', piece_key(w.base, format('%s@%s', id, shelf.name), value.first + p.k), p.piece)
     count(w, shelf, #p.piece)
     save_shelf(w, key, shelf)
-    put(w, 'HSET', key, format('=%s', p.place),
+    put(w, 'HSET', key, format('=%s', p.step),
         format('%s %s %d %d %d %d %d', value.digest, value.fence, value.first, p.k + 1, value.pieces,
                value.size, value.bytes + #p.piece))
     return 'OK'

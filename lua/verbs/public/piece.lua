@@ -2,9 +2,9 @@
 --
 -- begin generated: call
 -- FLAGS: no-writes
--- Arguments: <id> <place> <digest> <k>
+-- Arguments: <id> <step> <digest> <k>
 --   ARGV[1] id      The id of a task.
---   ARGV[2] place   The name of the step that has the value. It is empty for the task's result.
+--   ARGV[2] step    The name of the step that has the value. It is empty for the task's result.
 --   ARGV[3] digest  The digest in the value's reference.
 --   ARGV[4] k       The number of the piece, from 0 on.
 -- Reply: <piece>

@@ -2,9 +2,9 @@
 --
 -- begin generated: call
 -- FLAGS: no-writes
--- Arguments: <id> <place> <digest> <k>
+-- Arguments: <id> <step> <digest> <k>
 --   ARGV[3] id      The id of a task.
---   ARGV[4] place   The name of the step that has the value. It is empty for the task's result.
+--   ARGV[4] step    The name of the step that has the value. It is empty for the task's result.
 --   ARGV[5] digest  The digest of the value. If the argument is empty, any value will do.
 --   ARGV[6] k       The number of the piece, from 0 on.
 -- Reply: <now_us> <pieces> <piece> <digest> <reference>
@@ -30,16 +30,16 @@ local function reference_of(base, id, name, digest)
 end
 
 return function(KEYS, ARGV)
-    local base, id, place, digest, k = KEYS[1], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
+    local base, id, step, digest, k = KEYS[1], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
     local _, now_us = protocol.enter(ARGV, base)
     if #ARGV ~= 6 or #k > 4 or not string.find(k, '^%d+$') then
-        return redis.error_reply('INVALID get_piece takes an id, a place, a digest and a number')
+        return redis.error_reply('INVALID get_piece takes an id, a step, a digest and a number')
     end
-    local piece, n, found = large.piece(base, id, place, digest ~= '' and digest or nil, k + 0)
-    local reference = piece and (k + 0 > 0 or place == large.RESULT) and ''
-        or piece and reference_of(base, id, place, found)
+    local piece, n, found = large.piece(base, id, step, digest ~= '' and digest or nil, k + 0)
+    local reference = piece and (k + 0 > 0 or step == large.RESULT) and ''
+        or piece and reference_of(base, id, step, found)
     if not reference then
-        return redis.error_reply(place == large.RESULT
+        return redis.error_reply(step == large.RESULT
             and 'NOTFOUND the result is gone: its task was deleted, or has run again'
             or "NOTFOUND the value is gone: its workflow was deleted, or has forgotten that step")
     end

@@ -3,11 +3,11 @@
 --
 -- begin generated: call
 -- FLAGS: allow-oom
--- Arguments: <id> <ticket> <place> <digest> <k> <pieces> <size> <most> <function> <piece>
+-- Arguments: <id> <ticket> <step> <digest> <k> <pieces> <size> <most> <function> <piece>
 --   ARGV[3] id         The id of a task.
 --   ARGV[4] ticket     `FENCE TOKEN`, with which the worker proves that the run is its own. Both
 --                      are in the record that the worker was given.
---   ARGV[5] place      The name of the step that has the value. It is empty for the task's
+--   ARGV[5] step       The name of the step that has the value. It is empty for the task's
 --                      result.
 --   ARGV[6] digest     40 hex digits that identify the value.
 --   ARGV[7] k          The number of the piece, from 0 on.
@@ -37,7 +37,7 @@ local find = string.find
 local PIECES_MAX = 1000
 
 local function read_piece(argv)
-    local p = {place = argv[5], digest = argv[6], fn = argv[11], piece = argv[12]}
+    local p = {step = argv[5], digest = argv[6], fn = argv[11], piece = argv[12]}
     for i, name in ipairs({'k', 'pieces', 'size', 'most'}) do
         local text = argv[6 + i]
         p[name] = #argv == 12 and #text <= 15 and find(text, '^%d+$') and text + 0
@@ -47,8 +47,8 @@ local function read_piece(argv)
     end
     return p.k < p.pieces and p.pieces <= PIECES_MAX and #p.digest == 40 and find(p.digest, '^%x+$')
         and #p.fn <= 128 and find(p.fn, '^%S+$')
-        and (p.place == large.RESULT or step_verbs.is_name(p.place, 'step')
-             or step_verbs.is_name(p.place, 'part')) and p
+        and (p.step == large.RESULT or step_verbs.is_name(p.step, 'step')
+             or step_verbs.is_name(p.step, 'part')) and p
 end
 
 -- Returns a true value if the step can get no other value. A part can, until its call has ended.
@@ -75,7 +75,7 @@ return function(KEYS, ARGV)
     elseif r.copy_of then
         return redis.error_reply('TOOBIG the result of a broadcast can have at most '
             .. num(large.PIECE_MAX) .. ' bytes')
-    elseif p.k == 0 and p.place ~= large.RESULT and has_ended(base, id, r, p.place) then
+    elseif p.k == 0 and p.step ~= large.RESULT and has_ended(base, id, r, p.step) then
         return {num(now_us), 'ENDED'}
     end
     local w = hooks.writer(base, 'put_piece')

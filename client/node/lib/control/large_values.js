@@ -14,8 +14,8 @@ const REFERENCE = '999999999.';
 const isLarge = (text) => text.length > RESULT_BYTES_MAX / 3 && Buffer.byteLength(text) > RESULT_BYTES_MAX;
 
 /** Returns what goes into the encryption of a piece.
- * @param {string} id @param {string} place @param {string} digest @param {number} k @param {number} n */
-const contextOf = (id, place, digest, k, n) => `piece ${digest} ${k} ${n} ${id} ${place}`;
+ * @param {string} id @param {string} step @param {string} digest @param {number} k @param {number} n */
+const contextOf = (id, step, digest, k, n) => `piece ${digest} ${k} ${n} ${id} ${step}`;
 
 // Puts a value together from the replies of the verb get_piece.
 class Joiner {
@@ -23,19 +23,19 @@ class Joiner {
     #texts = [];
     #n = 1;
     #id;
-    #place;
+    #step;
     #digest;
     reference = ''; // what the journal has for a step
 
     /** @param {string} id */
-    constructor(id, place = '', digest = '') {
-        [this.#id, this.#place, this.#digest] = [id, place, digest];
+    constructor(id, step = '', digest = '') {
+        [this.#id, this.#step, this.#digest] = [id, step, digest];
     }
 
-    /** The place, the digest and the number for the next call, or undefined after the last. */
+    /** The step, the digest and the number for the next call, or undefined after the last. */
     get wanted() {
         const k = this.#texts.length;
-        return k < this.#n ? [this.#place, this.#digest, String(k)] : undefined;
+        return k < this.#n ? [this.#step, this.#digest, String(k)] : undefined;
     }
 
     /** @param {string[]} reply */
@@ -43,7 +43,7 @@ class Joiner {
         [this.#n, this.#digest] = [Number(n), digest];
         this.reference ||= reference;
         const opened = piece.startsWith(PIECE_PREFIX) ? {piece: piece.slice(1)}
-            : unseal(piece, contextOf(this.#id, this.#place, digest, this.#texts.length, this.#n));
+            : unseal(piece, contextOf(this.#id, this.#step, digest, this.#texts.length, this.#n));
         if (opened.piece === undefined)
             throw new StintError('INVALID', `task ${this.#id}: its value is ${opened.locked ?? 'damaged'}`);
         this.#texts.push(opened.piece);
@@ -57,8 +57,8 @@ class Joiner {
 /** Returns a Joiner with all pieces. By default they are those of the task's result.
  * @param {import('../connection/routing.js').Groups} groups @param {string} group @param {string} id
  * @returns {Promise<Joiner>} */
-async function largeLoad(groups, group, id, place = '', digest = '') {
-    const part = groups.route(group, id), joiner = new Joiner(id, place, digest);
+async function largeLoad(groups, group, id, step = '', digest = '') {
+    const part = groups.route(group, id), joiner = new Joiner(id, step, digest);
     try {
         while (joiner.wanted)
             joiner.add(await groups.timed().caller.call('get_piece', part, [id, ...joiner.wanted]));
@@ -68,7 +68,7 @@ async function largeLoad(groups, group, id, place = '', digest = '') {
         await groups.timed().refresh(group); // It may have other parts than we know.
         if (groups.route(group, id) === part)
             throw err;
-        return largeLoad(groups, group, id, place, digest);
+        return largeLoad(groups, group, id, step, digest);
     }
     return joiner;
 }

@@ -15,23 +15,23 @@ from .._queueing.encryption import PIECE_PREFIX, unseal
 REFERENCE = "999999999."
 
 
-def context_of(id: str, place: str, digest: str, k: int, n: int) -> str:
+def context_of(id: str, step: str, digest: str, k: int, n: int) -> str:
     """Returns what goes into the encryption of a piece."""
-    return "piece %s %d %d %s %s" % (digest, k, n, id, place)
+    return "piece %s %d %d %s %s" % (digest, k, n, id, step)
 
 
-def joined(get_piece: Callable[[str, str, str], list[Any]], id: str, place: str,
+def joined(get_piece: Callable[[str, str, str], list[Any]], id: str, step: str,
            digest: str) -> tuple[Any, str]:
     """Returns the value, and the step's reference if it is that of a step.
-    `get_piece` calls that verb with a place, a digest and a number."""
+    `get_piece` calls that verb with a step, a digest and a number."""
     texts: list[str] = []
     n, reference = 1, ""
     while len(texts) < n:
-        _, count, piece, digest, found = get_piece(place, digest,
+        _, count, piece, digest, found = get_piece(step, digest,
                                                    str(len(texts)))
         n, reference = int(count), reference or found
         opened = ({"piece": piece[1:]} if piece[:1] == PIECE_PREFIX else unseal(
-            piece, context_of(id, place, digest, len(texts), n)))
+            piece, context_of(id, step, digest, len(texts), n)))
         if "piece" not in opened:
             raise Error("task %s: its value is %s"
                         % (id, opened.get("locked", "damaged")), "NOAUTH")
@@ -41,11 +41,11 @@ def joined(get_piece: Callable[[str, str, str], list[Any]], id: str, place: str,
     return json.loads(text), reference
 
 
-def load(link: Link, group: str, id: str, place: str = "",
+def load(link: Link, group: str, id: str, step: str = "",
          digest: str = "") -> tuple[Any, str]:
     """Does what `joined` does. By default it loads the task's result."""
     def attempt(part: str) -> tuple[Any, str]:
-        return joined(partial(link.call, "get_piece", part, id), id, place,
+        return joined(partial(link.call, "get_piece", part, id), id, step,
                       digest)
 
     part = link.route(group, id)
