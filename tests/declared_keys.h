@@ -45,6 +45,8 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:piece:*", "group", KEY_STORED},
         {"{stint:*}:dropped", "group", KEY_STORED},
         {"{stint:*}:large_bytes", "group", KEY_STORED},
+        {"{stint:*}:footprints", "group", KEY_STORED},
+        {"{stint:*}:heavy", "group", KEY_STORED},
         {"{stint:*}:called:*", "task", KEY_STORED},
         {"{stint:*}:parents:*", "task", KEY_LIVE},
         {"{stint:*}:children:*", "task", KEY_STORED},

@@ -19,18 +19,18 @@ type largeResult struct {
 	Bytes  int
 }
 
-// load returns the JSON of a large value. The place is the name of a step, or empty for the result.
-func (c *Client) load(ctx context.Context, key, id, place, digest string) (text json.RawMessage, err error) {
+// load returns the JSON of a large value. The step is empty for the result.
+func (c *Client) load(ctx context.Context, key, id, step, digest string) (text json.RawMessage, err error) {
 	for k, n := 0, 1; k < n; k++ {
 		var reply string
-		if err := c.callAt(ctx, "piece", &key, &reply, id, place, digest, k); err != nil {
+		if err := c.callAt(ctx, "piece", &key, &reply, id, step, digest, k); err != nil {
 			return nil, err
 		}
 		count, stored, _ := strings.Cut(reply, " ")
 		n, _ = strconv.Atoi(count)
 		piece := []byte(stored)
 		if !strings.HasPrefix(stored, "=") {
-			if piece, err = c.keys.decrypt(stored, fmt.Sprintf("piece %s %d %d %s %s", digest, k, n, id, place)); err != nil {
+			if piece, err = c.keys.decrypt(stored, fmt.Sprintf("piece %s %d %d %s %s", digest, k, n, id, step)); err != nil {
 				return nil, err
 			}
 		}

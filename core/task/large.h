@@ -17,7 +17,7 @@ struct buf;
 
 /* Which piece of which value. All of it goes into the piece's encryption. */
 struct piece_name {
-    const char *id;    /* of the task */
+    const char *id;   /* of the task */
     const char *step; /* the name of the step, or "" for the result */
     const char *digest;
     int64_t k, n;

@@ -15,6 +15,7 @@ local functions = require 'features.fleet.functions'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits.limits'
 local measures = require 'features.observing.measures'
+local memory_waits = require 'features.values.memory_waits'
 local namesakes = require 'features.fleet.namesakes'
 local slot_taking = require 'features.limits.slot_taking'
 
@@ -220,6 +221,7 @@ function assignment.take_simple(a, due, from)
             tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
             if not tally or a.breakers and a.breakers[tally.fn]
                 or a.own_modules and namesakes.own_module(a, tally.fn)
+                or a.has_heavy and memory_waits.shortage(w, tally.fn, a.now)
                 or rules.inherits and functions.has_options(w, tally.fn) then
                 break
             end

@@ -17,6 +17,7 @@ local functions = require 'features.fleet.functions'
 local leaked_slots = require 'features.limits.leaked_slots'
 local limit_order = require 'features.limits.limit_order'
 local limit_work = require 'features.limits.limit_work'
+local memory_waits = require 'features.values.memory_waits'
 local namesakes = require 'features.fleet.namesakes'
 local obstacles = require 'features.limits.obstacles'
 local slot_return = require 'features.limits.slot_return'
@@ -92,6 +93,8 @@ local function take_or_move(a, due, id, score, r, task)
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
     elseif not tally then
         park(a, id, score, r, task)
+    elseif a.has_heavy and memory_waits.applies(a.w, r, tally.fn, a.now) then
+        memory_waits.put_off(a.w, id, r, tally.fn, task, a.now)
     elseif b and not breaker.admit(a.w, b, id, r, task, turns.turn_of(score)) then
         -- breaker.admit has parked the task, so nothing is left to do.
     elseif must_queue_again(r) then
@@ -101,6 +104,9 @@ local function take_or_move(a, due, id, score, r, task)
         slot_taking.promise(a.w, id, r, score, a.now)
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
     else
+        if r.first_due then
+            memory_waits.finish(r)
+        end
         assignment.take(a, id, task, r, tally)
         return
     end

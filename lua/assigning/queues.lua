@@ -23,7 +23,7 @@ function queues.survey(a)
     local k = a.k
     local n = redis.call('EXISTS', k.SUSPECTS, a.base .. keys.CAST_OF .. a.worker, k.LEVELS,
                          k.EXPIRY, k.BROADCAST, k.BREAKERS, k.GATES, k.LINES, k.LARGE, k.SETTINGS,
-                         k.NAMESAKES)
+                         k.NAMESAKES, k.HEAVY)
     if n > 0 then
         a.has_settings = redis.call('EXISTS', k.SETTINGS) == 1
         a.is_paused = a.has_settings and reads.paused_since(a.base)
@@ -35,8 +35,11 @@ function queues.survey(a)
         a.has_large = n > 0 and reads.has_large(a.base)
     end
     a.is_plain = n == (a.has_large and 1 or 0)
-    if not a.is_plain and redis.call('EXISTS', k.NAMESAKES) == 1 then
-        a.own_modules, a.woken, a.left = {}, {}, {} -- see features/fleet/namesakes.lua
+    if not a.is_plain and redis.call('EXISTS', k.NAMESAKES, k.HEAVY) > 0 then
+        a.has_heavy = redis.call('EXISTS', k.HEAVY) == 1 -- see features/values/memory_waits.lua
+        if redis.call('EXISTS', k.NAMESAKES) == 1 then
+            a.own_modules, a.woken, a.left = {}, {}, {} -- see features/fleet/namesakes.lua
+        end
     end
     if not a.has_settings then
         -- Without settings the group keeps no events. Note that, so that

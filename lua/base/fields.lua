@@ -27,7 +27,7 @@ fields.KEYS = {
     'arrives', 'move', 'leaves', 'pending', 'began', 'failing', 'trials', 'woke',
     'wasat', 'held', 'unbooked', 'took', 'stepheld', 'want', 'wantcost', 'wantby',
     'wantsince', 'wanttill', 'ownlimits', 'owncosts', 'unsent', 'refused', 'emitted',
-    'result', 'values'
+    'result', 'values', 'putoff'
 }
 
 -- The names, in the same order.
@@ -65,7 +65,7 @@ fields.NAMES = {
     'was_failing', 'failed_trials', 'woke', 'former_slot', 'times_held', 'is_unbooked',
     'has_taken', 'step_has_held', 'wanted', 'wanted_costs', 'wanted_by', 'wanted_since',
     'wanted_until', 'own_limits', 'own_costs', 'unsent_since', 'refused_rows',
-    'emitted', 'result_bytes', 'values_bytes'
+    'emitted', 'result_bytes', 'values_bytes', 'first_due'
 }
 
 -- The name for each key. A script for EVALSHA would spend much of its time on making
@@ -137,7 +137,7 @@ fields.NAME_BY_KEY = {
     ['wantsince'] = 'wanted_since', ['wanttill'] = 'wanted_until',
     ['ownlimits'] = 'own_limits', ['owncosts'] = 'own_costs',
     ['unsent'] = 'unsent_since', ['refused'] = 'refused_rows', ['emitted'] = 'emitted',
-    ['result'] = 'result_bytes', ['values'] = 'values_bytes'
+    ['result'] = 'result_bytes', ['values'] = 'values_bytes', ['putoff'] = 'first_due'
 }
 
 -- The position of each name.
@@ -183,7 +183,8 @@ fields.INDEX_BY_NAME = {
     times_held = 166, is_unbooked = 167, has_taken = 168, step_has_held = 169,
     wanted = 170, wanted_costs = 171, wanted_by = 172, wanted_since = 173,
     wanted_until = 174, own_limits = 175, own_costs = 176, unsent_since = 177,
-    refused_rows = 178, emitted = 179, result_bytes = 180, values_bytes = 181
+    refused_rows = 178, emitted = 179, result_bytes = 180, values_bytes = 181,
+    first_due = 182
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.

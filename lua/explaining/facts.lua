@@ -7,6 +7,7 @@
 --   task     the payload; '' if there is no such task, and '-' if only its id is kept
 --   due      when the task is due, in ms, or nil
 local keys = require 'base.keys'
+local memory = require 'base.memory'
 local numbers = require 'base.numbers'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -16,7 +17,9 @@ local texts = require 'base.texts'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.limits.breaker'
+local callers = require 'features.workflows.callers'
 local dooms = require 'features.ending.dooms'
+local footprints = require 'features.values.footprints'
 local functions = require 'features.fleet.functions'
 local limit_homes = require 'features.limits.limit_homes'
 local limit_order = require 'features.limits.limit_order'
@@ -24,11 +27,12 @@ local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
 local offers = require 'features.fleet.offers'
+local open_calls = require 'features.workflows.open_calls'
 local rates = require 'features.limits.rates'
 local rounds = require 'features.limits.rounds'
 
 local SUSPECT_PRIORITY = 1000 -- Workers take suspects before tasks of any priority.
-local MINUTE = 60000
+local MINUTE, MIB = 60000, 1048576
 local WORKERS_COUNTED = 200 -- how many workers facts.prefetched() looks at
 
 local facts = {}
@@ -294,6 +298,25 @@ function facts.active_breaker(t, fn)
         end
     end
     return nil
+end
+
+-- Returns how many MiB the unfinished tasks of the function hold in large values.
+function facts.footprint_mib(t, fn)
+    return math.ceil(footprints.read(t.base, fn, t.now).bytes / MIB)
+end
+
+-- Returns a true value if a full Redis may have refused the children of the workflow: a call is open, and
+-- the workflow neither has announced children nor waits for any. The further results are the function of
+-- this part whose large values take the most, if any, and their MiB.
+function facts.lacks_room(t)
+    local r = t.r
+    if not r or r.open_parents or r.listens or not open_calls.read(t.base, t.id, r)[1]
+        or redis.call('EXISTS', callers.key(t.base, t.id, r.life)) == 1 then
+        return false
+    end
+    local used, limit = memory.read()
+    local top = redis.call('ZREVRANGE', t.base .. keys.LARGE_BYTES, '0', '0', 'WITHSCORES')
+    return used and limit > 0 and used > limit, top[1], top[2] and math.ceil(top[2] / MIB)
 end
 
 return facts

@@ -76,7 +76,8 @@ end
 
 -- Returns true if a task outside the main queue may have to run before a new task of the
 -- function `fn`, or if a circuit breaker may be holding back the tasks of `fn`. Also if `fn`
--- has namesakes (features/fleet/namesakes.lua), because only assign looks at modules.
+-- has namesakes (features/fleet/namesakes.lua), because only assign looks at modules, or if its
+-- workflows may have to wait for memory.
 local function has_other_work(base, fn, now)
     local levels = redis.pcall('ZRANGE', base .. keys.LEVELS, '0', num(LEVELS_MAX))
     for _, level in ipairs(levels) do
@@ -88,6 +89,7 @@ local function has_other_work(base, fn, now)
     return #levels > LEVELS_MAX or redis.pcall('EXISTS', base .. keys.SUSPECTS) ~= 0
         or redis.pcall('HSTRLEN', base .. keys.BREAKERS, fn) ~= 0
         or redis.pcall('HSTRLEN', base .. keys.NAMESAKES, fn) ~= 0
+        or redis.pcall('ZSCORE', base .. keys.HEAVY, fn) ~= false
 end
 
 -- Looks at the last task in the queue `key` that is due by the time `due`. Returns the turn
@@ -113,7 +115,7 @@ local function survey(base, k, id, fn, due, now, is_limited)
     -- Usually none of these keys exists, or only the queue. The key NONE makes the command fail
     -- while the group's hash slot moves to another node (see has_key in base/protocol.lua).
     local n_keys = redis.pcall('EXISTS', k.NONE, k.QUEUED, k.PARTS, k.SETTINGS, k.LEVELS,
-                               k.READY, k.TIMERS, k.SUSPECTS, k.BREAKERS, k.NAMESAKES)
+                               k.READY, k.TIMERS, k.SUSPECTS, k.BREAKERS, k.NAMESAKES, k.HEAVY)
     if n_keys == 0 then
         return '1', 0, 0, due == now
     elseif not is_done(n_keys) then

@@ -32,6 +32,7 @@ local large = require 'features.retention.large'
 local limit_work = require 'features.limits.limit_work'
 local lines = require 'features.limits.lines'
 local measures = require 'features.observing.measures'
+local memory_waits = require 'features.values.memory_waits'
 local owners = require 'features.schedules.owners'
 local parents = require 'features.links.parents'
 local pending = require 'features.schedules.pending'
@@ -139,6 +140,11 @@ function hooks.on_requeue(w, id, r, due, task, turn)
             slot_return.free_slots(w, id, r)
         end
     end
+    if r.values_bytes and ENDED[r.status] then
+        large.follow_end(w, id, false)
+    elseif r.first_due and due ~= r.next then -- It has got another time while it waited for memory.
+        r.first_due = nil
+    end
     if r.emitted then
         streams.on_requeue(w, id, r)
     end
@@ -245,6 +251,11 @@ function hooks.before_end(w, id, r, status)
     end
     if r.copies or r.open_copies then
         r.copies, r.open_copies = nil, nil
+    end
+    if r.values_bytes and not ENDED[r.status] then
+        large.follow_end(w, id, true)
+    elseif r.first_due then
+        memory_waits.finish(r)
     end
     if r.unique and not r.unique_for then
         unique.drop_key(w, id, r)
@@ -416,7 +427,7 @@ function hooks.after_flush(w, now)
         measures.count_runs(w, now)
     end
     if w.sweeps then
-        large.sweep(w)
+        large.sweep(w, now)
     end
     if w.watched then
         watch.wake(w)

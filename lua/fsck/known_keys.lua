@@ -19,6 +19,8 @@ known_keys.GROUP = {
     {keys.RUN, 'hash'},
     {keys.DROPPED, 'zset'},
     {keys.LARGE_BYTES, 'zset'},
+    {keys.FOOTPRINTS, 'hash'},
+    {keys.HEAVY, 'zset'},
     {keys.PENDING, 'hash'},
     {keys.EXPIRY, 'zset'},
     {keys.RETRIES, 'zset'},

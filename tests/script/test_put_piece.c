@@ -6,10 +6,10 @@
 #define TWO "2222222222222222222222222222222222222222"
 
 #define REFERENCE(digest) "{\"sealed\":\"999999999." digest "\",\"rest\":{}}"
-#define PUT_SIZED(step, digest, k, n, size, most)                             \
-    ASK("put_piece", "a", rules_ticket("a"), step, digest, k, n, size, most,  \
+#define PUT_SIZED(step, digest, k, n, size, most)                              \
+    ASK("put_piece", "a", rules_ticket("a"), step, digest, k, n, size, most,   \
         "f", "=abc")
-#define PUTS(verdict, step, digest, k, n)                                     \
+#define PUTS(verdict, step, digest, k, n)                                      \
     assert_string_equal(PUT_SIZED(step, digest, k, n, "6", "0"), verdict)
 #define REPORTS(verdict, digest)                                               \
     EXPECT(verdict, "report", "w1", "a", rules_ticket("a"),                    \

@@ -3,9 +3,9 @@
  * signals. */
 #include "rules.h"
 
-#define DIGEST "1111111111111111111111111111111111111111"
-#define FULL() REDIS("OK", "CONFIG SET maxmemory 1")
-#define ROOM() REDIS("OK", "CONFIG SET maxmemory 0")
+#define DIGEST                 "1111111111111111111111111111111111111111"
+#define FULL()                 REDIS("OK", "CONFIG SET maxmemory 1")
+#define ROOM()                 REDIS("OK", "CONFIG SET maxmemory 0")
 #define CHILD(verb, id, rules) ASK(verb, "0", id, "f", "+0", "", rules, "{}")
 #define TAKES(id, rules)                                                       \
     assert_string_equal(CHILD("queue_child_tasks", id, rules), "")

@@ -33,7 +33,8 @@ def check_lua(source: Source, granted: set[str]) -> None:
 def users(source: Source) -> str:
     schema = source.toml('users')
     sets = schema['commands']
-    check_lua(source, {'TIME', *' '.join(sets['data'].values()).split()})
+    # lua/base/memory.lua does without INFO if the user may not send it.
+    check_lua(source, {'TIME', 'INFO', *' '.join(sets['data'].values()).split()})
     return ''.join(' '.join([
         f'user {name} on #{"0" * 64} resetkeys resetchannels -@all',
         *(rule for wanted in ['connect', *user['commands']]

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fleet/large_values.h"
 #include "trouble.h"
 
 #define MIB (1024.0 * 1024)
@@ -104,9 +105,26 @@ static const char *memory_command(const struct shard *h)
 /* Beside more keys that it may evict, Redis makes room and refuses nothing. */
 #define CACHE_KEYS_MIN 100
 
+/* Names the function whose new workflows wait for memory, and then returns 1.
+ * Otherwise it names the one whose large values take a tenth of `max`, if any. */
+static int holder_write(const struct shard *h, double max, char *to, size_t cap)
+{
+    struct large_user top[LARGE_USERS_MAX];
+    stint *s = h->look->s;
+    int has_waiting = s != NULL && large_users_waiting(s, top) > 0;
+    if (has_waiting ||
+        (s != NULL && stint_private_large_users(s, top, NULL) > 0 &&
+         (double)top->bytes > max / 10))
+        snprintf(to, cap,
+                 ". The large values of %.60s in %.60s take %.1f MiB%s",
+                 top->function, top->group, (double)top->bytes / MIB,
+                 has_waiting ? ", so its new workflows wait" : "");
+    return has_waiting;
+}
+
 static void memory_judge(const struct shard *h)
 {
-    char detail[160];
+    char detail[320], holder[224] = "";
     double used = (double)info_count(h->info, "used_memory");
     double max = (double)info_count(h->info, "maxmemory");
     double host = (double)info_count(h->info, "total_system_memory");
@@ -117,9 +135,13 @@ static void memory_judge(const struct shard *h)
     /* While Redis refuses tasks, workers keep taking it just below its limit. */
     int can_evict = info_evictable(h->info) > CACHE_KEYS_MIN;
     int is_full = max > 0 && counted > 0.98 * max && !can_evict;
-    if (max > 0 && counted > 0.9 * max)
-        snprintf(detail, sizeof(detail), "%.1f MiB used%s maxmemory %.1f MiB",
-                 used / MIB, counted > max ? ", above" : " of", max / MIB);
+    /* From this share on, lua/features/values/memory_waits.lua holds workflows. */
+    int has_waiting = max > 0 && counted > 0.8 * max &&
+                      holder_write(h, max, holder, sizeof(holder));
+    if (has_waiting || (max > 0 && counted > 0.9 * max))
+        snprintf(detail, sizeof(detail), "%.1f MiB used%s maxmemory %.1f MiB%s",
+                 used / MIB, counted > max ? ", above" : " of", max / MIB,
+                 holder);
     else if (host > 0 && used > 0.45 * host)
         snprintf(detail, sizeof(detail),
                  "%.1f MiB used of the host's %.1f MiB, and a rewrite of the "

@@ -13,6 +13,7 @@
 struct ranking {
     struct large_user *top;
     int n;
+    int only_waiting;
 };
 
 static void ranking_add(struct ranking *g, const char *group,
@@ -32,15 +33,16 @@ static void ranking_add(struct ranking *g, const char *group,
 }
 
 /* Adds the bytes of each function to the object `sums`. */
-static int part_add(stint *s, const char *part, json_t *sums,
+static int part_add(stint *s, const char *part, int only_waiting, json_t *sums,
                     struct stint_err *err)
 {
-    struct args none;
+    struct args a;
     int rc = 0;
-    args_init(&none);
-    struct redisReply *r =
-        client_call(s, SCRIPT_LARGE_VALUES, part, &none, err);
-    args_close(&none);
+    args_init(&a);
+    if (only_waiting)
+        args_add_str(&a, "waiting");
+    struct redisReply *r = client_call(s, SCRIPT_LARGE_VALUES, part, &a, err);
+    args_close(&a);
     if (r == NULL)
         return -1;
     for (size_t i = 1, len; i + 1 < reply_n(r) && rc == 0; i += 2) {
@@ -56,16 +58,17 @@ static int part_add(stint *s, const char *part, json_t *sums,
 static int group_add(stint *s, const char *group, void *arg,
                      struct stint_err *err)
 {
+    struct ranking *g = arg;
     json_t *sums = json_object(), *bytes;
     const char *function;
     int rc = 0;
     for (int k = 0; k < parts_of(s, group) && rc == 0; k++) {
         group_name part;
         part_name(part, group, k);
-        rc = part_add(s, part, sums, err);
+        rc = part_add(s, part, g->only_waiting, sums, err);
     }
     json_object_foreach (sums, function, bytes)
-        ranking_add(arg, group, function, json_integer_value(bytes));
+        ranking_add(g, group, function, json_integer_value(bytes));
     json_decref(sums);
     return rc;
 }
@@ -74,6 +77,13 @@ int stint_private_large_users(stint *s, struct large_user top[LARGE_USERS_MAX],
                               struct stint_err *err)
 {
     ERR_OWN(err);
-    struct ranking g = {top, 0};
+    struct ranking g = {.top = top};
     return missing_each_group(s, NULL, group_add, &g, err) ? -1 : g.n;
+}
+
+int large_users_waiting(stint *s, struct large_user top[LARGE_USERS_MAX])
+{
+    struct stint_err err = {0};
+    struct ranking g = {.top = top, .only_waiting = 1};
+    return missing_each_group(s, NULL, group_add, &g, &err) ? -1 : g.n;
 }

@@ -17,5 +17,7 @@ struct large_user {
 STINT_API int stint_private_large_users(stint *s,
                                         struct large_user top[LARGE_USERS_MAX],
                                         struct stint_err *err);
+/* Does the same for the functions whose new workflows wait for memory. */
+int large_users_waiting(stint *s, struct large_user top[LARGE_USERS_MAX]);
 
 #endif

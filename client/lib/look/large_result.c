@@ -42,8 +42,7 @@ static int pieces_load(stint *s, const char *part, const char *id,
                        void *arg, struct stint_err *err)
 {
     char digest[LARGE_DIGEST_CAP] = "";
-    struct piece_name name = {
-        .id = id, .step = step, .digest = digest, .n = 1};
+    struct piece_name name = {.id = id, .step = step, .digest = digest, .n = 1};
     for (; name.k < name.n; name.k++) {
         if (piece_load(s, part, &name, digest, to, err))
             return -1;

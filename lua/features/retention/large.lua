@@ -17,7 +17,9 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local seal_of = require('base.payloads').seal_of
+local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
+local footprints = require 'features.values.footprints'
 
 local format, match = string.format, string.match
 
@@ -126,6 +128,7 @@ local function count(w, shelf, bytes)
     w.large_bytes = w.large_bytes or {}
     w.large_bytes[shelf.fn] = (w.large_bytes[shelf.fn] or 0) + bytes
     w.demands[w.base .. keys.LARGE_BYTES], w.sweeps = 'zset', true
+    w.demands[w.base .. keys.FOOTPRINTS], w.demands[w.base .. keys.HEAVY] = 'hash', 'zset'
 end
 
 local function drop_pieces(w, id, shelf, first, n, bytes)
@@ -133,10 +136,30 @@ local function drop_pieces(w, id, shelf, first, n, bytes)
     count(w, shelf, -bytes)
 end
 
+-- Adds to the footprint of the function, if the shelf has the steps of an unfinished task.
+local function count_open(w, r, step, shelf, bytes)
+    if step ~= large.RESULT and not ENDED[r.status] then
+        local change = footprints.change(w, shelf.fn)
+        change.open = change.open + bytes
+    end
+end
+
+-- Called when a task with r.values_bytes ends, or else is requeued after its end.
+function large.follow_end(w, id, has_ended)
+    local shelf = read(w.base .. keys.VALUES_OF .. id, '')
+    if shelf then
+        local change = footprints.change(w, shelf.fn)
+        change.open = change.open + (has_ended and -shelf.bytes or shelf.bytes)
+        change.ended = change.ended + (has_ended and shelf.bytes or 0)
+        count(w, shelf, 0)
+    end
+end
+
 local function drop_shelf(w, id, r, step)
     local key, field = shelf_of(w.base, id, step)
     local shelf = r[field] and read(key, step)
     if shelf then
+        count_open(w, r, step, shelf, -shelf.bytes)
         drop_pieces(w, id, shelf, 0, shelf.next, shelf.bytes)
     end
     if r[field] then
@@ -162,6 +185,7 @@ function large.drop_step(w, id, r, name)
     local key = shelf_of(w.base, id, name)
     local shelf, value = read(key, name)
     if value then
+        count_open(w, r, name, shelf, -value.bytes)
         drop_pieces(w, id, shelf, value.first, value.pieces, value.bytes)
         put(w, 'HDEL', key, '=' .. name)
         save_shelf(w, key, shelf)
@@ -171,7 +195,7 @@ end
 
 -- Deletes some dropped pieces, and sets w.has_dropped if others are left. It also writes what the
 -- call has counted. The flush calls this if w.sweeps is set.
-function large.sweep(w)
+function large.sweep(w, now)
     local key, sums, room = w.base .. keys.DROPPED, w.base .. keys.LARGE_BYTES, SWEPT_MAX
     for fn, bytes in pairs(w.large_bytes or {}) do
         local sum = (redis.call('ZSCORE', sums, fn) or 0) + bytes
@@ -180,6 +204,7 @@ function large.sweep(w)
         else
             redis.call('ZREM', sums, fn)
         end
+        footprints.apply(w, fn, math.max(sum, 0), now)
     end
     local found = redis.pcall('ZRANGE', key, '0', num(SWEPT_MAX), 'WITHSCORES')
     for i = 1, #found, 2 do
@@ -232,6 +257,7 @@ local function begin_value(w, id, r, p, shelf, old)
     shelf = shelf or {name = string.sub(redis.sha1hex(field .. r.fence .. r.token), 1, 12), next = 0,
                       bytes = 0, fn = p.fn}
     if old then
+        count_open(w, r, p.step, shelf, -old.bytes)
         drop_pieces(w, id, shelf, old.first, old.pieces, old.bytes)
     end
     r[field], shelf.next = num(own), shelf.next + p.pieces
@@ -258,6 +284,10 @@ function large.put(w, id, r, p)
     end
     put(w, 'SET', piece_key(w.base, format('%s@%s', id, shelf.name), value.first + p.k), p.piece)
     count(w, shelf, #p.piece)
+    count_open(w, r, p.step, shelf, #p.piece)
+    if p.step ~= large.RESULT then
+        footprints.change(w, shelf.fn).limit = 4 * p.most
+    end
     save_shelf(w, key, shelf)
     put(w, 'HSET', key, format('=%s', p.step),
         format('%s %s %d %d %d %d %d', value.digest, value.fence, value.first, p.k + 1, value.pieces,

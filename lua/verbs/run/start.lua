@@ -23,6 +23,7 @@ local moves = require 'task.moves'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
 local measures = require 'features.observing.measures'
+local memory_waits = require 'features.values.memory_waits'
 local obstacles = require 'features.limits.obstacles'
 local slot_taking = require 'features.limits.slot_taking'
 local step_waits = require 'features.limits.step_waits'
@@ -67,6 +68,12 @@ local function start(w, id, r, tally, now, paused_turn)
         local verb = events.tell_as(w, 'release')
         moves.requeue(w, id, r, is_early and r.next or math.min(r.next, now), nil,
                       paused_turn or nil)
+        events.tell_as(w, verb)
+        return 'STALE'
+    elseif memory_waits.applies(w, r, tally.fn, now) then
+        local verb = events.tell_as(w, 'release')
+        r.token = '-'
+        memory_waits.put_off(w, id, r, tally.fn, nil, now)
         events.tell_as(w, verb)
         return 'STALE'
     end

@@ -2,7 +2,7 @@
 --
 -- begin generated: call
 -- FLAGS: no-writes
--- Arguments: none
+-- Arguments: [waiting]
 -- Reply: <now_us> [<function> <bytes>]...
 --   function  The name of a task's function.
 --   bytes     How many bytes the pieces of its tasks take.
@@ -11,8 +11,23 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 
+local LATELY_MS = 5000 -- A busy worker comes late to the workflows that wait.
+
+-- Appends the functions whose new workflows wait for memory (features/values/memory_waits.lua).
+local function add_waiting(reply, base, now)
+    for _, fn in ipairs(redis.call('ZRANGEBYSCORE', base .. keys.HEAVY, num(now - LATELY_MS), '+inf',
+                                   'LIMIT', '0', '20')) do
+        reply[#reply + 1] = fn
+        reply[#reply + 1] = redis.call('ZSCORE', base .. keys.LARGE_BYTES, fn) or '0'
+    end
+    return reply
+end
+
 return function(KEYS, ARGV)
-    local _, now_us = protocol.enter(ARGV, KEYS[1])
+    local now, now_us = protocol.enter(ARGV, KEYS[1])
+    if ARGV[3] == 'waiting' then
+        return add_waiting({num(now_us)}, KEYS[1], now)
+    end
     return {num(now_us),
             unpack(redis.call('ZREVRANGE', KEYS[1] .. keys.LARGE_BYTES, '0', '19', 'WITHSCORES'))}
 end
