@@ -212,6 +212,8 @@ def main(language: str, name: str, only: str = "") -> bool:
     }
     for t in trials:
         functions |= t.functions()
+    for one in functions.values():  # A step may hang until all others are over.
+        one["options"] = {"timeout": 900} | one["options"]
     Path("functions.json").write_text(json.dumps(functions))
     if name == "stinttest":
         play_in_stinttest(trials)

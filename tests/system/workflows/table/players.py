@@ -35,7 +35,7 @@ class Worker(Player):
     def __init__(self, language: str) -> None:
         super().__init__()
         self.client, groups = stint.Client(), ["--group", ",".join(GROUPS)]
-        flags = ["--concurrency", "8", "--grace", "1"]  # Some runs hang.
+        flags = ["--concurrency", "12", "--grace", "1"]  # Some runs hang.
         if language == "go":
             self._serve, self._check = (
                 ["../app", *flags],
