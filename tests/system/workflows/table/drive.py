@@ -212,6 +212,7 @@ def main(language: str, name: str, only: str = "") -> bool:
     }
     for t in trials:
         functions |= t.functions()
+    n_most = sum(max(map(n_hanging, t.stages)) for t in trials)
     for one in functions.values():  # A step may hang until all others are over.
         one["options"] = {"timeout": 900} | one["options"]
     Path("functions.json").write_text(json.dumps(functions))
@@ -220,7 +221,7 @@ def main(language: str, name: str, only: str = "") -> bool:
     else:
         testing = PythonTesting if language == "python" else NodeTesting
         with (
-            Worker(language)
+            Worker(language, n_most)
             if name == "worker"
             else testing(name == "replay") as player
         ):

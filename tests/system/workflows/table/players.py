@@ -32,10 +32,10 @@ class Worker(Player):
 
     patience_s = float(os.environ.get("PATIENCE", "120"))
 
-    def __init__(self, language: str) -> None:
+    def __init__(self, language: str, n_hanging: int) -> None:
         super().__init__()
         self.client, groups = stint.Client(), ["--group", ",".join(GROUPS)]
-        flags = ["--concurrency", "12", "--grace", "1"]  # Some runs hang.
+        flags = ["--concurrency", str(n_hanging + 4), "--grace", "1"]
         if language == "go":
             self._serve, self._check = (
                 ["../app", *flags],
