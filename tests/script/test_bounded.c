@@ -224,6 +224,22 @@ static void unarchived(void)
          NULL, NULL);
 }
 
+/* The first five are workflows, and a page ends among them. */
+static void unarchived_steps(void)
+{
+    unarchived();
+    eval(
+        "local g = '" G "' "
+        "for _, id in ipairs(redis.call('ZRANGE', g .. ':unarchived', 0, 4)) do"
+        "    redis.call('HSET', g .. ':state', id,"
+        "        redis.call('HGET', g .. ':state', id) .. ' steps=249')"
+        "    for i = 0, 248 do redis.call('HSET', g .. ':journal:' .. id,"
+        "        i, '0 s' .. i, '=s' .. i, i .. ' step COMPLETED 1 1 1 0',"
+        "        'v' .. i, string.rep('x', 100)) end "
+        "end",
+        NULL, NULL);
+}
+
 /* As many ids as two hours keep in their first buckets. */
 static void kept_ids(void)
 {
@@ -985,6 +1001,8 @@ static const struct one ones[] = {
     {"set_archive", "off, with 250 tasks", .prepare = unarchived,
      .args = {"0"}},
     {"unarchived", "250 tasks", .prepare = unarchived, .args = {"a", "1000"}},
+    {"unarchived", "workflows of 249 steps", .prepare = unarchived_steps,
+     .args = {"a", "1000", "", "tasks"}},
     {"archived", "one task", .prepare = unarchived,
      .args = {"a", "1", "e1", "1"}},
     {"set_retention", "an hour", .args = {"3600"}},
