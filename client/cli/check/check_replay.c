@@ -302,13 +302,15 @@ static void end_judge(struct replay *r, const json_t *last, bool is_at_rest)
         line_copy(v->misses, sizeof(v->misses), j->last);
 }
 
-/* Returns true if the run has ended with the failure of a stored step, beside the
- * goal or a new step. That failure says nothing about the code. */
-static bool gives_up_beside(const struct replay *r, const json_t *last)
+/* Returns true if a failure of the run is not its verdict. A new step on the way
+ * to the goal says more, and a stored step beside the goal may have failed for
+ * good, whatever the code is. */
+static bool fails_beside(const struct replay *r, const json_t *last)
 {
-    return r->journal.is_reopened &&
-           (r->journal.has_met_goal || r->verdict->kind != VERDICT_GOES_ON) &&
-           json_is_true(json_object_get(last, "gives_up"));
+    return r->journal.is_reopened && last != NULL &&
+           (r->journal.has_met_goal
+                ? json_is_true(json_object_get(last, "gives_up"))
+                : r->verdict->kind != VERDICT_GOES_ON);
 }
 
 void check_replay(struct check_child *c, stint *s, json_t *workflow,
@@ -330,7 +332,7 @@ void check_replay(struct check_child *c, stint *s, json_t *workflow,
             check_is(json_object_get(r.journal.by_name, r.journal.goal),
                      "status", "WAITING") &&
             !r.journal.is_reopened;
-        if (!patch_note(&r, last) && (gives_up_beside(&r, last) ||
+        if (!patch_note(&r, last) && (fails_beside(&r, last) ||
                                       !failure_note(&r, last, VERDICT_FAILS)))
             end_judge(&r, last, is_at_rest);
         json_decref(last);

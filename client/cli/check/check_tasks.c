@@ -169,11 +169,13 @@ static void failed_judge(const json_t *found, struct verdict *v)
 {
     if (v->kind == VERDICT_GOES_ON)
         v->kind = VERDICT_MAY_REQUEUE;
-    else if (v->kind != VERDICT_RUNS_STEP && v->kind != VERDICT_WAITS &&
-             v->kind != VERDICT_LACKS_PATCH &&
-             !(v->kind == VERDICT_NO_FUNCTION && check_undos_are_owed(found)))
-        *v = (struct verdict){.kind = VERDICT_UNCHECKED,
+    else if (v->kind == VERDICT_FAILS || v->kind == VERDICT_ENDS ||
+             v->kind == VERDICT_LEAVES_LAST || v->kind == VERDICT_ARGUMENTS)
+        *v = (struct verdict){.kind = VERDICT_MAY_REQUEUE,
                               .has_run_to_end = v->has_run_to_end};
+    else if (v->kind == VERDICT_LOCKED ||
+             (v->kind == VERDICT_NO_FUNCTION && !check_undos_are_owed(found)))
+        *v = (struct verdict){.kind = VERDICT_UNCHECKED};
 }
 
 /* Sets *text to the task as stint_private_replay returns it, or to NULL if it is
