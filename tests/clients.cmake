@@ -32,7 +32,7 @@ set(of_celery test_celery_parts test_celery_tasks test_celery_workers
 set(of_testing test_annotations test_children test_event_order test_failed_gathers
   test_generated_defaults test_lost_races test_mocked_tasks test_races
   test_debugging test_inheritance test_limits test_open_branches
-  test_large_values test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
+  test_large_values test_patches test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
   test_step_names test_step_retries test_step_rounds test_step_rules
   test_step_values test_steps_at_once test_testing test_testing_replay
   test_sessions test_undo
@@ -97,7 +97,7 @@ function(node_test name file)
 endfunction()
 
 set(of_testing event_order generated_defaults last_attempt mocked_tasks races replay
-  inheritance large_values limits open_branches
+  inheritance large_values limits open_branches patches
   step_errors step_names step_retries step_rounds step_rules step_values
   sessions step_warnings streams
   testing testing_replay undo workflow_recipes workflows)

@@ -56,6 +56,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:removed:*", "task", KEY_EXPIRES},
         {"{stint:*}:expiry", "group", KEY_LIVE},
         {"{stint:*}:retries", "group", KEY_LIVE},
+        {"{stint:*}:patchwaits", "task", KEY_LIVE},
         {"{stint:*}:failed", "group", KEY_STORED},
         {"{stint:*}:owing", "group", KEY_STORED},
         {"{stint:*}:lacking", "task", KEY_LIVE},

@@ -68,7 +68,7 @@ set(sanitized_long_tests "(system|sim|torture)/.*" "library/test_(nomem|wire)")
 include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
 list(APPEND unsanitized_tests "library/test_(calls|storm)" ".*_(long|many)"
-  "sim/.*_more" "torture/(busy_day|outbox|short_campaign|undo|workflows)"
+  "sim/.*_more" "torture/(busy_day|outbox|patches|short_campaign|undo|workflows)"
   "system/test_(.*_acl|acl|brevity|clock|combinations|completion|failover|fast_paths|go|golden.*|guard|init)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"

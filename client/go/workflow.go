@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"strconv"
 	"sync/atomic"
 	"time"
 )
@@ -35,7 +34,9 @@ type step struct {
 	Large                        *largeResult `json:"large_result"`
 	Signal                       string       `json:"signal_name"`
 
-	// A call has these,
+	// The marker of a patch has this,
+	Before string
+	// a call these,
 	Key, Items   string
 	Count, Parts int
 	Map          bool
@@ -47,6 +48,7 @@ type step struct {
 // workflow is the part of a run that its steps use. Only the holder of isBusy touches the plain fields.
 type workflow struct {
 	journal    map[string]*step
+	markers    []*step // of the journal, unless they are void
 	uses       map[string]int
 	asked      int64
 	lastStep   time.Time
@@ -137,6 +139,7 @@ func (r *Run) loadSteps() {
 			if r.note(s); s.Kind != "part" {
 				r.unreplayed.Add(1)
 			}
+			r.noteMarker(s)
 		}
 	}
 }
@@ -205,6 +208,9 @@ func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work fun
 		r.ask(object{"op": "sleep", "name": name, "detail": "retry"})
 		r.pause()
 	default:
+		if s == nil || s.Status == "RETRYING" {
+			r.passMarkers(name)
+		}
 		if s = work(r, name); s.Status == "WAITING" {
 			r.pause()
 		}
@@ -221,27 +227,6 @@ func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work fun
 		r.exit(failure(Permanent(fmt.Errorf("the value of %s: %w", name, err))))
 	}
 	return value, s, nil
-}
-
-// Patched tells whether the workflow gets the change name of its code. That is false if it has already
-// stored the step or wait before, which follows the change. A true answer is stored.
-func Patched(ctx context.Context, name, before string) bool {
-	r, stored := RunOf(ctx), "patched:"+clean(name)
-	if r == nil {
-		return true
-	}
-	before = clean(before)
-	if n := r.uses[before]; n > 0 { // Each round of a loop has its own answer.
-		count := strconv.Itoa(n + 1)
-		before, stored = before+"#"+count, stored+" "+count
-	}
-	if r.journal[before] != nil && r.journal[stored] == nil {
-		return false
-	}
-	_, _, err := doStep[any](ctx, "step", stored, false, func(r *Run, name string) *step {
-		return r.ask(object{"op": "complete", "name": name, "detail": "0", "value": object{"result": true}}).Step
-	})
-	return err == nil
 }
 
 // StartOver ends the run, and lets the workflow begin again with this argument and without steps. It

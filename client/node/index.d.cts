@@ -76,8 +76,10 @@ export interface Run {
         options: Spelled<StepOptions> & {result: S}): Promise<Blob<Output<S>>>;
     blob<T>(name: string, fn: (step: {key: string; signal: AbortSignal}) => T,
         options?: Spelled<StepOptions>): Promise<Blob<Stored<Awaited<T>>>>;
-    /** Tells whether the workflow gets the change `name` of its code. That is false if it has
-     * already stored the step or wait `before`, which follows the change. A true answer is stored. */
+    /** Tells whether the workflow gets the change `name` of its code. `before` is the first step
+     * or wait that the old code would do from here. The answer is false if the workflow has stored
+     * that already. A true answer is stored, and once a step of the new way has followed it, the old
+     * code does not begin `before`: the workflow waits for the new code. */
     patched(name: string, options: {before: string}): Promise<boolean>;
     /** Lets the workflow go on after so many seconds, after a span such as `'90s'` or `'2h'`,
      * or at that time. Meanwhile it occupies no worker. */

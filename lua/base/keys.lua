@@ -52,6 +52,7 @@ keys.PENDING = ':pending'
 keys.REMOVED_OF = ':removed:' -- ID
 keys.EXPIRY = ':expiry'
 keys.RETRIES = ':retries'
+keys.PATCH_WAITS = ':patchwaits'
 keys.FAILED = ':failed'
 keys.OWING = ':owing'
 keys.LACKING = ':lacking'

@@ -8,6 +8,7 @@ local batches = require 'features.links.batches'
 local breaker = require 'features.limits.breaker'
 local offers = require 'features.fleet.offers'
 local standing = require 'features.fleet.standing'
+local patch_waits = require 'features.workflows.patch_waits'
 local steps = require 'features.workflows.steps'
 local facts = require 'explaining.facts'
 
@@ -19,8 +20,8 @@ local WEIGHTS = {
     cause_parents = 0, cause_ended = 1, cause_running = 2, cause_worker = 3, cause_stand_back = 4,
     cause_batch = 4,
     cause_time = 5, cause_retry = 6, cause_limit = 7, cause_signal = 8, cause_breaker = 9,
-    cause_no_worker = 10, cause_function = 11, cause_key = 11, cause_zone = 11, cause_paused = 12,
-    cause_disabled = 13, cause_overdue = 14,
+    cause_no_worker = 10, cause_function = 11, cause_key = 11, cause_zone = 11, cause_patch = 11,
+    cause_paused = 12, cause_disabled = 13, cause_overdue = 14,
 }
 
 local causes = {}
@@ -47,7 +48,11 @@ local function cause_of_due(t, r)
     return facts.limit_wait(t) and 'cause_limit' or 'cause_worker'
 end
 
-local function cause_of_later(r)
+local function cause_of_later(t, r)
+    local _, patch = patch_waits.names(t.base, t.id, r)
+    if patch then
+        return 'cause_patch', patch
+    end
     local failures = tonumber(r.times_failed or 0) - tonumber(r.earlier_failures or 0)
     if failures > 0 and (r.retry_at or not r.awaits) then
         return 'cause_retry', num(failures)
@@ -67,7 +72,7 @@ local function cause_of(t, r, has_parent_tasks)
     elseif r.open_parents then
         return has_parent_tasks and 'cause_parents' or 'cause_batch'
     elseif r.next > t.now then
-        return cause_of_later(r)
+        return cause_of_later(t, r)
     end
     return cause_of_due(t, r)
 end

@@ -15,6 +15,7 @@ local phases = require 'task.phases'
 local callers = require 'features.workflows.callers'
 local journal = require 'features.workflows.journal'
 local limit_order = require 'features.limits.limit_order'
+local patch_waits = require 'features.workflows.patch_waits'
 local signals = require 'features.workflows.signals'
 local standing = require 'features.fleet.standing'
 local steps = require 'features.workflows.steps'
@@ -145,6 +146,19 @@ local function explain_breaker(e)
     end
 end
 
+-- Says that a workflow waits for newer code, and what an operator can do about that.
+local function explain_patch(e)
+    local marker, patch = patch_waits.names(e.t.base, e.t.id, e.r)
+    if marker then
+        say(e, 'needs_patch', {patch = patch})
+        if e.r.next > e.t.now then
+            say(e, 'patch_retry_due', {left = e.r.next - e.t.now})
+        end
+        say(e, 'patch_way_out', {step = marker})
+        e.has_named_step = true
+    end
+end
+
 local function explain_holds(e, group)
     if e.r.disabled then
         say(e, 'disabled')
@@ -156,6 +170,8 @@ local function explain_holds(e, group)
         say(e, 'undo_needs_release')
     elseif e.r.undo_lacks and e.r.next > e.t.now then
         say(e, 'undo_needs_function', {fn = e.r.undo_lacks})
+    elseif e.r.next > e.t.now and patch_waits.is_waiting(e.r) then
+        explain_patch(e)
     elseif e.r.next > e.t.now then
         explain_due_time(e)
     elseif e.step and e.r.awaits == steps.SIGNAL and not (e.r.has_branches or e.r.retry_at or e.r.own_limits)
@@ -310,6 +326,9 @@ local function explain_queued(e)
     explain_workers(e, group)
     if #e.reasons == n_before then
         explain_position(e, group)
+    end
+    if e.r.next <= e.t.now then
+        explain_patch(e)
     end
     if e.fleet.troubled > 0 then
         say(e, 'worker_has_trouble')

@@ -35,6 +35,7 @@ local measures = require 'features.observing.measures'
 local memory_waits = require 'features.values.memory_waits'
 local owners = require 'features.schedules.owners'
 local parents = require 'features.links.parents'
+local patch_waits = require 'features.workflows.patch_waits'
 local pending = require 'features.schedules.pending'
 local schedules = require 'features.schedules.schedules'
 local slot_return = require 'features.limits.slot_return'
@@ -170,6 +171,9 @@ function hooks.on_assign(w, id, r, now)
     end
     if r.retry_at or r.must_replay then
         r.retry_at, r.must_replay = nil, nil
+    end
+    if r.lacked_patch then
+        patch_waits.follow(w, id, r)
     end
     if r.sought_by then
         slot_return.end_seeking(w, id, r)
@@ -328,6 +332,9 @@ function hooks.on_save(w, id, r)
     end
     if r.pending then
         pending.on_save(w, id, r)
+    end
+    if r.lacked_patch then
+        patch_waits.follow(w, id, r)
     end
 end
 

@@ -24,6 +24,7 @@ known_keys.GROUP = {
     {keys.PENDING, 'hash'},
     {keys.EXPIRY, 'zset'},
     {keys.RETRIES, 'zset'},
+    {keys.PATCH_WAITS, 'zset'},
     {keys.FAILED, 'zset'},
     {keys.OWING, 'zset'},
     {keys.LACKING, 'zset'},

@@ -90,6 +90,9 @@ function moves.erase(w, id, record)
     if r.pending then
         put(w, 'HDEL', base .. keys.PENDING, id)
     end
+    if r.lacked_patch then
+        put(w, 'ZREM', base .. keys.PATCH_WAITS, id)
+    end
     if r.undo_lacks then
         put(w, 'ZREM', base .. keys.LACKING, id)
     end

@@ -60,7 +60,8 @@ local function fail_late_steps(run, value)
 end
 
 -- after: "retry" or "after" of the child's last frame, 'large' for a large result, or ''. signal:
--- 'signal', 'flow', 'over' or ''. With TIMEOUT, `state` is the value for the steps that are late.
+-- 'signal', 'flow', 'over', '', or 'patch' with the index of a marker as `after`. With TIMEOUT, `state`
+-- is the value for the steps that are late.
 function commands.END(name, status, payload, why, after, signal, state, limit)
     local advice = ''
     if status == 'TIMEOUT' then
@@ -69,7 +70,8 @@ function commands.END(name, status, payload, why, after, signal, state, limit)
     if after == 'large' then
         advice = ' !large'
     elseif status == 'CONTINUED' then
-        advice = ' !' .. signal .. ms_of(tonumber(after) or signal == 'signal' and NO_DEADLINE_S or 0)
+        advice = ' !' .. signal .. (signal == 'patch' and after
+            or ms_of(tonumber(after) or signal == 'signal' and NO_DEADLINE_S or 0))
         payload = #state .. ':' .. state .. payload
     elseif (status == 'FAILED' or status == 'TIMEOUT') and after ~= '' then
         advice = ' !' .. ((after == 'never' or after == 'final') and after or ms_of(tonumber(after) or 0))

@@ -10,7 +10,7 @@ set(both_tests
   test_fsck test_lines
   test_heartbeat test_limits test_list test_load_steps test_measures test_offer
   test_offer_modules test_limit_home test_take_slots
-  test_open_call test_order test_parts test_pause_group test_change_tasks
+  test_open_call test_order test_parts test_patch_waits test_pause_group test_change_tasks
   test_progress test_prune test_queue_task test_random test_recover test_release
   test_report test_requeue_task test_resume_task test_retire_schedule test_rewind
   test_run_now test_save_state test_schedule_orders test_schedules test_search

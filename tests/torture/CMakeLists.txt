@@ -92,6 +92,12 @@ stint_add_test(torture/undo ENV ${python_env}
   COMMAND ${undo} --trees 30 --kills 3 --terms 2 --restarts 1)
 stint_add_test(torture/undo_long ENV ${python_env} COMMAND ${undo})
 
+# Orders in Python and Node.js, while a patch is deployed and rolled back.
+set(patches ${python} ${CMAKE_CURRENT_SOURCE_DIR}/patches.py $<TARGET_FILE:stint-cli>)
+stint_add_test(torture/patches ENV ${python_env}
+  COMMAND ${patches} --rollouts 1 --orders 16 --kills 0)
+stint_add_test(torture/patches_long ENV ${python_env} COMMAND ${patches})
+
 # Tasks with max_crashes=1 and imported jobs, under partitions and restarts.
 set(once ${python} ${CMAKE_CURRENT_SOURCE_DIR}/once.py $<TARGET_FILE:stint-cli>)
 stint_add_test(torture/once ENV ${python_env} COMMAND ${once} --rounds 5)

@@ -7,7 +7,7 @@
  * that another worker runs in another group. So it asks for whom they wait, and
  * for whom these wait, until it finds a task that may end, or none. It does not
  * wait for what takes a person: disabled tasks, functions that no worker knows,
- * groups without a worker, signals without a deadline.
+ * groups without a worker, signals without a deadline, code that has a patch.
  *
  * Groups answer one after the other, while tasks and messages may go from one
  * to the next. So two looks in a row must find nothing, and no task may have

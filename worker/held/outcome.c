@@ -145,6 +145,9 @@ static void status_write(struct held *h, const struct run_result *r)
                                 r->retry == RETRY_NEVER ? "skipped" : "missed");
     else if (has_large_result(h, r))
         len += (size_t)snprintf(h->status + len, cap - len, " !large");
+    else if (r->outcome == RUN_CONTINUED && r->again.lacks_patch)
+        len += (size_t)snprintf(h->status + len, cap - len, " !patch%" PRId64,
+                                r->again.patch_index);
     else if (r->outcome == RUN_CONTINUED)
         len += (size_t)snprintf(h->status + len, cap - len, " !%s%" PRId64,
                                 again_word(h, &r->again), r->again.after_ms);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "again.h"
 
+#include "bounds.h"
 #include "err.h"
 #include "frame.h"
 #include "task/step_value.h"
@@ -20,6 +21,18 @@ int again_fill(struct run_again *again, double after_s, const char *state,
     return 0;
 }
 
+static int patch_read(struct run_again *again, const json_t *patch,
+                      struct stint_err *err)
+{
+    double index = json_is_number(patch) ? json_number_value(patch) : -1;
+    if (!(index >= 0 && index < JOURNAL_STEPS_MAX))
+        return err_set(err, STINT_INVALID,
+                       "again: patch must be the index of a step");
+    *again =
+        (struct run_again){.lacks_patch = true, .patch_index = (int64_t)index};
+    return 0;
+}
+
 int again_of_frame(struct run_again *again, const json_t *frame,
                    const char *json, struct stint_err *err)
 {
@@ -28,6 +41,8 @@ int again_of_frame(struct run_again *again, const json_t *frame,
     double after_s = json_is_true(signal) ? STINT_NO_DEADLINE : 0;
     size_t len = 0;
     const char *state = frame_value(json, "state", &len);
+    if (json_object_get(frame, "patch") != NULL)
+        return patch_read(again, json_object_get(frame, "patch"), err);
     if (json_is_true(json_object_get(frame, "workflow"))) {
         state = frame_value(json, "start_over", &len);
         *again = (struct run_again){

@@ -15,7 +15,8 @@ int again_fill(struct run_again *again, double after_s, const char *state,
                size_t len, struct stint_err *err);
 /* Fills *again from the frame {"after": S, "signal": BOOL, "state": V} and its
  * text. All keys are optional. A frame with {"workflow": true} ignores these
- * three keys. It means a pause, unless it has "start_over" or "left". */
+ * three keys. It means a pause, unless it has "start_over" or "left". A frame
+ * with {"patch": INDEX} ignores all other keys. */
 int again_of_frame(struct run_again *again, const struct json_t *frame,
                    const char *json, struct stint_err *err);
 /* Fills *again from a text, which may turn out to be no JSON. It refuses

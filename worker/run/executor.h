@@ -57,6 +57,9 @@ struct run_again {
     int has_left;
     /* A workflow starts over. `state` has its new args and vars, unchecked. */
     int starts_over;
+    /* A workflow waits for code with the patch whose marker has this index. */
+    bool lacks_patch;
+    int64_t patch_index;
 };
 
 /* How a run has ended. It is borrowed during on_done. A text that the run does

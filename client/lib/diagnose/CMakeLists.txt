@@ -13,6 +13,7 @@ target_sources(stintcore PRIVATE
   trouble_flood.c
   trouble_notices.c
   trouble_parts.c
+  trouble_patches.c
   trouble_retries.c
   trouble_runs.c
   trouble_schedules.c

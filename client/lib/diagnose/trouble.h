@@ -67,6 +67,7 @@ enum trouble_code {
     TROUBLE_WORKFLOW_STRANDED,
     TROUBLE_UNDOS_OWED,
     TROUBLE_UNDO_ELSEWHERE,
+    TROUBLE_PATCH_MISSING,
     TROUBLE_UNCHECKED,
     TROUBLE_CODES
 };
@@ -198,6 +199,7 @@ int trouble_look_notices(struct trouble_look *l);
 int trouble_look_declared(struct trouble_look *l);
 int trouble_look_cronlines(struct trouble_look *l);
 int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g);
+int trouble_look_patches(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_pauses(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_failed(struct trouble_look *l, const struct trouble_group *g);

@@ -275,6 +275,11 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "workflow {group}/{name} owes the undo {detail}. That undo cannot run, and blocks the earlier ones",
         "write an undo without limits that queues that function in the limit's group, with an id made from step_key. "
         "For the undos that are stored already, give it the name of the old function, and rename that"},
+    [TROUBLE_PATCH_MISSING] = {"patch_missing", WARNING, "workflows",
+        "workflows wait for code that has a patch",
+        "{detail} for code that has the patch {subject}",
+        "finish the deployment, or after a rollback deploy that code again. To let a workflow take the old way as well, "
+        "run `stint stop-task --now {command}`, and then `stint requeue {command} --from-step[ {word}]`"},
 
     [TROUBLE_UNCHECKED] = {"unchecked", WARNING, "data",
         "some problems may be hidden, because data cannot be read",

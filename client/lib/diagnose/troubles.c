@@ -227,6 +227,7 @@ static const struct {
     {"archive", archive_look},
     {"schedules", trouble_look_schedules},
     {"workflows", trouble_look_workflows},
+    {"patches", trouble_look_patches},
     {"undos", trouble_look_undos},
 };
 

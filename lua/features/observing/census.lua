@@ -10,6 +10,7 @@ local breaker = require 'features.limits.breaker'
 local demand = require 'features.limits.demand'
 local limit_totals = require 'features.limits.limit_totals'
 local offers = require 'features.fleet.offers'
+local patch_waits = require 'features.workflows.patch_waits'
 local steps = require 'features.workflows.steps'
 local undo_waits = require 'features.workflows.undo_waits'
 
@@ -96,7 +97,7 @@ end
 --   assigned, running
 --   live      the workers whose lease has not ended
 --   dormant   with `wants_dormant`: the queued tasks that are dormant
---             (features/workflows/steps.lua)
+--             (features/workflows/steps.lua), or wait for code that has a patch
 -- `parked` also has the workflows that lack the function of an undo. With `tried_ms`, those that have not
 -- been tried within that time count as queued.
 function census.count_tasks(base, now, wants_dormant, tried_ms)
@@ -184,8 +185,11 @@ function census.count_tasks(base, now, wants_dormant, tried_ms)
     end
     local n_lacking = math.min(undo_waits.count_lacking(base, now, tried_ms), c.queued + c.limited)
     c.queued, c.parked = c.queued + c.limited - n_lacking, c.parked + n_lacking
-    c.dormant = wants_dormant and count_dormant(base, num(now + steps.DORMANT_MS), sets,
-                                                lines, c.limited - n_held)
+    if wants_dormant then
+        local far = now + steps.DORMANT_MS
+        c.dormant = math.min(c.queued, count_dormant(base, num(far), sets, lines, c.limited - n_held)
+                                       + patch_waits.count(base, now, far))
+    end
     local startable
     startable, c.behind, c.behind_wait = demand.in_lines(base, now)
     startable = math.min(startable, c.due_held)

@@ -157,6 +157,9 @@ function sizes.of_task(w, id, r)
     if r.pending then
         bytes = bytes + sizes.field(base .. keys.PENDING, id, r, w)
     end
+    if r.lacked_patch then
+        bytes = bytes + sizes.member(base .. keys.PATCH_WAITS, id, r, w)
+    end
     if r.undo_lacks then
         bytes = bytes + sizes.member(base .. keys.LACKING, id, r, w)
     end

@@ -46,6 +46,7 @@ local declared = require 'features.schedules.declared'
 local dependencies = require 'features.links.dependencies'
 local journal = require 'features.workflows.journal'
 local open_calls = require 'features.workflows.open_calls'
+local patch_waits = require 'features.workflows.patch_waits'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
 local step_waits = require 'features.limits.step_waits'
@@ -159,9 +160,16 @@ local function leave(w, id, r, result, now)
     return math.min(r.next, now), is_interrupted
 end
 
+-- Ends a run whose code lacks a patch. In place of a time, its result has the index of the marker.
+-- The next run finds the workflow's other waits again.
+local function await_patch(w, id, r, result, now)
+    local _, is_interrupted = workflows.go_on(w, id, r, result, now)
+    return patch_waits.begin(r, result.ms, now), is_interrupted
+end
+
 -- The ways in which a workflow's run can be CONTINUED, by their words in a report.
 workflows.ENDINGS = {flow = workflows.pause, next = workflows.go_on, left = leave,
-                     over = start_over}
+                     over = start_over, patch = await_patch}
 
 -- Stops the children of the open calls that `fits` accepts, which get `state`. Returns true if
 -- there were any. For a task that waits, call moves.follow_expiry afterwards.

@@ -37,8 +37,8 @@
 --                   set.
 --   parts           How many parts the group once had, if that was more than today. The parts
 --                   that it has given up still hold their counts of finished tasks.
---   counted         With `dormant`, how many tasks are due in over five years. With `breakers`,
---                   how many failed tasks are kept.
+--   counted         With `dormant`, how many tasks are due in over five years, or wait for code
+--                   that has a patch. With `breakers`, how many failed tasks are kept.
 --   breakers        How many breakers are open. The reply has this only if the call asks for it.
 --   failed_runs     How many runs have ever failed or timed out, whether or not a retry followed.
 --                   A task that has failed without a run counts as one.

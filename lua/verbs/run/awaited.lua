@@ -29,6 +29,7 @@ local batch_home = require 'features.links.batch_home'
 local batches = require 'features.links.batches'
 local census = require 'features.observing.census'
 local dependencies = require 'features.links.dependencies'
+local patch_waits = require 'features.workflows.patch_waits'
 local steps = require 'features.workflows.steps'
 
 local find, match = string.find, string.match
@@ -94,6 +95,8 @@ local function may_end(call, id, record)
         return true
     elseif r and (r.disabled or r.parked == '1' or r.next >= call.now + steps.DORMANT_MS
                   or r.undo_lacks and r.next > call.now) then
+        return false
+    elseif r and r.next > call.now and patch_waits.is_waiting(r) then
         return false
     elseif r and r.open_parents then
         add_parents(call, id)

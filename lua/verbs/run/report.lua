@@ -22,8 +22,9 @@
 --                      a schedule that had nothing to do. With CONTINUED it is MS until the next
 --                      step, or `signalMS` to wait at most so long for a signal, `flow0` if a
 --                      workflow pauses for what its steps wait for, `next0` if it goes on at
---                      once, `left0` if it does so because its worker shuts down, or `over0` if
---                      it starts over. With `over0`, the state in the outcome is the JSON of the
+--                      once, `left0` if it does so because its worker shuts down, `patchINDEX` if
+--                      its code lacks the patch whose marker is the step INDEX, or `over0` if it
+--                      starts over. With `over0`, the state in the outcome is the JSON of the
 --                      task's new payload.
 --                    - LATE is how many ms after its recorded start the run really began.
 --                    - DIGEST is a digest of the error, by which the circuit breaker tells errors

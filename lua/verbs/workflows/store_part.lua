@@ -1,6 +1,7 @@
 -- store_part: stores some of the ids or results of a workflow's call. One step has no room for
 -- those of thousands of tasks. A part can also hold the defaults of the workflow's values, or an
--- undo (features/workflows/undo.lua).
+-- undo (features/workflows/undo.lua). The part MARKER#void says that code without a patch has taken the
+-- old way behind that patch's marker.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -62,7 +63,7 @@ function verb.apply(c)
     local call = journal.find(c.w.base, c.id, c.r, string.match(c.name, '^(.*)#'))
     if c.r.ending then
         return note_undoing(c)
-    elseif is_undo or string.find(c.name, '^values#defaults%d+$') then
+    elseif is_undo or string.find(c.name, '^values#defaults%d+$') or string.find(c.name, '#void$') then
         if not c.step then
             if is_undo then
                 note_owed(c)

@@ -14,20 +14,20 @@
  *     'delete_task' | 'enable_task' | 'disable_task' | 'set_priority' | 'run_now' |
  *     'change_tasks' | 'requeue_tasks' | 'edit_task' | 'signal_task' | 'watch' |
  *     'stop_run' | 'resume_task' | 'declare' | 'sync_schedules' | 'retire_schedule' |
- *     'task_status' | 'list' | 'find_tasks' | 'why' | 'family' | 'waiters' | 'stats' |
- *     'backlog' | 'kinds' | 'measures' | 'history' | 'events' | 'undos' |
- *     'event_functions' | 'parameters' | 'schedules' | 'pause_group' | 'resume_group' |
- *     'keep_events' | 'set_retention' | 'parts' | 'set_parts' | 'set_limit' | 'limits'
- *     | 'set_breaker' | 'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' |
- *     'batches' | 'relay_outbox' | 'change_outbox' | 'outboxes' | 'absorber' |
- *     'set_archive' | 'unarchived' | 'archived' | 'wake' | 'expire' | 'fire' | 'settle'
- *     | 'recover' | 'rewind' | 'prune' | 'trim' | 'sample' | 'messages' | 'deliver' |
- *     'fleet_heartbeat' | 'fleet_list' | 'fleet_notice' | 'fleet_command' |
- *     'fleet_reader' | 'fleet_session' | 'fleet_set_session' | 'fleet_memory' |
- *     'fleet_limit_home' | 'fleet_seed' | 'fleet_set_memory' | 'fleet_audit' |
- *     'fleet_add_audit' | 'fleet_owner' | 'fsck' | 'repair' | 'fsck_keys' |
- *     'repair_keys' | 'repair_parents' | 'fsck_batches' | 'repair_batch' |
- *     'quarantine'} Verb */
+ *     'task_status' | 'list' | 'find_tasks' | 'why' | 'family' | 'waiters' |
+ *     'patch_waits' | 'stats' | 'backlog' | 'kinds' | 'measures' | 'history' | 'events'
+ *     | 'undos' | 'event_functions' | 'parameters' | 'schedules' | 'pause_group' |
+ *     'resume_group' | 'keep_events' | 'set_retention' | 'parts' | 'set_parts' |
+ *     'set_limit' | 'limits' | 'set_breaker' | 'close_breaker' | 'breakers' |
+ *     'join_batch' | 'change_batch' | 'batches' | 'relay_outbox' | 'change_outbox' |
+ *     'outboxes' | 'absorber' | 'set_archive' | 'unarchived' | 'archived' | 'wake' |
+ *     'expire' | 'fire' | 'settle' | 'recover' | 'rewind' | 'prune' | 'trim' | 'sample'
+ *     | 'messages' | 'deliver' | 'fleet_heartbeat' | 'fleet_list' | 'fleet_notice' |
+ *     'fleet_command' | 'fleet_reader' | 'fleet_session' | 'fleet_set_session' |
+ *     'fleet_memory' | 'fleet_limit_home' | 'fleet_seed' | 'fleet_set_memory' |
+ *     'fleet_audit' | 'fleet_add_audit' | 'fleet_owner' | 'fsck' | 'repair' |
+ *     'fsck_keys' | 'repair_keys' | 'repair_parents' | 'fsck_batches' | 'repair_batch'
+ *     | 'quarantine'} Verb */
 
 // The positions in the reply of stats.
 const STATS_REPLY = {

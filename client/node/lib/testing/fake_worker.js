@@ -281,15 +281,16 @@ class Held {
         } catch (err) {
             frame = {type: 'failed', retry: 'never', error: err.message.replace(/^\S+ /, '')};
         }
-        const {type, result, retry, after, signal, state, start_over: given} = frame;
+        const {type, result, retry, after, signal, state, patch, start_over: given} = frame;
         const error = reason === 'timeout' && this.#hasDefaultTimeout && !Run.isWorkflow(this.run)
             ? frame.error + TIMEOUT_ADVICE : frame.error;
         const cause = Buffer.byteLength(frame.cause ?? '') <= CAUSE_BYTES_MAX ? frame.cause : undefined;
         this.#call('END', this.#name, STATUSES[type],
                    payload ?? this.#encode({result, cause, error, output: this.#output || null,
                                             ...frame.error_class && {error_class: frame.error_class}}),
-                   error ?? '', retry ?? after ?? '',
-                   given ? 'over' : frame.left ? 'next' : frame.workflow ? 'flow' : signal ? 'signal' : '',
+                   error ?? '', patch ?? retry ?? after ?? '',
+                   given ? 'over' : patch !== undefined ? 'patch'
+                   : frame.left ? 'next' : frame.workflow ? 'flow' : signal ? 'signal' : '',
                    type === 'timeout' ? this.#encode({error: frame.error, timeout: true})
                    : given ? this.#payloadWith(given)
                    : state === undefined ? '' : this.#encode({state}),

@@ -13,6 +13,7 @@ const {schemaCheck} = require('../functions/typed_values.js');
 const {calleeRead, Children} = require('./children/children.js');
 const {isMock} = require('./children/mocked_tasks.js');
 const {blobOf, withTags} = require('./steps/blobs.js');
+const {patched} = require('./steps/patches.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./steps/retries.js');
 const {refusal} = require('./warn.js');
 const {nameError} = require('./workflow.js');
@@ -113,24 +114,14 @@ class Steps {
         return this.step(name, fn, options, true);
     }
 
-    /** A true answer is a step. A false one leaves no trace, so the replay is that of the old code.
-     * @param {string} name @param {{before: string}} options */
+    /** @param {string} name @param {{before: string}} options */
     patched(name, options) {
         return this.#checked(() => {
             if (typeof name !== 'string' || !name || typeof options?.before !== 'string' || !options.before)
-                throw new TypeError('pass the name of the change and of the step that follows it, as in ' +
+                throw new TypeError('pass the name of the change and of the next step of the old code, as in ' +
                                     "run.patched('mail', {before: 'ship'})");
             namesCheck(options, ['before']);
-            const {flow} = this, {journal} = flow, next = flow.names.nextOf(options.before);
-            const stepName = [`patched:${name}`, ...next.split('#').slice(1)].join(' '); // one for each round
-            const store = () => flow.begin('step', stepName, async (counted) => {
-                if (!journal.steps.has(counted))
-                    await journal.complete(counted, 0, 'true');
-                return true;
-            });
-            const answer = () => journal.steps.has(next) && !journal.steps.has(stepName)
-                ? Promise.resolve(false) : store();
-            return flow.replay === undefined || journal.isLoaded ? answer() : flow.load().then(answer, store);
+            return patched(this.flow, name, options.before);
         });
     }
 

@@ -525,9 +525,11 @@ class Run:
         return self._undone(False) if self._undone else None
 
     def patched(self, name: str, *, before: str) -> Any:
-        """Tells whether the workflow gets the change `name` of its code. That
-        is false if it has already stored the step or wait `before`, which
-        follows the change. A true answer is stored."""
+        """Tells whether the workflow gets the change `name` of its code.
+        `before` is the first step or wait that the old code would do from here.
+        The answer is false if the workflow has stored that already. A true
+        answer is stored, and once a step of the new way has followed it, the
+        old code does not begin `before`: the workflow waits for new code."""
         return self._steps.patched(name, before=before)
 
     def sleep(self, name: str,

@@ -325,8 +325,10 @@ class Held:
             payload or self._encode(
                 result=frame.get("result"), **cause, error=frame.get("error"),
                 output=self._output or None, **evidence),
-            frame.get("error", ""), frame.get("retry", frame.get("after", "")),
-            "over" if "start_over" in frame else "next" if frame.get("left")
+            frame.get("error", ""),
+            frame.get("patch", frame.get("retry", frame.get("after", ""))),
+            "over" if "start_over" in frame else "patch" if "patch" in frame
+            else "next" if frame.get("left")
             else "flow" if frame.get("workflow")
             else "signal" if frame.get("signal") else "", state,
             limit_stored(frame["limit"]) if "limit" in frame else "")

@@ -38,7 +38,7 @@ from .pause import Pause, Paused
 from .start_over import next_arguments
 from .steps.keys import step_key
 from .steps.names import StepNames
-from .steps.patches import Patch
+from .steps.patches import OldWay, Patch, markers_in
 from .steps.rounds import StepRounds
 from .steps.slots import spend
 from .steps.work import inside, is_of_first_release, try_of
@@ -129,6 +129,7 @@ class Workflow:
     _open: OpenBranches | None = None  # once there may be several
     _stored_waits: StoredWaits | None = None  # once a replay has a new wait
     _check: CheckedReplay | None = None  # under stint check
+    _markers: dict[str, list[Step]] | None = None  # once steps are loaded
     _next: dict[str, Any] | None = None  # the arguments of start_over
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
@@ -202,8 +203,25 @@ class Workflow:
         for one in name, before:
             if not (isinstance(one, str) and _is_name(one)):
                 raise _wrong_name(one)
-        patch = Patch(self.journal, name, self.names.next_of(before))
+        patch = Patch(self.run, self.journal, name, self.names.next_of(before))
         return self.begin("step", patch.step_name, patch, is_async)
+
+    def _read_markers(self) -> None:
+        with self._lock:
+            if self._markers is None:
+                self._markers = markers_in(self.journal.steps)
+
+    async def _pass_markers(self, manner: Manner, name: str,
+                            markers: list[Step]) -> None:
+        """Raises Waits if the step would take the old way of a patch beside the
+        new one."""
+        if self.journal.steps.get(name, _NEW).get("status") not in (
+                None, "RETRYING"):
+            return
+        if ending := await OldWay(self.run, self.journal, self.names,
+                                  self._branches, markers).ending(manner):
+            self._stop(name).ending = ending
+            raise Waits
 
     def _note_branch(self, task: Any, kind: str, name: str) -> None:
         self._open = self._open or OpenBranches(self.run)
@@ -256,7 +274,10 @@ class Workflow:
                 if not self._is_fresh:
                     if not journal.is_loaded:
                         await self._load(manner)
-                    if type(work) is Patch and work.is_passed(journal.steps):
+                    if self._markers is None:
+                        self._read_markers()
+                    if type(work) is Patch and work.is_passed(
+                            name, journal.steps):
                         self.names.uncount(name)
                         if self._open is not None and manner.is_async:
                             self._open.note_outcome(kind, key, False)
@@ -267,6 +288,9 @@ class Workflow:
                         name = await self._name_of(manner, wait, name)
                     if check_mode.is_on:
                         self._checked.note_step(name)
+                    if self._markers and name in self._markers:
+                        await self._pass_markers(manner, name,
+                                                 self._markers[name])
                     self._rounds.check(kind, name)
                     if self._stored_waits and self._stored_waits.is_unproven():
                         work = partial(self._proven, self._stored_waits, work)

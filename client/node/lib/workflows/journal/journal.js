@@ -255,7 +255,7 @@ class Journal {
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
      * `step`.
      * @param {string} name @param {number} ms @param {string} result
-     * @param {{blob?: true}} [beside] further members of the step's value
+     * @param {{blob?: true, before?: string}} [beside] further members of the step's value
      * @returns {Promise<{step?: Step}>} */
     complete(name, ms, result, beside) {
         this.isChanged = true;

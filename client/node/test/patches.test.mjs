@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: MIT
+// Old code meets a patch in a workflow with branches. client/python/tests/test_patches.py has the
+// same cases, and tests/vectors/workflows/patches.json those without branches.
+import assert from 'node:assert/strict';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {deploy, done, double, note, queue, scenario, t} from './scenario.mjs';
+
+const step = (run, name, options) => run.step(name, () => note(name), options);
+const old = (run) => step(run, 'pay');
+const patched = (options) => async (run) =>
+    await run.patched('provider', {before: 'pay'}) ? step(run, 'pay2', options) : old(run);
+const reviewed = (hasCondition) => async (run) => {
+    if (!hasCondition || await run.patched('review', {before: 'pay'}))
+        await run.waitFor('review');
+    await old(run);
+};
+
+async function slow(run) {
+    await sleep(50);
+    await step(run, 'label');
+    await run.call('count', double, 1);
+    await step(run, 'weigh');
+}
+
+const order = (payment) => async (run) => {
+    await Promise.all([payment(run), slow(run)]);
+    await run.waitFor('packed');
+};
+
+async function deployed(job, payment, name) {
+    deploy(order(payment));
+    await t.client.signalTask(job.id, true, {name});
+    await t.run();
+}
+
+scenario('old code waits beside a slow branch', async () => {
+    const job = await queue(order(patched()));
+    await t.run();
+    await deployed(job, old, 'packed');
+    assert.match((await t.client.why(job.id)).reason, /patch provider.* again in 5/);
+    deploy(order(patched()));
+    await job.result();
+    assert.deepEqual(done, ['pay2', 'label', 'weigh']);
+});
+
+scenario('a slow branch does not hold code without the condition', async () => {
+    const job = await queue(order(reviewed(true)));
+    await t.run();
+    await deployed(job, reviewed(false), 'review');
+    assert.deepEqual(done, ['label', 'weigh', 'pay']);
+});
+
+scenario('steps of another branch are no new way', async () => {
+    const limited = patched({limits: ['bank']});
+    await t.client.setLimit('bank', {running: 0});
+    const job = await queue(order(limited));
+    await t.run();
+    assert.ok(done.includes('label'));
+    deploy(order(old));
+    await t.client.setLimit('bank', {running: 1});
+    await t.run();
+    await deployed(job, limited, 'packed');
+    await job.result();
+    assert.deepEqual(done.toSorted(), ['label', 'pay', 'weigh']);
+});
