@@ -40,12 +40,12 @@ function code_of(line,    code) {
 function stripped(line, code) {
     gsub(/''/, " ", code)
     if (code ~ /\[=*\[|['"]/ || comment ~ /^--\[=*\[/)
-        fail(place, "write strings in quotes and comments with --, each within one line")
+        fail(location, "write strings in quotes and comments with --, each within one line")
     line = substr(line, 1, length(line) - length(comment))
     sub(/^[ \t]+/, "", line)
     sub(/[ \t]+$/, "", line)
     if (line ~ /^(sources\[|redis\.register_function|end, flags=)/)
-        fail(place, "clients cut the library at lines that begin like this")
+        fail(location, "clients cut the library at lines that begin like this")
     return line
 }
 
@@ -74,20 +74,20 @@ function note_use(table, name) {
     use_module[++n_uses] = module
     use_table[n_uses] = table
     use_name[n_uses] = name
-    use_place[n_uses] = place
+    use_location[n_uses] = location
 }
 
 # Reads "local ALIAS = require 'MODULE'" or "local X = require('MODULE').NAME".
 function note_require(line,    word, n) {
     sub(/ *--.*/, "", line)
     if (line !~ /^local [A-Za-z0-9_]+ = require( '[a-z0-9_.]+'|\('[a-z0-9_.]+'\)\.[A-Za-z0-9_]+)$/) {
-        fail(place, "write: local NAME = require 'folder.file'")
+        fail(location, "write: local NAME = require 'folder.file'")
         return
     }
     split(line, word, "'")
     n = ++n_needs[module]
     need[module, n] = word[2]
-    need_place[module, n] = place
+    need_location[module, n] = location
     if (word[3] == "") {
         split(line, word, " ")
         alias[module, word[2]] = need[module, n]
@@ -116,7 +116,7 @@ FNR == 1 {
 {
     sub(/\r$/, "")
     gsub(/@LIBRARY_SHA1@/, ENVIRON["SHA1"])
-    place = file ":" FNR
+    location = file ":" FNR
     code = code_of($0)
     text[module] = text[module] stripped($0, code) "\n"
     if (code ~ /(^|[^A-Za-z0-9_.])require([^A-Za-z0-9_]|$)/)
@@ -153,7 +153,7 @@ function check_uses(    i, other) {
             continue
         other = alias[use_module[i], use_table[i]]
         if (other in file_of && !((other, own_table[other] "." use_name[i]) in defined))
-            fail(use_place[i], other " does not offer " use_name[i])
+            fail(use_location[i], other " does not offer " use_name[i])
     }
 }
 
@@ -163,9 +163,9 @@ function visit(name, path,    i, other) {
     for (i = 1; i <= n_needs[name]; i++) {
         other = need[name, i]
         if (!(other in file_of))
-            fail(need_place[name, i], "there is no module " other)
+            fail(need_location[name, i], "there is no module " other)
         else if (index(path, " " other " "))
-            fail(need_place[name, i], "a cycle:" substr(path, index(path, " " other " ")) other)
+            fail(need_location[name, i], "a cycle:" substr(path, index(path, " " other " ")) other)
         else if (!(other in reached))
             visit(other, path)
     }

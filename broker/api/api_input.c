@@ -50,14 +50,14 @@ static void words_offer(struct word_nearest *near, const char *words)
     }
 }
 
-/* The names that one place of a request takes, with blanks between them. */
-struct place {
+/* The names that one source of a request takes, with blanks between them. */
+struct source {
     const char *names;
     const char *unknown, *belongs; /* what the error says of a wrong name */
 };
 
-static void name_look(json_t *errors, const char *name, struct place own,
-                      struct place other)
+static void name_look(json_t *errors, const char *name, struct source own,
+                      struct source other)
 {
     char text[STINT_ERROR_LEN];
     struct word_nearest near = {.word = name};
@@ -72,16 +72,16 @@ static void name_look(json_t *errors, const char *name, struct place own,
         json_of_text(words_have(other.names, name) ? other.belongs : text));
 }
 
-static struct place in_query(const char *names)
+static struct source in_query(const char *names)
 {
-    return (struct place){names, "is not a parameter of this route",
-                          "belongs in the query"};
+    return (struct source){names, "is not a parameter of this route",
+                           "belongs in the query"};
 }
 
-static struct place in_body(const char *names)
+static struct source in_body(const char *names)
 {
-    return (struct place){names ? names : "", "is not a field of this request",
-                          "belongs in the body"};
+    return (struct source){names ? names : "", "is not a field of this request",
+                           "belongs in the body"};
 }
 
 static void members_look(json_t *errors, const json_t *o, const char *names,

@@ -6,7 +6,7 @@ import {call, forget, overview as fleet, session, whoAmI} from './base/api.js';
 import {dueTotal, missedWorkers} from './widgets/counts.js';
 import {brief, short} from './base/format.js';
 import {updateAges} from './widgets/parts.js';
-import {arrive, scrollBack} from './base/place.js';
+import {arrive, scrollBack} from './base/visit.js';
 import {refresh} from './base/stale.js';
 import {BROWSER_ZONE, switchZone, zone} from './base/zone.js';
 import {open} from './widgets/dialog.js';

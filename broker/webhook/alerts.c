@@ -250,15 +250,14 @@ static int groups_check(struct look *l, json_t *counts, struct stint_err *err)
  * apart, as GROUP/ID: TROUBLE. */
 static void schedules_adopt(struct look *l)
 {
-    const char *place;
+    const char *ref;
     json_t *trouble;
-    json_object_foreach (json_object_get(l->notes, "schedules"), place,
-                         trouble) {
+    json_object_foreach (json_object_get(l->notes, "schedules"), ref, trouble) {
         char key[KEY_CAP + STINT_ID_LEN];
         if (!json_is_string(trouble))
             continue;
         snprintf(key, sizeof(key), "schedule_%s/%s", json_string_value(trouble),
-                 place);
+                 ref);
         json_put(l->firing, key, json_null());
     }
     json_object_del(l->notes, "schedules");

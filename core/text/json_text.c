@@ -44,8 +44,8 @@ char *json_number_write(char text[static NUMBER_TEXT_LEN], double x)
     char *end = strchr(text, 'e');
     int exponent = (int)strtol(end + 1, NULL, 10);
     if (exponent >= -4 && exponent < 16) {
-        int places = digits > exponent ? digits - exponent : 1;
-        end = text + snprintf(text, NUMBER_TEXT_LEN, "%.*f", places, x);
+        int decimals = digits > exponent ? digits - exponent : 1;
+        end = text + snprintf(text, NUMBER_TEXT_LEN, "%.*f", decimals, x);
         while (end[-1] == '0' && is_digit(end[-2]))
             end--;
         *end = '\0';

@@ -56,16 +56,16 @@ static uint64_t millionths(double x)
 /* Most reals are such, and printf is slow. */
 static int millionths_write(struct buf *to, bool is_negative, uint64_t n)
 {
-    char places[] = ".000000";
+    char decimals[] = ".000000";
     size_t len = 2;
     for (uint64_t i = 6, rest = n % 1000000; i > 0; i--, rest /= 10) {
-        places[i] = (char)('0' + rest % 10);
-        len = places[i] != '0' && i >= len ? (size_t)i + 1 : len;
+        decimals[i] = (char)('0' + rest % 10);
+        len = decimals[i] != '0' && i >= len ? (size_t)i + 1 : len;
     }
     if ((is_negative && buf_add(to, "-", 1) < 0) ||
         buf_add_whole(to, n / 1000000) < 0)
         return -1;
-    return buf_add(to, places, len);
+    return buf_add(to, decimals, len);
 }
 
 /* What has 15 digits at most is right as jansson writes it. */

@@ -116,8 +116,8 @@ end
 -- Gives the task the options that its function has now. If that changes its limits, the task has to
 -- wait for those, and the function returns true.
 local function follow_function(a, id, score, r, task)
-    local line, places = functions.follow(a.w, r, payloads.function_of(task))
-    r.inherited_limits = places
+    local line, positions = functions.follow(a.w, r, payloads.function_of(task))
+    r.inherited_limits = positions
     if line == r.limits then
         return false
     end

@@ -34,9 +34,9 @@ end)
 
 -- Takes the pairs of a record but begin=, steps= and bytes=. Many tasks have the same. Returns nil
 -- if one of them needs the general path. Otherwise it returns `before` and `after`, the pairs
--- around the place of steps=, and the value of life=.
+-- around the position of steps=, and the value of life=.
 local shape_of = memo.of(function(text)
-    local place, life = nil, nil
+    local position, life = nil, nil
     for at, key, value in string.gmatch(text, '() ([^ =]*)=?(%S*)') do
         -- Among several waiters, one may want to hear of every change
         -- (features/observing/watch.lua).
@@ -44,10 +44,10 @@ local shape_of = memo.of(function(text)
             or key == 'watch' and not find(value, '^%d%d') then
             return nil
         end
-        place, life = place or follows_steps(key) and at, key == 'life' and value or life
+        position, life = position or follows_steps(key) and at, key == 'life' and value or life
     end
-    place = place or #text + 1
-    return {before = sub(text, 1, place - 1), after = sub(text, place), life = life}
+    position = position or #text + 1
+    return {before = sub(text, 1, position - 1), after = sub(text, position), life = life}
 end)
 
 local is_name = memo.of(function(name)
@@ -75,12 +75,12 @@ local function read_running(text, ticket)
             '0', '0'
     end
     local at = find(text, ' ', begin, true) or #text + 1
-    local place = find(text, ' steps=', at, true)
-    if not place then
+    local position = find(text, ' steps=', at, true)
+    if not position then
         return sub(text, 1, at - 1), shape_of(sub(text, at)), '0', '0'
     end
-    local index, offset, after = match(text, '^(%d+) bytes=(%d+)(.*)', place + 7)
-    return sub(text, 1, at - 1), index and shape_of(sub(text, at, place - 1) .. after), index, offset
+    local index, offset, after = match(text, '^(%d+) bytes=(%d+)(.*)', position + 7)
+    return sub(text, 1, at - 1), index and shape_of(sub(text, at, position - 1) .. after), index, offset
 end
 
 -- Adds a COMPLETED step whose value is not encrypted. Returns the reply of complete_step.

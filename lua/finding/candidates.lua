@@ -159,7 +159,7 @@ local function is_by_due_time(s)
     return s.kind >= FIRST_QUEUED and s.kind < FINISHED and s.kind ~= NAMING
 end
 
--- Returns how many ended tasks come up to and including the place with that score and id.
+-- Returns how many ended tasks come up to and including the position with that score and id.
 local function ended_rank(s, score, id)
     if not s.members then
         return redis.call('ZCARD', s.key) - ranges.rank_of(s.key, score, id)
@@ -329,33 +329,33 @@ local function is_wanted(call, row)
 end
 
 -- Returns the plan (task/walk.lua) of the sets that remain to be searched.
-local function plan_places(call, first_kind)
-    local f, places = call.f, {base = call.base, n = 0}
+local function plan_sets(call, first_kind)
+    local f, plan = call.f, {base = call.base, n = 0}
     local limit = find(f.limit_key or '', '/', 1, true) and f.limit_key
     if f.retries then
-        walk.add_places(places, keys.RETRIES)
-        places[1].kind = FIRST_QUEUED
-        return places
+        walk.add_sets(plan, keys.RETRIES)
+        plan[1].kind = FIRST_QUEUED
+        return plan
     end
     for kind, row in ipairs(KINDS) do
         if kind >= first_kind and is_wanted(call, row) and (limit and row[3] ~= 'line' or not (limit or row.of_limit)) then
-            walk.add_places(places, row.of_limit and format('%s%s', row[1], limit) or row[1], row[3])
-            places[#places].kind = kind
+            walk.add_sets(plan, row.of_limit and format('%s%s', row[1], limit) or row[1], row[3])
+            plan[#plan].kind = kind
         end
     end
-    return places
+    return plan
 end
 
 -- Searches the sets from the cursor on, and returns the next cursor.
 local function search_sets(call, first_kind, word, at, id)
-    local places = plan_places(call, first_kind)
+    local plan = plan_sets(call, first_kind)
     -- If the set that the cursor names is gone, begin at the start of the next one.
     local first, is_there = 1, false
-    if places[1] and places[1].kind == first_kind then
-        first, is_there = walk.place_number(places, places[1], word)
+    if plan[1] and plan[1].kind == first_kind then
+        first, is_there = walk.set_number(plan, plan[1], word)
     end
-    for number = first, places.n do
-        local name, row = walk.place_name(places, number)
+    for number = first, plan.n do
+        local name, row = walk.set_name(plan, number)
         local s = row.kind == FINISHED and ended_set(call.base, call.f, call.pass == 'failed')
             or {kind = row.kind, key = call.base .. name, head = format('%d,%s,', row.kind, sub(name, #row.name + 1))}
         if call.left <= 0 or number - first == PROBES or call.bytes > bounds.ROOM then
@@ -428,13 +428,13 @@ end
 
 -- ---- The ended tasks, for finding/merge.lua ------------------------------------------------
 
--- Returns the cursor after this place among the ended tasks. The score '' is before all of them.
+-- Returns the cursor after this position among the ended tasks. The score '' is before all of them.
 function candidates.ended_cursor(score, id)
     return format('%d,,%s,%s', FINISHED, score, id)
 end
 
 -- Returns the score and the id of such a cursor, or nil if it is another one.
-function candidates.ended_place(cursor)
+function candidates.ended_position(cursor)
     local kind, _, at, id = match(cursor, CURSOR)
     if tonumber(kind or 0) == FINISHED then
         return at, id
@@ -443,15 +443,15 @@ end
 
 -- Returns how many ended tasks come before such a cursor.
 function candidates.ended_before(base, f, cursor)
-    return first_rank(f, ended_set(base, f), candidates.ended_place(cursor))
+    return first_rank(f, ended_set(base, f), candidates.ended_position(cursor))
 end
 
 -- Looks ahead from such a cursor. Returns the score of the next ended task or nil, and the cursor
 -- after up to n of them. That cursor is nil if no more follow.
 function candidates.ended_ahead(base, f, cursor, n)
-    local at, id = candidates.ended_place(cursor)
+    local at, id = candidates.ended_position(cursor)
     local _, scores, after = entries(f, ended_set(base, f), at, id, n)
-    return scores[1] or after and candidates.ended_place(after), after
+    return scores[1] or after and candidates.ended_position(after), after
 end
 
 return candidates

@@ -17,17 +17,17 @@ end
 
 -- Returns the JSON from the value of the option to the end of the payload, or nil.
 local function from_value(task, name)
-    local quoted, places = format('"%s"', name), {}
+    local quoted, positions = format('"%s"', name), {}
     local at, last = find(task, quoted, 1, true)
     while at do
-        places[#places + 1] = sub(task, at - 1, at - 1) ~= '\\' and match(task, '^%s*:%s*()', last + 1) or nil
+        positions[#positions + 1] = sub(task, at - 1, at - 1) ~= '\\' and match(task, '^%s*:%s*()', last + 1) or nil
         at, last = find(task, quoted, last + 1, true)
     end
-    for i = #places, math.max(#places - TRIES, 1), -1 do
+    for i = #positions, math.max(#positions - TRIES, 1), -1 do
         -- The last try goes to the first member, in case the arguments come after the options.
-        local place = places[i > #places - TRIES and i or 1]
-        if is_outermost(task, place) then
-            return sub(task, place)
+        local position = positions[i > #positions - TRIES and i or 1]
+        if is_outermost(task, position) then
+            return sub(task, position)
         end
     end
 end

@@ -1,10 +1,10 @@
 -- Lists the ended tasks of several parts, the newest first. The order is the score, then the part,
--- and then the id. So one task's place says where every part goes on.
+-- and then the id. So one task's position says where every part goes on.
 --
 -- A call sees only one part. So the list is cut into *windows*, and the client sorts the rows of
--- each. A window ends at the first place by which some part has m.step tasks in it. The state `m`:
---   from, to  the places {part, score, id} between which the window lies; without `to`, the last one
---   ahead     for each part with more tasks: the score of its next one, and the place m.step later
+-- each. A window ends at the first position by which some part has m.step tasks in it. The state `m`:
+--   from, to  the positions {part, score, id} between which the window lies; without `to`, the last one
+--   ahead     for each part with more tasks: the score of its next one, and the position m.step later
 --   left      the parts that are still to be visited in this window, the next one last
 --   cursor    how far the visit of that part has come
 local candidates = require 'finding.candidates'
@@ -14,27 +14,27 @@ local STEP_MAX, WINDOW = 150, 1000 -- the tasks of a window: in one part, and in
 
 local merge = {}
 
--- Returns the cursor in `part` that stands for a place in any part.
-local function cursor_in(parts, part, place)
-    local is_earlier = parts.index[part] < (parts.index[place[1]] or 0)
-    return candidates.ended_cursor(place[2], part == place[1] and place[3] or is_earlier and '' or '~')
+-- Returns the cursor in `part` that stands for a position in any part.
+local function cursor_in(parts, part, position)
+    local is_earlier = parts.index[part] < (parts.index[position[1]] or 0)
+    return candidates.ended_cursor(position[2], part == position[1] and position[3] or is_earlier and '' or '~')
 end
 
--- Returns the state for going on after a place. The first window is empty, and only looks ahead.
+-- Returns the state for going on after a position. The first window is empty, and only looks ahead.
 function merge.open(parts, part, cursor)
-    local place, left = {part, candidates.ended_place(cursor)}, {}
+    local position, left = {part, candidates.ended_position(cursor)}, {}
     for i = #parts, 1, -1 do
         left[#left + 1] = parts[i]
     end
-    return {from = place, to = place, ahead = {}, left = left}
+    return {from = position, to = position, ahead = {}, left = left}
 end
 
 local function next_window(m, parts)
     m.from, m.to = m.to, nil
     for _, part in ipairs(parts) do
-        local place = m.ahead[part] and m.ahead[part][2]
-        if place and not scope.is_away(parts, part) and (not m.to or tonumber(place[2]) > tonumber(m.to[2])) then
-            m.to = place
+        local position = m.ahead[part] and m.ahead[part][2]
+        if position and not scope.is_away(parts, part) and (not m.to or tonumber(position[2]) > tonumber(m.to[2])) then
+            m.to = position
         end
     end
     for i = #parts, 1, -1 do
@@ -57,7 +57,7 @@ local function visit(p, f, parts, m)
         if to then
             score, after = candidates.ended_ahead(p.base, f, to, step)
         end
-        m.ahead[p.part] = score and {score, after and {p.part, candidates.ended_place(after)}} or nil
+        m.ahead[p.part] = score and {score, after and {p.part, candidates.ended_position(after)}} or nil
         m.left[#m.left], m.cursor = nil, nil
     end
     return rows, scanned

@@ -55,7 +55,7 @@ local function walk_step(p, f, parts)
     local s, rows, scanned = p.state, {}, 0
     local merges = #parts > (f.indexed and 0 or 1) and not (f.by_part or s.is_unsorted)
         and filter.narrow({status = f.status}, ENDED)
-    local part = not (merges and candidates.ended_place(s.cursor)) and scope.from(parts, s.part)
+    local part = not (merges and candidates.ended_position(s.cursor)) and scope.from(parts, s.part)
     if part and merges and not filter.narrow(f, LIVE) then
         part = nil
     end
@@ -68,7 +68,7 @@ local function walk_step(p, f, parts)
     if part or not merges then
         s.part = part
     else
-        if not candidates.ended_place(s.cursor) then
+        if not candidates.ended_position(s.cursor) then
             s.part, s.cursor = parts[1], candidates.ended_cursor('', '')
         end
         s.merge, part = merge.open(parts, s.part, s.cursor), scope.from(parts, '')

@@ -1,7 +1,7 @@
 -- Walks through the data of a group or of the fleet in bounded steps, for the verbs fsck and
 -- repair. The walk visits the hashes of the tasks, and then the sets that hold their ids.
--- Each such key is a *place* with a number (task/walk.lua). A step tells its caller the
--- place and the cursor at which the next step begins.
+-- Each such key is a *set* with a number (task/walk.lua). A step tells its caller the
+-- set and the cursor at which the next step begins.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -22,62 +22,62 @@ local FEW, MANY = 10, 100
 
 local scan = {}
 
--- Returns the places of a group, as a plan for task/walk.lua. The first places are the keys in
--- known_keys.WALKED, and a place's number is its index in that list.
-local function places_of(f)
-    local places = {base = f.base, n = 0}
+-- Returns the sets of a group, as a plan for task/walk.lua. The first sets are the keys in
+-- known_keys.WALKED, and a set's number is its index in that list.
+local function sets_of(f)
+    local sets = {base = f.base, n = 0}
     for _, name in ipairs(known_keys.WALKED) do
-        walk.add_places(places, name)
+        walk.add_sets(sets, name)
     end
     if faults.type_of(f, f.base .. keys.WORKERS) == 'zset' then
         for _, name in ipairs({keys.ASSIGNED_OF, keys.CAST_OF, keys.RUNNING_OF,
                                keys.STOPS_OF}) do
-            walk.add_places(places, name, 'worker')
+            walk.add_sets(sets, name, 'worker')
         end
     end
     if faults.type_of(f, f.base .. keys.LEVELS) == 'zset' then
-        walk.add_places(places, keys.QUEUED_OF, 'level')
+        walk.add_sets(sets, keys.QUEUED_OF, 'level')
     end
     if faults.type_of(f, f.base .. keys.LINES) == 'zset' then
-        walk.add_places(places, keys.LINE_OF, 'line')
+        walk.add_sets(sets, keys.LINE_OF, 'line')
     end
-    walk.add_places(places, keys.RESTING)
-    walk.add_places(places, keys.UNIQUE)
-    walk.add_places(places, keys.FAILED)
-    walk.add_places(places, keys.TAGGED)
-    walk.add_places(places, keys.TAGS)
-    return places
+    walk.add_sets(sets, keys.RESTING)
+    walk.add_sets(sets, keys.UNIQUE)
+    walk.add_sets(sets, keys.FAILED)
+    walk.add_sets(sets, keys.TAGGED)
+    walk.add_sets(sets, keys.TAGS)
+    return sets
 end
 
--- Finds where a walk continues. Returns the number of the place, the position in the place, and the
--- name of the place. The name is nil at the end of the walk.
+-- Finds where a walk continues. Returns the number of the set, the position in the set, and the
+-- name of the set. The name is nil at the end of the walk.
 --
--- The caller's `cursor` is a position followed by the name of the place. The name is needed
--- because numbers shift when workers come and go. If that place is gone, the walk continues
--- at the next one. `at` is the number that the place had in the last call. A caller passes 0
+-- The caller's `cursor` is a position followed by the name of the set. The name is needed
+-- because numbers shift when workers come and go. If that set is gone, the walk continues
+-- at the next one. `at` is the number that the set had in the last call. A caller passes 0
 -- to have only the set checked that the cursor names.
-local function resume(places, at, cursor)
+local function resume(sets, at, cursor)
     local position, name = match(cursor, '^(%d+%b())(:.*)$')
     if not name then
         position, name = match(cursor, '^(%d+)(:?.*)$')
     end
     if name == '' then
-        return at, position, (walk.place_name(places, at))
+        return at, position, (walk.set_name(sets, at))
     end
     local kind, rest = match(name, '^(:%l+:)(.+)$')
-    for _, row in ipairs(places) do
+    for _, row in ipairs(sets) do
         if row.name == (row.of and kind or name) then
-            local number, is_there = walk.place_number(places, row, rest)
+            local number, is_there = walk.set_number(sets, row, rest)
             if is_there then
                 return number, position, name
             elseif at ~= 0 then
-                return number, '0', (walk.place_name(places, number))
+                return number, '0', (walk.set_name(sets, number))
             end
         end
     end
-    -- The place was not found. If `at` is 0, that is expected: the caller asks for one set that
+    -- The set was not found. If `at` is 0, that is expected: the caller asks for one set that
     -- the ordinary walk does not reach, and only that set is checked.
-    return places.n + 1, position, at == 0 and name or nil
+    return sets.n + 1, position, at == 0 and name or nil
 end
 
 -- Returns the row of known_keys.KINDS for a name such as :running:WORKER, or nil.
@@ -114,7 +114,7 @@ local function scan_on(f, command, key, from, count, visit)
     return cursor, n
 end
 
--- Returns true if the place `name` exists and can be checked. For that, the place, :task and :state
+-- Returns true if the set `name` exists and can be checked. For that, the set, :task and :state
 -- must all have the right Redis type. The first step of a walk also checks the types of all keys
 -- that have a fixed name.
 local function check_types(f, name, is_first)
@@ -138,8 +138,8 @@ local function check_types(f, name, is_first)
     return ok and is ~= 'none' and is ~= 'string'
 end
 
--- Continues the walk in the place with the number `at`. Returns what scan_on() returns.
-local function check_place(f, at, name, cursor)
+-- Continues the walk in the set with the number `at`. Returns what scan_on() returns.
+local function check_set(f, at, name, cursor)
     local key, seen = f.base .. name, {}
     f.effort = f.effort + faults.TASK_COST
     if not check_types(f, name, at == 1 and cursor == '0') then
@@ -161,8 +161,8 @@ local function check_place(f, at, name, cursor)
     end)
 end
 
--- Takes a step through the fleet. Place 1 is the hash of the workers' descriptions, and place 2
--- is the set of their leases. Writes the next place and its cursor into the reply.
+-- Takes a step through the fleet. Set 1 is the hash of the workers' descriptions, and set 2
+-- is the set of their leases. Writes the next set and its cursor into the reply.
 local function fleet_step(f, at, cursor, reply)
     local ok = true
     for _, known in ipairs(known_keys.FLEET) do
@@ -201,19 +201,19 @@ function scan.step(base, argv, now, now_us, w)
         end
         return reply
     end
-    local places = places_of(f)
-    local at, from, name = resume(places, tonumber(argv[3]), argv[4])
+    local sets = sets_of(f)
+    local at, from, name = resume(sets, tonumber(argv[3]), argv[4])
     if not name then
         return reply
     end
     local first, cursor, n, row = {at, from .. name}, from, 0, nil
     repeat
         local n_here
-        cursor, n_here = check_place(f, at, name, cursor)
+        cursor, n_here = check_set(f, at, name, cursor)
         n = n + n_here
         if cursor == '0' then
             at = at + 1
-            name, row = walk.place_name(places, at)
+            name, row = walk.set_name(sets, at)
         end
         -- There is a set for each worker, each priority and each line of tasks that wait for
         -- limits. There may be many such sets with few tasks each, so one step goes on from one
@@ -221,12 +221,12 @@ function scan.step(base, argv, now, now_us, w)
     until cursor ~= '0' or not name or not row.of or n >= f.want
         or is_enough(f)
     if name then
-        reply[2], reply[3] = num(at > places.n and 0 or at), cursor .. name
+        reply[2], reply[3] = num(at > sets.n and 0 or at), cursor .. name
     end
     reply[4] = num(n)
     if faults.end_step(f, reply) then -- Keys were set aside, so repeat this step.
         at = first[1]
-        reply[2], reply[3] = num(at > places.n and 0 or at), first[2]
+        reply[2], reply[3] = num(at > sets.n and 0 or at), first[2]
         reply[4] = '0'
     end
     return reply

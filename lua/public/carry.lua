@@ -7,7 +7,7 @@ local protocol = require 'base.protocol'
 local action = require 'acting.action'
 local audit = require 'public.audit'
 local filter = require 'public.filter'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local syntax = require 'public.syntax'
 
@@ -83,7 +83,7 @@ function carry.run(here, order, words)
         text, refusal = request.read_cursor(order.purpose, order.cursor)
     end
     local job = text and procedure.unpack(text) or not refusal and {
-        token = place.mark(here.now_us), parts = place.parts(here), part = here.name, state = '', answers = {},
+        token = routing.mark(here.now_us), parts = routing.parts(here), part = here.name, state = '', answers = {},
         unrecorded = 0, ref = order.ref, since = order.since or nil}
     for _, name in ipairs({'priority', 'reset', 'from_step', 'dependents', 'dry_run', 'now'}) do
         if order[name] then
@@ -93,7 +93,7 @@ function carry.run(here, order, words)
     local run = {order = order, words = words, counts = {}, budget = syntax.soft_budget(POINTS), ref = job and job.ref}
     local spent = 0
     while not refusal and job.part and spent < CALL_US do
-        local base = place.key(here, job.part, 0)
+        local base = routing.key(here, job.part, 0)
         if base ~= here.base and not request.reaches(base) then
             break
         end
@@ -106,7 +106,7 @@ function carry.run(here, order, words)
     record(here, run, job)
     run.task, run.since, job.task = job.task, job.since, order.id and job.task
     run.cursor = job.part and request.cursor(order.purpose, procedure.pack(job))
-    run.key = job.part and job.part ~= here.name and syntax.quote(place.key(here, job.part, 0))
+    run.key = job.part and job.part ~= here.name and syntax.quote(routing.key(here, job.part, 0))
     return run
 end
 

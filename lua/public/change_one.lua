@@ -6,7 +6,7 @@ local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local audit = require 'public.audit'
 local carry = require 'public.carry'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -30,7 +30,7 @@ end
 
 local function signal(here, id, order)
     local data = order.body or '{"signal":' .. (order.data or 'true') .. '}'
-    local reply = place.call(here, signal_task, id, order.key or num(here.now_us), data, order.name)
+    local reply = routing.call(here, signal_task, id, order.key or num(here.now_us), data, order.name)
     if not reply.err and reply[2] ~= 'AGAIN' then
         audit.record(here, order, 1)
     end
@@ -59,7 +59,7 @@ local function requeue(here, id, order)
 end
 
 function change_one.run(KEYS, order)
-    local here, id, refusal = place.enter(KEYS)
+    local here, id, refusal = routing.enter(KEYS)
     if not order.cursor then
         id, refusal = request.task_id(here, order.id)
     end
@@ -73,7 +73,7 @@ function change_one.run(KEYS, order)
         return signal(here, id, order)
     end
     local since = order.name_of_action == 'resume' and skips_runs_since(reads.look_up(here.base, id) or false, here.now)
-    local reply = place.call(here, order.action.verb, id, order.priority or order.now and 'now' or nil)
+    local reply = routing.call(here, order.action.verb, id, order.priority or order.now and 'now' or nil)
     if reply.err then
         return reply
     end

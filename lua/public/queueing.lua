@@ -16,7 +16,7 @@ local durability = require 'public.durability'
 local encode = require 'public.encode'
 local forms = require 'public.forms'
 local options = require 'public.options'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local ties = require 'public.ties'
 local queue_task = require 'verbs.run.queue_task'
@@ -61,7 +61,7 @@ local function is_away(q)
 end
 
 -- Returns what features/fleet/functions.lua needs to read the options of a function. They become a
--- fact, so that a call that is away places each task as the call at home did.
+-- fact, so that a call that is away routes each task as the call at home did.
 local function reader_of(q, fn)
     local name = format('options %s', fn)
     if q.facts[name] == nil and not is_away(q) then
@@ -97,7 +97,7 @@ local function identify(q, i, form)
     if made ~= '' and #made ~= 26 then
         return refuse(q, i, 'INVALID id: a made id has 26 characters; any other goes into the options')
     end
-    made = made == '' and not task.id and place.new_id(q.home, format('%d %s', i, form.arguments)) or made
+    made = made == '' and not task.id and routing.new_id(q.home, format('%d %s', i, form.arguments)) or made
     -- Limits decide the part before a unique key does. Otherwise each part would send the task to the other.
     local line = q.home.parts > 1
         and (match(format(' %s', form.rules), ' limit=(%S+)') or (key or task.caller) and inherited_limits(q, form))
@@ -107,7 +107,7 @@ local function identify(q, i, form)
     local stays = task.caller and not key
         and not (q.home.parts > 1 and functions.makes_unique(reader_of(q, task['function']), rules, task['function']))
     return task.id or slot and partition.with_slot(made, slot) or stays and made
-        or place.fit_id(q.home, made, key), rules
+        or routing.fit_id(q.home, made, key), rules
 end
 
 -- Returns the payload of task i, and the number of the key that encrypts it.
@@ -236,7 +236,7 @@ local function pick_tasks(q)
             break
         end
         local id, rules = identify(q, i, form)
-        local key = id and place.key_of(home, form.task.group_name or home.group, id)
+        local key = id and routing.key_of(home, form.task.group_name or home.group, id)
         if key and key ~= home.base then
             pick.elsewhere = pick.elsewhere or key
         elseif id and q.is_made[i] and (form.task.caller or find(rules, 'dup=2', 1, true)) and not is_away(q)
@@ -257,7 +257,7 @@ end
 local function send(q, pick, permits)
     local reply
     for is_repeated = 0, 1 do
-        reply = place.call(q.home, queue_task, format('%di %d%s', is_repeated, q.home.parts, permits),
+        reply = routing.call(q.home, queue_task, format('%di %d%s', is_repeated, q.home.parts, permits),
                            unpack(pick.argv))
         local exists = false
         for at = 3, #reply, 4 do
@@ -304,7 +304,7 @@ local function queue_picked(q, pick)
     if reply[3] == 'UNIQUE' or reply[3] == 'ELSEWHERE' then
         return true
     end
-    place.register(q.home, q.home.group)
+    routing.register(q.home, q.home.group)
     if pick.is_far then
         ties.announce(q, q.home.name)
     end
@@ -312,7 +312,7 @@ local function queue_picked(q, pick)
                 key = pick.elsewhere}
 end
 
--- Takes a table with the `base` of the call, the `home` as place.enter returns it, the `facts` of
+-- Takes a table with the `base` of the call, the `home` as routing.enter returns it, the `facts` of
 -- public/ties.lua, and the `words` of the tasks. It may have `settings`, `registers`, `is_from_run`, and
 -- `is_only_call` if its client will not wait for replicas. Returns a table with one of these:
 --   ids      by the index of each task that is queued, up to `last`. It comes with `duplicates`, a list of

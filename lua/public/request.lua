@@ -3,7 +3,7 @@ local keys = require 'base.keys'
 local protocol = require 'base.protocol'
 local inquiry = require 'explaining.inquiry'
 local options = require 'public.options'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local syntax = require 'public.syntax'
 
 local find, format, gsub, match = string.find, string.format, string.gsub, string.match
@@ -42,7 +42,7 @@ function request.task_id(here, given)
     local group, id = match(given or '', '^([%w_.-]+)/(.*)$')
     group, id = group or here.group, id or given or ''
     local refusal = (#group > 128 or #id > 128 or not find(id, '^[%w_.:@-]+$'))
-        and request.invalid('pass the id of one task') or place.refusal(here, group, id)
+        and request.invalid('pass the id of one task') or routing.refusal(here, group, id)
     return not refusal and id or nil, refusal
 end
 
@@ -97,7 +97,7 @@ end
 function request.enter(KEYS, purpose, given, cursor)
     local home, id, results, now, refusal
     if not cursor then
-        local here = place.enter(KEYS)
+        local here = routing.enter(KEYS)
         id, refusal = request.task_id(here, given)
         home, results, now = match(here.base, ':(.*)}$'), '', here.now
     elseif #KEYS == 1 and find(KEYS[1], '^{[%w_.-]+:?[%w_.~-]*}$') then

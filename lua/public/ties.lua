@@ -7,7 +7,7 @@
 local keys = require 'base.keys'
 local batches = require 'features.links.batches'
 local partition = require 'features.parts.partition'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local join_batch = require 'verbs.change.join_batch'
 local deliver = require 'verbs.duties.deliver'
@@ -38,7 +38,7 @@ local function fact(q, base, name, learn)
 end
 
 local function part_key(q, part)
-    return place.key(q.home, part, 0)
+    return routing.key(q.home, part, 0)
 end
 
 -- ---- Messages -------------------------------------------------------------------------------
@@ -46,13 +46,13 @@ end
 -- Delivers the links of a part to the parts that this call can reach, and their answers.
 local function deliver_from(q, part, kinds)
     local from = {base = part_key(q, part)}
-    for _, message in ipairs({unpack(place.call(from, messages, format('%d', MESSAGES_STEP)), 2)}) do
+    for _, message in ipairs({unpack(routing.call(from, messages, format('%d', MESSAGES_STEP)), 2)}) do
         local kind, to, id, sender, word = match(message, '^(%S+) (%S+) (%S+) (%S+) (%S+)$')
         local there = kinds[kind or ''] and q.n_delivered < MESSAGES_STEP and {base = part_key(q, to)}
         if there and request.reaches(there.base) then
             q.n_delivered = q.n_delivered + 1
-            if not place.call(there, deliver, kind, id, sender, word).err then
-                place.call(from, messages, '1', message)
+            if not routing.call(there, deliver, kind, id, sender, word).err then
+                routing.call(from, messages, '1', message)
             end
             if kinds.link then
                 deliver_from(q, to, {ended = true})
@@ -72,7 +72,7 @@ end
 -- Adds the group to those that the fleet knows. Returns nil if that takes a further call.
 function ties.register(q, group)
     return fact(q, format('{%s}', q.home.prefix), 'registered ' .. group, function()
-        place.register(q.home, group)
+        routing.register(q.home, group)
         return true
     end)
 end
@@ -82,7 +82,7 @@ function ties.join(q, rules)
     return ties.register(q, batches.HOME) and fact(
         q, part_key(q, batches.HOME), 'permits ' .. concat(rules, ' '), function(there)
             local function join()
-                return place.call(there, join_batch, q.home.name, q.is_from_run and '1' or '0', unpack(rules))
+                return routing.call(there, join_batch, q.home.name, q.is_from_run and '1' or '0', unpack(rules))
             end
             local reply = join()
             for i = 3, #reply do -- A requeued member may have reopened the batch.
@@ -106,7 +106,7 @@ function ties.is_cycle(q, batch, awaited)
         local ref, before = node[1], node[2]
         local part, id = match(ref, '^(.-)/(.*)$')
         local found = fact(q, part_key(q, part), format('waiters %s %s', ref, before), function(there)
-            local reply = place.call(there, waiters, id, before)
+            local reply = routing.call(there, waiters, id, before)
             local last = math.min(#reply, 2 + WAITERS_MAX - #nodes)
             for i = last + 1, #reply do
                 if is_awaited[reply[i]] then
@@ -148,7 +148,7 @@ local function find_in(q, group, ids)
         local list = lists[part]
         local digits = fact(q, part_key(q, part), format('has %s %s', part, redis.sha1hex(concat(list, ' '))),
                            function(there)
-            local reply, digits = place.call(there, task_status, 'there', unpack(list)), {}
+            local reply, digits = routing.call(there, task_status, 'there', unpack(list)), {}
             for i = 1, #list do
                 digits[i] = reply[5 * i - 2] == '' and '0' or '1'
             end

@@ -5,7 +5,7 @@
 -- by name, and never lists them all.
 --
 -- The caller starts with an empty *plan*, p = {base = base, n = 0}, and adds *rows* to it with
--- add_places(). A row stands either for one set, such as :queued, or for all sets of one kind,
+-- add_sets(). A row stands either for one set, such as :queued, or for all sets of one kind,
 -- such as :running:WORKER for every worker. p.n is the number of sets in all rows.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -26,7 +26,7 @@ end
 
 -- Adds a row to the plan. Without `of`, the row is the one set whose key ends in `name`. If
 -- `of` is 'worker', 'level' or 'line', the row has one set for each worker, level or line.
-function walk.add_places(p, name, of)
+function walk.add_sets(p, name, of)
     local n = 1
     if of == 'worker' then
         n = math.min(redis.call('ZCARD', p.base .. keys.WORKERS), WORKERS_READ)
@@ -54,7 +54,7 @@ end
 
 -- Returns the key of the set with that number, without the base, and the row to which the set
 -- belongs. Returns nil if the plan has fewer sets.
-function walk.place_name(p, number)
+function walk.set_name(p, number)
     for _, row in ipairs(p) do
         local i = number - row.first
         if i >= 0 and i < row.n then
@@ -86,7 +86,7 @@ end
 -- Finds the set in `row` that belongs to the worker, level or line with the name `word`. Returns
 -- the number of that set, and whether the set still exists. If it does not, the number is that of
 -- the next set.
-function walk.place_number(p, row, word)
+function walk.set_number(p, row, word)
     local i, is_there = 0, true
     if row.of == 'worker' then
         i, is_there = worker_number(p, word)

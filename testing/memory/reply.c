@@ -112,7 +112,7 @@ void out_to_reply(struct out *o, struct reply *reply)
     o->failed = o->depth = 0;
 }
 
-static redisReply *out_place(struct out *o, int type)
+static redisReply *out_attach(struct out *o, int type)
 {
     redisReply *r = reply_take(o->reply, sizeof(*r));
     memset(r, 0, sizeof(*r));
@@ -128,7 +128,7 @@ static redisReply *out_place(struct out *o, int type)
 
 static void out_string(struct out *o, int type, const char *bytes, size_t len)
 {
-    redisReply *r = out_place(o, type);
+    redisReply *r = out_attach(o, type);
     r->str = reply_take(o->reply, len + 1);
     memcpy(r->str, bytes, len);
     r->str[len] = '\0';
@@ -175,7 +175,7 @@ void out_integer(struct out *o, int64_t n)
     if (o->lua != NULL)
         lua_pushnumber(o->lua, (lua_Number)n);
     else
-        out_place(o, REDIS_REPLY_INTEGER)->integer = n;
+        out_attach(o, REDIS_REPLY_INTEGER)->integer = n;
     out_done(o);
 }
 
@@ -200,7 +200,7 @@ void out_nil(struct out *o)
     if (o->lua != NULL)
         lua_pushboolean(o->lua, 0);
     else
-        (void)out_place(o, REDIS_REPLY_NIL);
+        (void)out_attach(o, REDIS_REPLY_NIL);
     out_done(o);
 }
 
@@ -247,7 +247,7 @@ void out_array(struct out *o, size_t n)
     if (o->lua != NULL) {
         lua_createtable(o->lua, (int)n, 0);
     } else {
-        r = out_place(o, REDIS_REPLY_ARRAY);
+        r = out_attach(o, REDIS_REPLY_ARRAY);
         r->elements = n;
         r->element =
             n > 0 ? reply_take(o->reply, n * sizeof(*r->element)) : NULL;

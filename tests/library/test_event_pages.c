@@ -140,23 +140,23 @@ TEST(test_cursors)
                                       "1-2.3@", "1-2.3@a/b",
                                       "1-2.3 ", "1-2.4294967296",
                                       "+1",     "18446744073709551616"};
-    struct event_place p, q;
+    struct event_position p, q;
     char text[STINT_CURSOR_LEN + 1], from[48];
     for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
-        assert_int_equal(event_place_read(&p, good[i]), 0);
-        event_place_write(text, &p);
+        assert_int_equal(event_position_read(&p, good[i]), 0);
+        event_position_write(text, &p);
         assert_string_equal(text, good[i]);
     }
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-        assert_int_equal(event_place_read(&p, bad[i]), -1);
-    assert_int_equal(event_place_read(&p, "5-7.2@b"), 0);
-    assert_int_equal(event_place_read(&q, "5-7.0@c"), 0);
-    assert_true(event_place_order(&p, &q) < 0);
-    assert_int_equal(event_place_from(from, &p, "a", 0), -1);
+        assert_int_equal(event_position_read(&p, bad[i]), -1);
+    assert_int_equal(event_position_read(&p, "5-7.2@b"), 0);
+    assert_int_equal(event_position_read(&q, "5-7.0@c"), 0);
+    assert_true(event_position_order(&p, &q) < 0);
+    assert_int_equal(event_position_from(from, &p, "a", 0), -1);
     assert_string_equal(from, "(5-7");
-    assert_int_equal(event_place_from(from, &p, "b", 0), 2);
+    assert_int_equal(event_position_from(from, &p, "b", 0), 2);
     assert_string_equal(from, "5-7");
-    assert_int_equal(event_place_from(from, &p, "c", 0), -1);
+    assert_int_equal(event_position_from(from, &p, "c", 0), -1);
     assert_string_equal(from, "5-7");
 }
 

@@ -87,7 +87,7 @@ def lua_faults(name, text):
         if len(re.findall(r'\benter ?\(', bare)) != 1:
             yield 'enter() is called once, and tells the time'
         if name[:-4] not in WORKERS_CALL and 'request.new(' not in bare and \
-                not re.search(r'(place|request)\.enter\(KEYS', bare) and \
+                not re.search(r'(routing|request)\.enter\(KEYS', bare) and \
                 not re.search(r'\benter ?\(ARGV, (base|KEYS\[1\])\)', bare):
             yield 'enter() gets the base: clients may follow ASK'
     if "'TIME'" in text and (name != 'protocol.lua' or

@@ -51,7 +51,7 @@ static void call_emit(struct worker *w, struct run_stream *s)
     args_add_str(&a, h->record.ticket);
     args_add_i64(&a, v->n);
     do {
-        args_add_str(&a, v->place);
+        args_add_str(&a, v->origin);
         args_add(&a, v->object, v->len);
         bytes += v->len;
         s->n_sent = v->n;

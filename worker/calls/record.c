@@ -68,13 +68,13 @@ static json_t *record_modules(const struct config *c)
 /* Adds the schedules that functions ask for, so that doctor can miss them. */
 static void record_cronlines(const struct config *c, json_t *o)
 {
-    json_t *places = json_array();
+    json_t *refs = json_array();
     for (int i = 0; i < c->n_types; i++)
-        if (*c->types[i].schedule && json_array_size(places) < CRONLINES_MAX)
-            json_array_append_new(places, json_string(c->types[i].schedule));
-    if (json_array_size(places) > 0)
-        json_object_set(o, "cronlines", places);
-    json_decref(places);
+        if (*c->types[i].schedule && json_array_size(refs) < CRONLINES_MAX)
+            json_array_append_new(refs, json_string(c->types[i].schedule));
+    if (json_array_size(refs) > 0)
+        json_object_set(o, "cronlines", refs);
+    json_decref(refs);
 }
 
 static json_t *record_sources(const struct config *c)
@@ -94,7 +94,7 @@ static json_t *record_names(const struct worker *w)
         json_array_append_new(groups, json_string(w->config->groups[i]));
     for (int i = 0; i < w->config->n_types; i++)
         json_array_append_new(functions, json_string(w->config->types[i].name));
-    /* fleet_heartbeat.lua looks for load_error in the first place. */
+    /* fleet_heartbeat.lua looks for load_error as the first member. */
     const char *error = w->record.load_error;
     return json_pack("{s:s*, s:o*, s:s, s:s, s:I, s:o, s:o}", "load_error",
                      *error != '\0' ? error : NULL, "deserted",

@@ -212,7 +212,7 @@ static void on_step(const struct redisReply *reply, const struct stint_err *err,
 /* Turns each GROUP/ID into PART/ID, so that a child process need not know the
  * parts. If our number of parts is old, the workflow finds nothing to wait for,
  * and asks again at once. So we have that number read again soon. */
-static char *children_place(struct worker *w, const char *at)
+static char *children_locate(struct worker *w, const char *at)
 {
     struct buf all;
     const char *child;
@@ -270,7 +270,7 @@ void call_step(struct worker *w, struct step_call *call)
      * the child process has named parts or groups. */
     char *placed = call->ask.op == STEP_OP_JOIN && call->ask.children != NULL &&
                            strncmp(call->ask.detail, "parts", 5) != 0
-                       ? children_place(w, call->ask.children)
+                       ? children_locate(w, call->ask.children)
                        : NULL;
     char counted[sizeof(h->record.ticket) + 24];
     snprintf(counted, sizeof(counted), "%s %" PRId64, h->record.ticket,

@@ -513,10 +513,9 @@ int config_read_reported(struct task_type *t, const struct json_t *settings,
     t->is_irreplaceable =
         json_is_true(json_object_get(settings, "irreplaceable"));
     t->source = json_integer_value(json_object_get(settings, "source"));
-    const char *place =
-        json_string_value(json_object_get(settings, "schedule"));
-    if (place != NULL && strlen(place) < sizeof(t->schedule))
-        memcpy(t->schedule, place, strlen(place) + 1);
+    const char *ref = json_string_value(json_object_get(settings, "schedule"));
+    if (ref != NULL && strlen(ref) < sizeof(t->schedule))
+        memcpy(t->schedule, ref, strlen(ref) + 1);
     const json_t *module = json_object_get(settings, "module");
     return module != NULL ? module_take(t, module, err) : 0;
 }

@@ -49,15 +49,15 @@ static struct stream_value *value_new(struct run_stream *s,
                                       const struct run_value *given)
 {
     const struct held *h = s->held;
-    char place[STINT_STEP_NAME_LEN + 2] = "", salt[2 * STINT_NAME_LEN];
+    char origin[STINT_STEP_NAME_LEN + 2] = "", salt[2 * STINT_NAME_LEN];
     if (given->step != NULL)
-        snprintf(place, sizeof(place), "=%s", given->step);
+        snprintf(origin, sizeof(origin), "=%s", given->step);
     else if (!given->is_new)
-        snprintf(place, sizeof(place), "%" PRId64, ++s->n_outside);
-    struct stream_value *v = malloc(sizeof(*v) + strlen(place) + 1);
+        snprintf(origin, sizeof(origin), "%" PRId64, ++s->n_outside);
+    struct stream_value *v = malloc(sizeof(*v) + strlen(origin) + 1);
     check(v != NULL);
     *v = (struct stream_value){.n = ++s->n_emitted};
-    memcpy(v->place, place, strlen(place) + 1);
+    memcpy(v->origin, origin, strlen(origin) + 1);
     /* Equal values must look different, or their order would betray a text. */
     snprintf(salt, sizeof(salt), "%" PRIu64 " %" PRId64 " %s", h->run.fence,
              v->n, h->run.id);

@@ -42,7 +42,7 @@ void cached_journal_renew(struct cached_journal *j, size_t n,
 }
 
 /* Copies a text with its NUL to *at, and moves *at behind it. */
-static const char *text_place(char **at, const char *text, size_t len)
+static const char *text_copy(char **at, const char *text, size_t len)
 {
     const char *copy = memcpy(*at, text, len + 1);
     *at += len + 1;
@@ -57,9 +57,9 @@ void cached_journal_set(struct cached_journal *j, size_t index,
                                         sizeof(struct step_row *)) == 0);
     char *at = (char *)(copy + 1);
     *copy = *row;
-    copy->head = text_place(&at, row->head, row->head_len);
-    copy->value = text_place(&at, row->value, row->value_len);
-    copy->children = text_place(&at, row->children, strlen(row->children));
+    copy->head = text_copy(&at, row->head, row->head_len);
+    copy->value = text_copy(&at, row->value, row->value_len);
+    copy->children = text_copy(&at, row->children, strlen(row->children));
     while (j->n <= index)
         j->rows[j->n++] = NULL;
     row_free(j, index);

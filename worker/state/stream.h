@@ -15,10 +15,10 @@
 
 struct stream_value {
     struct stream_value *next;
-    int64_t n;    /* its number within the run, from 1 on */
-    char *object; /* as Redis may keep it; owned */
-    size_t len;   /* of that */
-    char place[]; /* see the verb emit */
+    int64_t n;     /* its number within the run, from 1 on */
+    char *object;  /* as Redis may keep it; owned */
+    size_t len;    /* of that */
+    char origin[]; /* see the verb emit */
 };
 
 /* A run that has emitted. While it has values, it is in one list of struct

@@ -73,16 +73,16 @@ async function coming(task, signal) {
 
 /* Its next ten times, when they are asked for. */
 function nextTen(task, signal) {
-    const place = h('div');
+    const element = h('div');
     return h('details', {'data-id': task.id, on: {toggle: async (e) => {
         if (!e.target.open) return;
         try {
             const {list, end} = await coming(task, signal);
-            fill(place, ol(list), end && h('span', {class: 'sub'}, end));
+            fill(element, ol(list), end && h('span', {class: 'sub'}, end));
         } catch (problem) {
-            fill(place, h('span', {class: 'error'}, problem.message));
+            fill(element, h('span', {class: 'error'}, problem.message));
         }
-    }}}, h('summary', null, 'Next ten'), place);
+    }}}, h('summary', null, 'Next ten'), element);
 }
 
 function state(one) {

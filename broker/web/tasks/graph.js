@@ -48,23 +48,23 @@ function layers(nodes) {
     return rows.filter(Boolean);
 }
 
-/* Orders each layer by the mean place of the neighbours, there and back, so that
+/* Orders each layer by the mean position of the neighbours, there and back, so that
  * few lines cross. */
 function untangle(rows) {
     const children = new Map();
     for (const n of rows.flat())
         for (const p of n.parents) children.set(p, [...children.get(p) ?? [], keyOf(n)]);
     const sweep = (list, neighbours) => {
-        const place = new Map();
-        rows.forEach((row) => row.forEach((n, i) => place.set(keyOf(n), i)));
+        const position = new Map();
+        rows.forEach((row) => row.forEach((n, i) => position.set(keyOf(n), i)));
         for (const row of list) {
             const mean = new Map(row.map((n, i) => {
-                const at = neighbours(n).map((k) => place.get(k))
+                const at = neighbours(n).map((k) => position.get(k))
                     .filter((v) => v !== undefined);
                 return [n, at.length ? at.reduce((a, b) => a + b, 0) / at.length : i];
             }));
             row.sort((a, b) => mean.get(a) - mean.get(b));
-            row.forEach((n, i) => place.set(keyOf(n), i));
+            row.forEach((n, i) => position.set(keyOf(n), i));
         }
     };
     for (let i = 0; i < 3; i++) {

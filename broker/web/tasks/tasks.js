@@ -9,7 +9,7 @@ import {brief, count, short, tasks as some} from '../base/format.js';
 import {KINDS, address, filterForm, read} from '../widgets/filter.js';
 import {ENDED, STATES, badge, button, groupLink, limitLinks, select, taskLink, text, waits, when}
     from '../widgets/parts.js';
-import {place} from '../base/place.js';
+import {visit} from '../base/visit.js';
 import {noteHolds} from '../widgets/holds.js';
 import {restUntil} from '../widgets/scan.js';
 import {notice} from '../widgets/suggestions.js';
@@ -142,7 +142,7 @@ class List {
             this.scope.value = 'some';
         }
         const at = this.stack.indexOf(cursor);
-        if (place.list) this.stack = [...place.list.stack];
+        if (visit.list) this.stack = [...visit.list.stack];
         else if (at >= 0) this.stack.length = at;
         else if (same && cursor && cursor !== this.cursor) this.stack.push(this.cursor);
         this.filter = filter;
@@ -154,7 +154,7 @@ class List {
         this.countTabs().catch((e) => this.fail(e));
         this.drawActions();
         /* After Back the same rows are there at once, and are then brought up to date. */
-        const before = place.list?.result;
+        const before = visit.list?.result;
         if (before) this.show(before, true);
         this.look(!before, before?.stopped ? before.calls : Infinity)
             .catch((e) => this.fail(e));
@@ -312,7 +312,7 @@ class List {
         /* The next page begins behind the rows that the reader sees. */
         if (this.table.news.hidden) this.next = next;
         this.items = found;
-        place.list = {stack: [...this.stack], result: {...this.result, found, next: this.next}};
+        visit.list = {stack: [...this.stack], result: {...this.result, found, next: this.next}};
         this.live.disabled = Boolean(this.cursor) || stopped || calls > CALLS_MAX;
         this.live.indeterminate = this.live.disabled;
         this.prev.disabled = !this.cursor;

@@ -127,12 +127,12 @@ export function fieldErrors(form, errors) {
     const rest = [];
     let first = null;
     for (const control of form.querySelectorAll('[name]')) {
-        const place = document.getElementById(`${control.id}-e`);
-        if (!place) continue;
+        const element = document.getElementById(`${control.id}-e`);
+        if (!element) continue;
         const error = errors[control.name];
         control.setAttribute('aria-invalid', error ? 'true' : 'false');
-        place.hidden = !error;
-        place.textContent = error ?? '';
+        element.hidden = !error;
+        element.textContent = error ?? '';
         if (error && !first) first = control;
     }
     for (const [name, error] of Object.entries(errors))

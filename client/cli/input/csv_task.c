@@ -21,7 +21,7 @@ struct csv_column {
     char *name; /* The name as the file has it, or "". It is owned. */
     enum field_form form;
     enum { TO_TASK, TO_ARGS, TO_VARS } to;
-    size_t place;    /* the index in args */
+    size_t position; /* the index in args */
     const char *key; /* The key in the task or in vars. It points into `own`. */
     char *own;
     /* Its cell is one item of a list: it is a column "limit", or it is in an
@@ -106,11 +106,11 @@ static const char *column_read(struct csv_column *col,
     }
     col->key = col->own + 5;
     col->to = is_arg ? TO_ARGS : TO_VARS;
-    int64_t place = 0;
-    if (is_arg && (!count_parse(col->key, &place) || place < 0 ||
-                   place >= CSV_COLUMNS_MAX))
+    int64_t position = 0;
+    if (is_arg && (!count_parse(col->key, &position) || position < 0 ||
+                   position >= CSV_COLUMNS_MAX))
         return "must be args.0 to args.999";
-    col->place = (size_t)place;
+    col->position = (size_t)position;
     return *col->key ? NULL : "must be vars.NAME";
 }
 
@@ -138,7 +138,7 @@ static bool columns_clash(const struct csv_column *a,
 {
     static const char *const wholes[] = {"", "args", "vars"};
     if (a->to == b->to)
-        return a->to == TO_ARGS ? a->place == b->place
+        return a->to == TO_ARGS ? a->position == b->position
                                 : !strcmp(a->key, b->key);
     return (a->to == TO_TASK && !strcmp(a->key, wholes[b->to])) ||
            (b->to == TO_TASK && !strcmp(b->key, wholes[a->to]));
@@ -384,10 +384,10 @@ static void value_put(json_t *task, const struct csv_column *col, json_t *value)
         return;
     }
     /* Earlier arguments that are not set get a filler, so that this one keeps
-     * its place. */
-    while (json_array_size(to) <= col->place)
+     * its position. */
+    while (json_array_size(to) <= col->position)
         json_array_append_new(to, json_string(""));
-    json_array_set_new(to, col->place, value);
+    json_array_set_new(to, col->position, value);
 }
 
 /* In an export, a cell that is empty or missing is an empty text. A list

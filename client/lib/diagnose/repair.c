@@ -39,7 +39,7 @@ static int ref_complete(struct fsck *f, const char *group, const char *named,
         snprintf(ref, REF_LEN, "%.*s/%.*s", (int)part_group_len(group), group,
                  STINT_ID_LEN, named);
     }
-    parents_place(f->s, ref, REF_LEN);
+    parents_locate(f->s, ref, REF_LEN);
     return 0;
 }
 

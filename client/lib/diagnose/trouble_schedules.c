@@ -128,18 +128,18 @@ static int group_check(struct trouble_look *l, struct declared *d, size_t first)
     return 0;
 }
 
-/* `places` has ID/GROUP of each schedule, with blanks between. */
+/* `refs` has ID/GROUP of each schedule, with blanks between. */
 static int owner_check(struct trouble_look *l, const char *owner,
-                       const char *places)
+                       const char *refs)
 {
-    struct declared *d = calloc(1, sizeof(*d) + strlen(places) + 1);
+    struct declared *d = calloc(1, sizeof(*d) + strlen(refs) + 1);
     char *rest = NULL;
     int rc = 0;
     if (d == NULL)
         return err_set(l->err, STINT_NOMEM, "out of memory");
     d->owner = owner;
-    d->is_emptied = strncmp(places, "emptied ", strlen("emptied ")) == 0;
-    memcpy(d->text, places, strlen(places));
+    d->is_emptied = strncmp(refs, "emptied ", strlen("emptied ")) == 0;
+    memcpy(d->text, refs, strlen(refs));
     for (char *id = strtok_r(d->text, " ", &rest);
          id != NULL && d->n < STINT_SYNC_MAX; id = strtok_r(NULL, " ", &rest)) {
         char *slash = strchr(id, '/');
@@ -176,20 +176,20 @@ int trouble_look_declared(struct trouble_look *l)
     return 0;
 }
 
-/* Checks the places that a worker's record lists, except those in `checked`. */
+/* Checks the refs that a worker's record lists, except those in `checked`. */
 static int cronlines_check(struct trouble_look *l, const char *record,
                            json_t *checked)
 {
     if (strstr(record, "\"cronlines\":") == NULL)
         return 0;
     json_t *o = json_loads(record, 0, NULL);
-    const json_t *places = json_object_get(o, "cronlines");
+    const json_t *refs = json_object_get(o, "cronlines");
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < json_array_size(places); i++) {
-        const char *place = json_string_value(json_array_get(places, i));
-        if (place != NULL && json_object_get(checked, place) == NULL &&
-            json_object_set_new(checked, place, json_true()) == 0)
-            rc = owner_check(l, NULL, place);
+    for (size_t i = 0; rc == 0 && i < json_array_size(refs); i++) {
+        const char *ref = json_string_value(json_array_get(refs, i));
+        if (ref != NULL && json_object_get(checked, ref) == NULL &&
+            json_object_set_new(checked, ref, json_true()) == 0)
+            rc = owner_check(l, NULL, ref);
     }
     json_decref(o);
     return rc;

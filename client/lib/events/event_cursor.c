@@ -19,19 +19,19 @@ static const char *number_read(const char *text, uint64_t most, uint64_t *n)
     return at > text ? at : NULL;
 }
 
-int event_entry_read(struct event_place *p, const char *text)
+int event_entry_read(struct event_position *p, const char *text)
 {
-    *p = (struct event_place){0};
+    *p = (struct event_position){0};
     const char *at = number_read(text, UINT64_MAX, &p->ms);
     at = at != NULL && *at == '-' ? number_read(at + 1, UINT64_MAX, &p->seq)
                                   : NULL;
     return at != NULL && *at == '\0' ? 0 : -1;
 }
 
-int event_place_read(struct event_place *p, const char *text)
+int event_position_read(struct event_position *p, const char *text)
 {
     uint64_t n;
-    *p = (struct event_place){0};
+    *p = (struct event_position){0};
     const char *at = number_read(text, UINT64_MAX, &p->ms);
     if (at != NULL && *at == '\0') {
         p->is_time = 1;
@@ -54,8 +54,8 @@ int event_place_read(struct event_place *p, const char *text)
     return 0;
 }
 
-void event_place_write(char text[static STINT_CURSOR_LEN + 1],
-                       const struct event_place *p)
+void event_position_write(char text[static STINT_CURSOR_LEN + 1],
+                          const struct event_position *p)
 {
     if (p->is_time)
         snprintf(text, STINT_CURSOR_LEN + 1, "%" PRIu64, p->ms);
@@ -70,7 +70,8 @@ static int order_of(uint64_t a, uint64_t b)
     return (a > b) - (a < b);
 }
 
-int event_place_order(const struct event_place *a, const struct event_place *b)
+int event_position_order(const struct event_position *a,
+                         const struct event_position *b)
 {
     int order = order_of(a->ms, b->ms);
     if (order == 0 && (a->is_time || b->is_time))
@@ -81,8 +82,9 @@ int event_place_order(const struct event_place *a, const struct event_place *b)
     return order != 0 ? order : order_of(a->n, b->n);
 }
 
-int64_t event_place_from(char from[static 48], const struct event_place *p,
-                         const char *base, int only)
+int64_t event_position_from(char from[static 48],
+                            const struct event_position *p, const char *base,
+                            int only)
 {
     int order = *p->base ? strcmp(base, p->base) : 0;
     if (p->is_time || (!*p->base && !only)) {

@@ -93,7 +93,7 @@ static int line_add(struct event_page *p, struct event_row *row, char *line,
     return 0;
 }
 
-int event_page_add(struct event_page *p, const struct event_place *entry,
+int event_page_add(struct event_page *p, const struct event_position *entry,
                    const char *verb, const char *tasks, int64_t behind,
                    uint32_t *last)
 {
@@ -122,7 +122,7 @@ int event_page_add(struct event_page *p, const struct event_place *entry,
 static int row_order(const void *a, const void *b)
 {
     const struct event_row *x = a, *y = b;
-    return event_place_order(&x->at, &y->at);
+    return event_position_order(&x->at, &y->at);
 }
 
 void event_page_sort(struct event_page *p)

@@ -14,7 +14,7 @@ struct event_text {
 };
 
 struct event_row {
-    struct event_place at;
+    struct event_position at;
     int64_t fence;
     const char *verb, *status, *worker, *id; /* in text */
     const char *function; /* in a text, or names; NULL: not known yet */
@@ -35,7 +35,7 @@ struct event_page {
 void event_page_close(struct event_page *p);
 /* The events of one entry behind number `behind` (-1: all). *last: the number of
  * the last one it has. 0, or -1: out of memory. */
-int event_page_add(struct event_page *p, const struct event_place *entry,
+int event_page_add(struct event_page *p, const struct event_position *entry,
                    const char *verb, const char *tasks, int64_t behind,
                    uint32_t *last);
 /* In their order, and no more than are wanted. */

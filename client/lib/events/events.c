@@ -23,29 +23,30 @@
 
 struct reading {
     stint *s;
-    const char *task_id;      /* NULL means any task. */
-    int to_end;               /* The cursor is "$". */
-    int only;                 /* Only one stream is read. */
-    struct event_place after; /* valid unless from_start */
+    const char *task_id;         /* NULL means any task. */
+    int to_end;                  /* The cursor is "$". */
+    int only;                    /* Only one stream is read. */
+    struct event_position after; /* valid unless from_start */
     int from_start;
     struct event_page page;
-    struct event_place horizon; /* Events after this place may be incomplete. */
+    struct event_position
+        horizon; /* Events after this position may be incomplete. */
     int has_horizon;
 };
 
-static void horizon_lower(struct reading *g, const struct event_place *p)
+static void horizon_lower(struct reading *g, const struct event_position *p)
 {
-    if (!g->has_horizon || event_place_order(p, &g->horizon) < 0)
+    if (!g->has_horizon || event_position_order(p, &g->horizon) < 0)
         g->horizon = *p;
     g->has_horizon = 1;
 }
 
 /* Lowers the horizon for a stream that was read to its end. `at` is its last
  * event, or NULL. */
-static void end_note(struct reading *g, const struct event_place *at,
+static void end_note(struct reading *g, const struct event_position *at,
                      int64_t now_us)
 {
-    struct event_place end = {.ms = (uint64_t)(now_us / 1000), .is_time = 1};
+    struct event_position end = {.ms = (uint64_t)(now_us / 1000), .is_time = 1};
     if (g->only && at != NULL)
         end = *at;
     else if (g->only && !g->to_end)
@@ -72,10 +73,10 @@ static struct redisReply *events_call(struct reading *g, const char *base,
  * number `behind`. Returns 0 if there was none, 1 if there was one, or -1. */
 static int reply_take(struct reading *g, const char *base,
                       const struct redisReply *r, int64_t behind,
-                      struct event_place *at, struct stint_err *err)
+                      struct event_position *at, struct stint_err *err)
 {
     size_t len;
-    struct event_place entry;
+    struct event_position entry;
     if (event_entry_read(at, reply_str(r, 2, &len)))
         return 0;
     at->n = EVENT_N_MAX; /* This holds if Redis has left that entry out. */
@@ -102,11 +103,11 @@ static int base_read(struct reading *g, const char *base, struct stint_err *err)
 {
     char from[48] = "-";
     int64_t behind = -1, now_us = 0;
-    struct event_place at = {0}, before;
+    struct event_position at = {0}, before;
     int found = 1, has_at = 0, calls = 0;
     size_t n = g->page.n;
     if (!g->from_start)
-        behind = event_place_from(from, &g->after, base, g->only);
+        behind = event_position_from(from, &g->after, base, g->only);
     while (g->page.n - n < g->page.want && found > 0 &&
            calls++ < BASE_CALLS_MAX) {
         size_t want = g->page.want + (size_t)(behind + 1);
@@ -128,7 +129,7 @@ static int base_read(struct reading *g, const char *base, struct stint_err *err)
     if (found < 0)
         return -1;
     if (found == 0) {
-        struct event_place *end = has_at ? &at : NULL;
+        struct event_position *end = has_at ? &at : NULL;
         end_note(g, end, now_us);
     } else {
         horizon_lower(g, &at);
@@ -140,7 +141,7 @@ static int base_read(struct reading *g, const char *base, struct stint_err *err)
 
 static int base_end(struct reading *g, const char *base, struct stint_err *err)
 {
-    struct event_place at;
+    struct event_position at;
     size_t len;
     struct redisReply *r = events_call(g, base, "$", 1, err);
     if (r == NULL)
@@ -157,7 +158,7 @@ static int base_newest(struct reading *g, const char *base,
                        struct stint_err *err)
 {
     struct event_page *p = &g->page;
-    struct event_place at;
+    struct event_position at;
     char from[48];
     snprintf(from, sizeof(from), "<%llu",
              p->n == p->want ? (unsigned long long)p->rows[0].at.ms : 0);
@@ -201,27 +202,27 @@ static void page_cut(struct reading *g)
     size_t keep = 0;
     while (keep < p->n &&
            (!g->has_horizon ||
-            event_place_order(&p->rows[keep].at, &g->horizon) <= 0))
+            event_position_order(&p->rows[keep].at, &g->horizon) <= 0))
         keep++;
     g->page.want = keep < g->page.want ? keep : g->page.want;
     event_page_sort(p);
 }
 
-/* Passes the events to fn. If fn stops, this returns the place of the last one
+/* Passes the events to fn. If fn stops, this returns the position of the last one
  * that it got, and otherwise NULL. */
-static const struct event_place *page_show(struct reading *g, stint_event_fn fn,
-                                           void *arg)
+static const struct event_position *page_show(struct reading *g,
+                                              stint_event_fn fn, void *arg)
 {
     char cursor[STINT_CURSOR_LEN + 1];
     for (size_t i = 0; i < g->page.n; i++) {
         struct event_row *row = &g->page.rows[i];
-        struct event_place at = row->at;
+        struct event_position at = row->at;
         group_name group;
         snprintf(group, sizeof(group), "%.*s",
                  (int)part_group_len(row->at.base), row->at.base);
         if (g->only)
             *at.base = '\0';
-        event_place_write(cursor, &at);
+        event_position_write(cursor, &at);
         struct stint_event e = {sizeof(e),
                                 cursor,
                                 group,
@@ -241,10 +242,11 @@ static const struct event_place *page_show(struct reading *g, stint_event_fn fn,
 /* Writes where the next call goes on. If there may be more events, that is
  * after the last one shown, and otherwise at the horizon. The cursor never
  * moves back. */
-static void cursor_write(struct reading *g, const struct event_place *stopped,
-                         size_t limit, char cursor[STINT_CURSOR_LEN + 1])
+static void cursor_write(struct reading *g,
+                         const struct event_position *stopped, size_t limit,
+                         char cursor[STINT_CURSOR_LEN + 1])
 {
-    struct event_place to = {.is_time = 1};
+    struct event_position to = {.is_time = 1};
     if (stopped == NULL && g->page.n == limit && limit > 0 &&
         !g->page.is_newest)
         stopped = &g->page.rows[g->page.n - 1].at;
@@ -253,11 +255,11 @@ static void cursor_write(struct reading *g, const struct event_place *stopped,
     if (stopped != NULL)
         to = *stopped;
     else if (g->has_horizon &&
-             (g->from_start || event_place_order(&to, &g->horizon) < 0))
+             (g->from_start || event_position_order(&to, &g->horizon) < 0))
         to = g->horizon;
     if (g->only)
         *to.base = '\0';
-    event_place_write(cursor, &to);
+    event_position_write(cursor, &to);
 }
 
 static int options_read(struct reading *g, const struct stint_events_options *o,
@@ -279,7 +281,7 @@ static int options_read(struct reading *g, const struct stint_events_options *o,
                        EVENTS_MAX);
     if (o->task_id != NULL && !task_id_is_valid(o->task_id, strlen(o->task_id)))
         return err_set(err, STINT_INVALID, "that is not a valid id");
-    if (!g->from_start && event_place_read(&g->after, o->after))
+    if (!g->from_start && event_position_read(&g->after, o->after))
         return err_set(err, STINT_INVALID,
                        "this is not a valid cursor of events");
     return 0;

@@ -87,7 +87,7 @@ static int64_t record_standings(const json_t *o,
 /* ---- All workers ----------------------------------------------------------- */
 
 /* Where a worker's three elements begin in a page. */
-struct worker_place {
+struct worker_location {
     const struct redisReply *page;
     size_t at;
 };
@@ -96,7 +96,7 @@ struct worker_place {
 struct workers {
     struct redisReply **pages; /* owned */
     size_t n_pages;
-    struct worker_place *rows; /* owned */
+    struct worker_location *rows; /* owned */
     size_t n, cap;
     struct name_map seen; /* names in the pages */
 };
@@ -120,7 +120,7 @@ static int workers_add(struct workers *w, const struct redisReply *page,
         return 0;
     if (ARRAY_RESERVE(&w->rows, &w->cap, w->n + 1))
         return -1;
-    w->rows[w->n++] = (struct worker_place){page, at};
+    w->rows[w->n++] = (struct worker_location){page, at};
     return name_map_put(&w->seen, name, w);
 }
 
@@ -169,7 +169,7 @@ struct worker_row {
 
 /* Fills the row, which the caller closes with worker_close. Returns -1 without
  * memory. */
-static int worker_read(struct worker_row *row, const struct worker_place *from,
+static int worker_read(struct worker_row *row, const struct worker_location *from,
                        struct stint_err *err)
 {
     size_t len;

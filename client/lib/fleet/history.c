@@ -183,7 +183,7 @@ struct steps {
 
 /* Puts each sample into the step in which it was taken. The reply has the
  * newest sample first. */
-static void steps_place(struct steps *t, const struct redisReply *r)
+static void steps_align(struct steps *t, const struct redisReply *r)
 {
     struct sample s;
     memset(t->of_part, 0, (size_t)t->n * sizeof(*t->of_part));
@@ -253,7 +253,7 @@ static int steps_part(stint *s, const char *group, int part,
     if (rc == 0 && history_sample(r, 0, &now))
         rc = err_set(err, STINT_PROTOCOL, "history: no sample of now");
     if (rc == 0) {
-        steps_place(t, r);
+        steps_align(t, r);
         steps_add(t, &now);
     }
     client_reply_free(r);

@@ -12,7 +12,7 @@
 
 /* ---- Where parents live ------------------------------------------------- */
 
-void parents_place(const struct stint *s, char *ref, size_t cap)
+void parents_locate(const struct stint *s, char *ref, size_t cap)
 {
     char id[STINT_ID_LEN + 1];
     group_name group, base;
@@ -33,7 +33,7 @@ int parents_are_far(const struct stint *s, const stint_task *t)
     const char *at = t->depends;
     char ref[TASK_REF_CAP];
     for (size_t n = 1; task_parent_next(&at, ref); n++) {
-        parents_place(s, ref, sizeof(ref));
+        parents_locate(s, ref, sizeof(ref));
         if (strncmp(ref, own, own_len) != 0 || ref[own_len] != '/' ||
             n > CHUNK_TASKS_MAX)
             return 1;

@@ -8,7 +8,7 @@
 #include "task/task.h"
 
 /* GROUP/ID becomes PART/ID, as Redis names a parent. cap: bytes of ref. */
-void parents_place(const struct stint *s, char *ref, size_t cap);
+void parents_locate(const struct stint *s, char *ref, size_t cap);
 
 /* Do parents hear of the task by messages? They do if they are in another part
  * or group, or very many. Their names must be complete (queue_order). */

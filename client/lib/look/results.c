@@ -101,7 +101,7 @@ static int results_wait(struct reading *g, const char *group, size_t n,
         return err_set(err, STINT_NOMEM, "out of memory");
     struct stint_err why = {0};
     int has_failed =
-        wait_placing(g->s, group, g->ids, n, timeout_s, g->parts, &why);
+        wait_locating(g->s, group, g->ids, n, timeout_s, g->parts, &why);
     int rc = 0;
     while (*g->parts[g->n_wanted] != '\0')
         g->n_wanted++;

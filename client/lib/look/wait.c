@@ -406,8 +406,8 @@ int stint_wait_each(stint *s, const char *group, const char *const *ids,
                     err);
 }
 
-int wait_placing(stint *s, const char *group, const char *const *ids, size_t n,
-                 double timeout_s, group_name *parts, struct stint_err *err)
+int wait_locating(stint *s, const char *group, const char *const *ids, size_t n,
+                  double timeout_s, group_name *parts, struct stint_err *err)
 {
     return wait_all(s, group, ids, n, timeout_s, NULL, NULL, NULL, NULL, parts,
                     err);

@@ -12,7 +12,7 @@ int wait_queued(struct watch *watch, const char *group, const char *id,
  * fails with NOT_FOUND only when the tasks before the missing id have ended.
  * The caller may read the tasks before the first empty part. If Redis has
  * failed, the first part is empty. */
-int wait_placing(stint *s, const char *group, const char *const *ids, size_t n,
-                 double timeout_s, group_name *parts, struct stint_err *err);
+int wait_locating(stint *s, const char *group, const char *const *ids, size_t n,
+                  double timeout_s, group_name *parts, struct stint_err *err);
 
 #endif

@@ -127,7 +127,7 @@ static char *rules_with_parents(struct stint *s, const struct stint_task *t)
         return NULL;
     used = (size_t)snprintf(text, cap, "%s", t->rules);
     while (task_parent_next(&at, ref)) {
-        parents_place(s, ref, sizeof(ref));
+        parents_locate(s, ref, sizeof(ref));
         used += (size_t)snprintf(text + used, cap - used, " after=%s", ref);
     }
     return text;

@@ -80,7 +80,7 @@ static redisReply *arena_reply(const redisReadTask *task, int type,
     return r;
 }
 
-static void *arena_place(const redisReadTask *task, redisReply *r)
+static void *arena_attach(const redisReadTask *task, redisReply *r)
 {
     if (task->parent != NULL) {
         redisReply *parent = task->parent->obj;
@@ -99,7 +99,7 @@ static void *arena_string(const redisReadTask *task, char *str, size_t len)
     copy[len] = '\0';
     r->str = copy;
     r->len = len;
-    return arena_place(task, r);
+    return arena_attach(task, r);
 }
 
 static void *arena_list(const redisReadTask *task, size_t n)
@@ -114,7 +114,7 @@ static void *arena_list(const redisReadTask *task, size_t n)
         memset(r->element, 0, n * sizeof(*r->element));
     }
     r->elements = n;
-    return arena_place(task, r);
+    return arena_attach(task, r);
 }
 
 static void *arena_integer(const redisReadTask *task, long long n)
@@ -123,13 +123,13 @@ static void *arena_integer(const redisReadTask *task, long long n)
     if (r == NULL)
         return NULL;
     r->integer = n;
-    return arena_place(task, r);
+    return arena_attach(task, r);
 }
 
 static void *arena_nil(const redisReadTask *task)
 {
     redisReply *r = arena_reply(task, REDIS_REPLY_NIL, 0, 0);
-    return r != NULL ? arena_place(task, r) : NULL;
+    return r != NULL ? arena_attach(task, r) : NULL;
 }
 
 /* The next reply takes its place. */

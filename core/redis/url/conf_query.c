@@ -139,7 +139,7 @@ static int fingerprints_tidy(char *text)
                : -1;
 }
 
-static char *query_place(struct conf *c, const struct query *q)
+static char *query_field(struct conf *c, const struct query *q)
 {
     return (char *)c + q->at;
 }
@@ -178,7 +178,7 @@ static const struct query *query_find(const char *at, size_t len,
 static int query_take(struct conf *c, const struct query *q, const char *name,
                       const char *value, size_t len, struct stint_err *err)
 {
-    char *place = query_place(c, q);
+    char *place = query_field(c, q);
 
     if (!query_is_of_use(c, q))
         return err_set(err, STINT_INVALID,
@@ -229,19 +229,19 @@ static int query_from_environment(struct conf *c, struct stint_err *err)
     for (size_t i = 0; i < N_QUERIES; i++) {
         const struct query *q = &queries[i];
         const char *text = q->variable ? getenv(q->variable) : NULL;
-        if (text == NULL || *text == '\0' || *query_place(c, q) != '\0' ||
+        if (text == NULL || *text == '\0' || *query_field(c, q) != '\0' ||
             !query_is_of_use(c, q))
             continue;
-        if (query_place(c, q) == c->password_file && *c->password != '\0')
+        if (query_field(c, q) == c->password_file && *c->password != '\0')
             continue; /* the URL says more */
-        if (query_place(c, q) == c->tls_verify) {
+        if (query_field(c, q) == c->tls_verify) {
             if (verify_read(c, q->name, text, strlen(text), err) < 0)
                 return -1;
             continue;
         }
         if (strlen(text) >= q->cap)
             return err_set(err, STINT_INVALID, "%s is too long", q->variable);
-        memcpy(query_place(c, q), text, strlen(text) + 1);
+        memcpy(query_field(c, q), text, strlen(text) + 1);
     }
     return 0;
 }

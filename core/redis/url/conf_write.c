@@ -44,7 +44,7 @@ static int nodes_write(const struct conf *c, int n, struct buf *b)
     return 0;
 }
 
-static int place_write(const struct conf *c, struct buf *b)
+static int address_write(const struct conf *c, struct buf *b)
 {
     struct conf_node one = {.port = c->port};
 
@@ -75,7 +75,7 @@ int conf_write_url(const struct conf *c, struct buf *b)
         return -1;
     if (*c->user && (conf_write_text(c->user, b) < 0 || buf_add(b, "@", 1) < 0))
         return -1;
-    if (place_write(c, b) < 0 ||
+    if (address_write(c, b) < 0 ||
         (with_db && buf_printf(b, "?db=%d", c->db) < 0))
         return -1;
     return conf_write_query(c, with_db ? '&' : '?', b);

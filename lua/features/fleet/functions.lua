@@ -280,15 +280,15 @@ function functions.follow(w, r, fn)
     end
     r.inherited = taken[1] and concat(taken, ',')
 
-    local all, is_inherited, places = own_limits(r), {}, ''
+    local all, is_inherited, positions = own_limits(r), {}, ''
     for _, limit in ipairs(limits_for(declared, has, all)) do
         all[#all + 1], is_inherited[limit] = limit, true
     end
     table.sort(all)
     for i, limit in ipairs(all) do
-        places = is_inherited[limit] and places .. num(i) or places
+        positions = is_inherited[limit] and positions .. num(i) or positions
     end
-    return all[1] and concat(all, '+'), places ~= '' and places or nil
+    return all[1] and concat(all, '+'), positions ~= '' and positions or nil
 end
 
 -- Gives `r` the limits `line`. At those that are new to it, it costs what its function `fn` says.
@@ -328,7 +328,7 @@ end
 -- same limits as the task, it also keeps those that the task has inherited, since the task may hold
 -- their slots.
 function functions.follow_declaration(base, id, r, new, fn)
-    local line, places = functions.follow({base = base}, new, fn)
+    local line, positions = functions.follow({base = base}, new, fn)
     local had = limits.own(r)
     if line ~= had and new.limits == functions.own(r).limits
         and new.declines_limits == r.declines_limits then
@@ -336,7 +336,7 @@ function functions.follow_declaration(base, id, r, new, fn)
         new.inherited_limits = r.inherited_limits
     elseif not functions.fault_of(base, id, line) then
         functions.change_limits({base = base}, new, fn, line)
-        new.inherited_limits = places
+        new.inherited_limits = positions
     end
 end
 

@@ -51,7 +51,7 @@ end
 -- Sets `away` and `kept` in `values`, the entry of a limit that a worker declares. `homes` is what the
 -- declaration in force says: a list, FIRST, or nil for a worker of 0.4.0. `before` is the same for the
 -- last declaration, or false if there was none.
-function limit_homes.place(w, name, values, homes, before)
+function limit_homes.assign(w, name, values, homes, before)
     local is_named = homes and homes ~= limit_homes.FIRST
     local was_named = before and before ~= limit_homes.FIRST
     local has_asked = not was_named and limit_homes.read(w.base, name)

@@ -211,12 +211,12 @@ end
 -- this reads the records of the tasks that each worker runs.
 local function count_running(c, base, budget)
     local worker, at = match(c.cursor, '^R(%S*) (%d+)$')
-    local places = {base = base, n = 0}
-    walk.add_places(places, keys.RUNNING_OF, 'worker')
-    local number, is_there = walk.place_number(places, places[1], worker)
+    local sets = {base = base, n = 0}
+    walk.add_sets(sets, keys.RUNNING_OF, 'worker')
+    local number, is_there = walk.set_number(sets, sets[1], worker)
     at = is_there and at or '0'
-    while number <= places.n do
-        local name = walk.place_name(places, number)
+    while number <= sets.n do
+        local name = walk.set_name(sets, number)
         if budget <= 0 then
             c.cursor = 'R' .. sub(name, #keys.RUNNING_OF + 1) .. ' ' .. at
             return

@@ -119,8 +119,8 @@ local function enter_step(w, s, name)
 end
 
 -- Adds the n-th value of the run that the record `r` names, unless the stream has it. `object` is
--- the value as a JSON object. `place` is explained at the verb emit.
-function streams.add_value(w, r, s, n, place, object)
+-- the value as a JSON object. `origin` is explained at the verb emit.
+function streams.add_value(w, r, s, n, origin, object)
     if s.fence ~= r.fence + 0 then
         s.fence, s.n_heard = r.fence + 0, 0
     end
@@ -130,7 +130,7 @@ function streams.add_value(w, r, s, n, place, object)
         add(w, s, format('"missed":%s}', num(n - s.n_heard - 1)))
     end
     s.n_heard = n
-    local step, n_outside = string.match(place, '^=(.+)'), tonumber(place)
+    local step, n_outside = string.match(origin, '^=(.+)'), tonumber(origin)
     if n_outside and n_outside <= s.n_outside then
         return
     end

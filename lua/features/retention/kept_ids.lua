@@ -99,7 +99,7 @@ end
 
 -- Returns where an id is kept: the key of its sorted set, and its member in that set. `sha1` is
 -- the SHA-1 of the id, and `h` is an hour from read_hours().
-local function kept_place(base, h, sha1)
+local function kept_location(base, h, sha1)
     h.keys = h.keys or base .. keys.KEPT_OF .. num(h.hour) .. ':'
     return h.keys .. sub(sha1, 1, h.digits), sub(sha1, 9, 20)
 end
@@ -109,7 +109,7 @@ end
 function kept_ids.find_kept(base, hours, id)
     local sha1 = #hours > 0 and redis.sha1hex(id)
     for _, h in ipairs(hours) do
-        local key, member = kept_place(base, h, sha1)
+        local key, member = kept_location(base, h, sha1)
         local score = redis.call('ZSCORE', key, member)
         if score then
             return ENDINGS[score % ENDING_SPAN], math.floor(score / ENDING_SPAN)
@@ -120,7 +120,7 @@ end
 -- Forgets a kept id, because a declaration has made a new task with it.
 function kept_ids.free_id(w, hours, id)
     for _, h in ipairs(hours) do
-        put(w, 'ZREM', kept_place(w.base, h, redis.sha1hex(id)))
+        put(w, 'ZREM', kept_location(w.base, h, redis.sha1hex(id)))
     end
 end
 
@@ -173,7 +173,7 @@ local function keep_id(w, id, r, task, now)
     w.hours = w.hours or kept_ids.hours_of(w.base, now)
     -- If the clock was set back, the end may lie in the future.
     local h = open_hour(w.hours, math.floor(math.min(r.stop, now) / HOUR))
-    local key, member = kept_place(w.base, h, redis.sha1hex(id))
+    local key, member = kept_location(w.base, h, redis.sha1hex(id))
     local ending, order = 1, w.order
     -- A repeated call brings the payload that was queued, also if that was replaced since.
     local digest = r.declared_start and declared.digest(r, task)

@@ -34,7 +34,7 @@ local function covers(kind, other)
     return false
 end
 
--- Returns the places of the set in force in the field `text`, each after a space.
+-- Returns the refs of the set in force in the field `text`, each after a space.
 function sources.in_force(text)
     return match(text, '^[^ \n]*([^\n]*)')
 end
@@ -54,21 +54,21 @@ function sources.is_apart(text, kind, wanted)
     return theirs ~= nil and not covers(theirs, kind)
 end
 
--- Adds a worker that wants the places `wanted` to the field `text`. The worker takes these schedules
+-- Adds a worker that wants the refs `wanted` to the field `text`. The worker takes these schedules
 -- over from other kinds, but with `is_old` not from the set in force. Returns the new field, and the
--- other places that stay, each after a space.
+-- other refs that stay, each after a space.
 function sources.with_worker(text, kind, wanted, is_old)
     local is_wanted, is_kept, lines, kept = {}, {}, {}, {}
     for id in gmatch(wanted, '([^/ ]+)/') do
         is_wanted[id] = true
     end
-    for theirs, places in gmatch(text, '([^ \n]+)([^\n]*)') do
+    for theirs, refs in gmatch(text, '([^ \n]+)([^\n]*)') do
         local is_whole, left = is_old and not lines[1], {}
         if is_whole or #lines < LINES_MAX and not covers(kind, theirs) then
-            for place, id in gmatch(places, '( ([^/ ]+)%S*)') do
-                left[#left + 1] = (is_whole or not is_wanted[id]) and place or nil
-                kept[#kept + 1] = not is_wanted[id] and not is_kept[place] and place or nil
-                is_kept[place] = true
+            for ref, id in gmatch(refs, '( ([^/ ]+)%S*)') do
+                left[#left + 1] = (is_whole or not is_wanted[id]) and ref or nil
+                kept[#kept + 1] = not is_wanted[id] and not is_kept[ref] and ref or nil
+                is_kept[ref] = true
             end
         end
         lines[#lines + 1] = (is_whole or left[1]) and theirs .. concat(left) or nil

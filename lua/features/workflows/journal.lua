@@ -181,7 +181,7 @@ end
 -- Returns nil if a step is lost, and otherwise the page: its number of steps `n`, the list
 -- `decoded`, and in `parts` the name of each part by its index.
 function journal.page(base, id, r, indexes, reply)
-    local key, others, parts, fields, places = journal.key(base, id), {}, {}, {}, {}
+    local key, others, parts, fields, positions = journal.key(base, id), {}, {}, {}, {}
     local n, at, n_fields = page_size(key, r, indexes), #reply + 1, 0
     local names, texts = journal.read_texts(key, {unpack(indexes, 1, n)})
     for i = 1, n do
@@ -200,17 +200,17 @@ function journal.page(base, id, r, indexes, reply)
         -- Redis reads a whole packed hash to find that it lacks a field.
         if kind ~= 'sleep' then
             n_fields = n_fields + 1
-            fields[n_fields], places[n_fields] = 'v' .. index, at + 1
+            fields[n_fields], positions[n_fields] = 'v' .. index, at + 1
         end
         if kind == 'part' then
             parts[index] = names[i]
             n_fields = n_fields + 1
-            fields[n_fields], places[n_fields] = 'c' .. index, at + 2
+            fields[n_fields], positions[n_fields] = 'c' .. index, at + 2
         end
         at = at + 3
     end
     for i, content in ipairs(reads.fetch(key, fields)) do
-        reply[places[i]] = content or ''
+        reply[positions[i]] = content or ''
     end
     return {n = n, decoded = others, parts = parts}
 end

@@ -5,7 +5,7 @@
 -- The state has these members, besides those that a job needs:
 --   at          the index of the next schedule in the client's list
 --   page        "ID GROUP BYTES" of the schedules from `at` on, as far as they have been asked for
---   moves       " ID/GROUP ..." of the places that wanted schedules have to leave
+--   moves       " ID/GROUP ..." of the refs that wanted schedules have to leave
 --   removals    the same for the schedules that the owner does not want any more
 --   newer       the same for the schedules that a worker with an older set leaves as they are
 --   tries       how often the synchronization may still begin
@@ -46,17 +46,17 @@ local SUPERSEDED = 'later schedules of %s have replaced these, or workers have d
 -- Returns all that is declared about a schedule. Redis keeps digests of these lines, so another form
 -- would make replaced schedules look new. For the same reason the rule seal is left out, which changes
 -- with the encryption key.
-local function line_of(place, named, meaning, stop, rules)
+local function line_of(ref, named, meaning, stop, rules)
     rules = declaration.with_defaults(' ' .. rules, named, true)
     local start, repeats = match(rules, ' declare=(%S*)') or '', match(rules, ' repeats=%S*') or ''
     rules = format('%s%s', repeats, (string.gsub(string.gsub(rules, ' declare=%S*', ''), ' repeats=%S*', '')))
-    return format('%s %s %s %s%s\n', place, start, stop, meaning, (string.gsub(rules, 'seal=%d+', '')))
+    return format('%s %s %s %s%s\n', ref, start, stop, meaning, (string.gsub(rules, 'seal=%d+', '')))
 end
 
--- Returns the places of the schedules, the set of their ids, and a digest of all that is declared.
+-- Returns the refs of the schedules, the set of their ids, and a digest of all that is declared.
 -- Returns nil and an error if the list is wrong.
 local function read_heads(heads)
-    local places, is_wanted, lines = {}, {}, {}
+    local refs, is_wanted, lines = {}, {}, {}
     for i, head in ipairs(heads) do
         local id, group, named, meaning, stop, rules = match(head, '^(%S+) (%S+) %d+ (%S*) (%S*) (%S*) (.*)$')
         if not declaration.is_schedule(rules, named) then
@@ -64,10 +64,10 @@ local function read_heads(heads)
         elseif is_wanted[id] then
             return nil, format('INVALID %s: two schedules have this id', id)
         end
-        places[i], is_wanted[id] = id .. '/' .. group, true
-        lines[i] = line_of(places[i], named, meaning, stop, rules)
+        refs[i], is_wanted[id] = id .. '/' .. group, true
+        lines[i] = line_of(refs[i], named, meaning, stop, rules)
     end
-    return concat(places, ' '), is_wanted, redis.sha1hex(concat(lines))
+    return concat(refs, ' '), is_wanted, redis.sha1hex(concat(lines))
 end
 
 local function add_to_page(s, heads)
@@ -78,8 +78,8 @@ end
 
 -- Tells a caller whose set is not in force which schedules stay because workers have declared them.
 local function tell_kept(p, is_wanted)
-    local places = redis.call('HGET', p.base .. keys.OWNERS, format('%s places', p.state.owner))
-    for id, group in gmatch(match(places, '^[^\n]*'), '([^/ ]+)/(%S+)') do
+    local refs = redis.call('HGET', p.base .. keys.OWNERS, format('%s places', p.state.owner))
+    for id, group in gmatch(match(refs, '^[^\n]*'), '([^/ ]+)/(%S+)') do
         if not is_wanted[id] then
             declaration.tell(p, {id = id, group = group}, 'kept')
         end
@@ -89,12 +89,12 @@ end
 -- Returns a refusal, if any. To one that is raised, Redis would add the script's name and line.
 local function begin(p, heads)
     local s, request, moves, removals = p.state, p.request, {''}, {''}
-    local places, is_wanted, digest = read_heads(heads)
-    if not places then
+    local refs, is_wanted, digest = read_heads(heads)
+    if not refs then
         return redis.error_reply(is_wanted)
     end
     local reply = declaration.call(p, fleet_owner, 'begin', s.owner, digest, request[RELEASE],
-                                   request[FLAGS], places, request[WORKER])
+                                   request[FLAGS], refs, request[WORKER])
     if reply.err then
         return reply
     elseif reply[2] == 'EMPTY' then

@@ -20,7 +20,7 @@
 --    or: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
 --        [<cursor>]
 --    or: <now_us> <reaper> <library> <groups> [<release> <first_seen>]...
---    or: <now_us> <reaper> <library> <groups> [<owner> <places>]... <cursor>
+--    or: <now_us> <reaper> <library> <groups> [<owner> <refs>]... <cursor>
 --    or: <now_us> <reaper> <library> <groups> [<kind> <subject> <detail>]...
 --    or: <now_us> <home>
 --   verb            The verb to call next.
@@ -38,7 +38,7 @@
 --                   first.
 --   first_seen      When the first worker of that release started, in ms since the epoch.
 --   owner           After `declared`, the name of an owner of schedules.
---   places          `ID/GROUP` of each schedule that the owner declares, separated by spaces. The
+--   refs            `ID/GROUP` of each schedule that the owner declares, separated by spaces. The
 --                   word `emptied` comes first if its workers declare none any more.
 --   kind            After `notices`, the kind of each notice that is raised and not covered.
 --   subject         What that notice is about.
@@ -57,7 +57,7 @@ local inquiry = require 'explaining.inquiry'
 local workers = require 'explaining.workers'
 
 local WORKERS_STEP, BYTES_MAX = 1000, 524288
-local OWNERS_STEP = '8' -- fields; one may have 3,000 places
+local OWNERS_STEP = '8' -- fields; one may have 3,000 refs
 local SYNC_US = 5000000 -- how long a synchronization is given
 
 -- Appends a page of groups to the reply, and returns the next cursor.
@@ -102,7 +102,7 @@ local function add_unloaded(reply, base)
     end
 end
 
--- Appends some owners to the reply, each with the places of the schedules that it declares (see
+-- Appends some owners to the reply, each with the refs of the schedules that it declares (see
 -- fleet_owner.lua), and returns the next cursor. It leaves out an owner that has just begun to
 -- synchronize a new set, because those schedules may not be written yet.
 local function add_declared(reply, base, cursor, now_us)

@@ -1,12 +1,12 @@
 -- fleet_owner: begins or ends the synchronization of an owner's schedules. KEYS[1] is the base of
 -- the fleet. No script can touch two groups, so sync_schedules takes these steps, and
 -- so do clients of the previous release:
---   1. begin. The fleet notes the place of each schedule, which is its id and its group. It returns
---      a token, and the places that the owner has had before and does not want any more.
+--   1. begin. The fleet notes the *ref* of each schedule, which is its id and its group. It returns
+--      a token, and the refs that the owner has had before and does not want any more.
 --   2. It declares each schedule with queue_task, and passes that token.
---   3. It calls retire_schedule for each unwanted place (features/schedules/owners.lua).
---   4. end. The fleet forgets the places that are empty.
--- A place is noted before a schedule is written there, and forgotten only after the schedule is
+--   3. It calls retire_schedule for each unwanted ref (features/schedules/owners.lua).
+--   4. end. The fleet forgets the refs that are empty.
+-- A ref is noted before a schedule is written there, and forgotten only after the schedule is
 -- gone. So if a client dies, the next one finds all that is left.
 --
 -- A set that is older than the one in force is ignored, unless the workers that have declared that
@@ -27,15 +27,15 @@
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
 --                set of schedules and a release that the owner has had, the newest first. Each set
 --                is also noted without a release, because no name is not a new name
---   NAME places  "ID/GROUP ...". A line feed follows the places that the owner declares, unless an
+--   NAME places  "ID/GROUP ...". A line feed follows the refs that the owner declares, unless an
 --                older version has written the field
---   NAME sources which kinds of workers have declared which places
+--   NAME sources which kinds of workers have declared which refs
 --   NAME emptied exists if the last worker to begin has declared no schedule, and so has kept them all
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
--- Arguments: begin <owner> <digest> <release> <flags> <places> [<worker>]
---        or: end <owner> <token> <places>
+-- Arguments: begin <owner> <digest> <release> <flags> <refs> [<worker>]
+--        or: end <owner> <token> <refs>
 --        or: forget <owner>
 --   ARGV[4] owner    The name of the owner.
 --   ARGV[5] digest   Up to 40 hexadecimal digits that are equal for equal sets of schedules.
@@ -45,17 +45,17 @@
 --                    changes nothing. `from=MODULE,...;MODULE,...` says that the caller lists the
 --                    schedules of its functions. It names the modules that have asked for that,
 --                    and then those that the process was started with.
---   ARGV[6] places   `ID/GROUP` of schedules, separated by spaces. For `begin` these are all that
+--   ARGV[6] refs     `ID/GROUP` of schedules, separated by spaces. For `begin` these are all that
 --                    the owner wants, and for `end` those that are gone.
 --   ARGV[9] worker   The name of the worker whose code declares the schedules, if any. When all
 --                    workers of a set are gone, older sets apply again, and the workers of those
 --                    get the command `declare`.
 --   ARGV[5] token    Identifies the synchronization.
--- Reply: <now_us> <verdict:OK|SUPERSEDED|EMPTY> [<token> [<place>]...]
+-- Reply: <now_us> <verdict:OK|SUPERSEDED|EMPTY> [<token> [<ref>]...]
 --   verdict  SUPERSEDED means that a later set of schedules has replaced this one, and that
 --            nothing has changed. EMPTY means that a worker declares no schedule without the flag
 --            `empty`, so that all schedules stay.
---   place    `ID/GROUP` of a schedule that the owner has had, and does not want there any more.
+--   ref      `ID/GROUP` of a schedule that the owner has had, and does not want there any more.
 -- Refuses: INVALID, NOTFOUND, STATE
 -- end generated: call
 local keys = require 'base.keys'
@@ -72,7 +72,7 @@ local identity_of = declarers.identity_of
 
 local OWNERS_MAX = 1000
 local SCHEDULES_MAX = 1000
-local PLACES_MAX = 3 * SCHEDULES_MAX
+local REFS_MAX = 3 * SCHEDULES_MAX
 local SEEN_MAX = 200 -- two for each of 100 sets
 
 local function words_of(text)
@@ -88,31 +88,31 @@ local function read_owner(base, name)
     local found = redis.call('HMGET', key, name, name .. ' places', name .. ' sources')
     local generation, digest, seen = match(found[1] or '', '^(%d+)%.(%x+)(.*)$')
     return {base = base, key = key, name = name, generation = generation, digest = digest,
-            seen = seen or '', places = found[2] or '', sources = found[3] or ''}
+            seen = seen or '', refs = found[2] or '', sources = found[3] or ''}
 end
 
--- Returns the places in the text `places` that are not in the text `but`.
-local function without(places, but)
+-- Returns the refs in the text `refs` that are not in the text `but`.
+local function without(refs, but)
     local is_listed, others = {}, {}
-    for place in gmatch(but, '%S+') do
-        is_listed[place] = true
+    for ref in gmatch(but, '%S+') do
+        is_listed[ref] = true
     end
-    for place in gmatch(places, '%S+') do
-        others[#others + 1] = not is_listed[place] and place or nil
+    for ref in gmatch(refs, '%S+') do
+        others[#others + 1] = not is_listed[ref] and ref or nil
     end
     return others
 end
 
--- Returns the places that the set in force declares, and the line feed behind them.
+-- Returns the refs that the set in force declares, and the line feed behind them.
 local function head_of(owner)
-    return match(owner.places, '^[^\n]*\n') or ''
+    return match(owner.refs, '^[^\n]*\n') or ''
 end
 
--- Returns true if a schedule in the text `wanted` has one of the places `others`.
+-- Returns true if a schedule in the text `wanted` has one of the refs `others`.
 local function has_move(wanted, others)
     local is_elsewhere = {}
-    for _, place in ipairs(others) do
-        is_elsewhere[match(place, '^[^/]*')] = true
+    for _, ref in ipairs(others) do
+        is_elsewhere[match(ref, '^[^/]*')] = true
     end
     for id in gmatch(wanted, '([^/ ]+)/') do
         if is_elsewhere[id] then
@@ -126,8 +126,8 @@ local function with_first(identity, list)
     return put_first(identity, list, SEEN_MAX)
 end
 
-local function write_owner(owner, token, seen, places)
-    redis.call('HSET', owner.key, owner.name, token .. seen, owner.name .. ' places', places,
+local function write_owner(owner, token, seen, refs)
+    redis.call('HSET', owner.key, owner.name, token .. seen, owner.name .. ' places', refs,
                owner.name .. ' sources', owner.sources)
 end
 
@@ -135,7 +135,7 @@ end
 local function refusal_of(owner, wanted, kept, others, flags)
     if #wanted + #kept > SCHEDULES_MAX then
         return 'INVALID an owner can have at most ' .. num(SCHEDULES_MAX) .. ' schedules'
-    elseif #wanted + #kept + #others > PLACES_MAX then
+    elseif #wanted + #kept + #others > REFS_MAX then
         return 'STATE too many earlier schedules of this owner have yet to be removed'
     elseif #wanted == 0 and #others > 0 and not flags.empty and not flags.dry then
         return 'INVALID no schedule is declared, which would remove all schedules of this owner. '
@@ -151,14 +151,14 @@ function steps.begin(owner, argv, now_us, now)
     local digest, release, flags = argv[5], argv[6], {}
     if #argv < 8 or #argv > 9 or not owners.is_token('1.' .. digest)
         or find(argv[8], '[^%w_.:/ -]') then
-        return redis.error_reply('INVALID a digest or a place is malformed')
+        return redis.error_reply('INVALID a digest or a ref is malformed')
     end
     for flag in gmatch(argv[7], '%S+') do
         flags[flag] = true
     end
     local identity, worker = identity_of(digest, release), argv[9] or ''
     local is_known = not flags.rollback and find(owner.seen, identity, 1, true)
-    local is_other, others = digest ~= owner.digest, without(owner.places, argv[8])
+    local is_other, others = digest ~= owner.digest, without(owner.refs, argv[8])
     local are_alive = declarers.are_alive(owner.base, owner.name, now, worker)
     local kind = match(argv[7], 'from=(%S+)')
     local is_import = kind and worker == '' and are_alive ~= nil and not flags.rollback
@@ -218,7 +218,7 @@ steps['end'] = function(owner, argv, now_us)
         return {num(now_us), 'SUPERSEDED'}
     end
     local head = head_of(owner)
-    local left = without(owner.places, head .. ' ' .. argv[6])
+    local left = without(owner.refs, head .. ' ' .. argv[6])
     write_owner(owner, argv[5], owner.seen, head .. concat(left, ' '))
     return {num(now_us), 'OK'}
 end
@@ -228,14 +228,14 @@ end
 function steps.forget(owner, _, now_us, now)
     if not owner.digest then
         return redis.error_reply('NOTFOUND no such owner')
-    elseif find(owner.places, '%S') then
+    elseif find(owner.refs, '%S') then
         local newest = match(owner.seen, '^ %x+')
         owner.sources = ''
         if not declarers.are_alive(owner.base, owner.name, now) then
             declarers.clear(owner.base, owner.name)
         end
         write_owner(owner, num(math.max(owner.generation + 1, now_us)) .. '.' .. owner.digest,
-                    with_first(newest, identity_of(owner.digest, '')), owner.places)
+                    with_first(newest, identity_of(owner.digest, '')), owner.refs)
     else
         redis.call('HDEL', owner.key, owner.name, owner.name .. ' places', owner.name .. ' sources',
                    owner.name .. ' emptied')

@@ -35,14 +35,14 @@ local TASKS = 400  -- how many records a call reads
 -- The kind of the tasks of a set whose records are not read.
 local USUAL = {[keys.HELD] = 'disabled', [keys.WAITING] = 'waiting'}
 
-local function places_of(base)
-    local places = {base = base, n = 0}
+local function sets_of(base)
+    local sets = {base = base, n = 0}
     for _, name in ipairs({keys.QUEUED, keys.SUSPECTS, keys.BROADCAST, keys.WAITING, keys.HELD}) do
-        walk.add_places(places, name)
+        walk.add_sets(sets, name)
     end
-    walk.add_places(places, keys.QUEUED_OF, 'level')
-    walk.add_places(places, keys.LINE_OF, 'line')
-    return places
+    walk.add_sets(sets, keys.QUEUED_OF, 'level')
+    walk.add_sets(sets, keys.LINE_OF, 'line')
+    return sets
 end
 
 local function add(call, kind, n)
@@ -73,12 +73,12 @@ end
 
 -- Counts from the cursor on, and returns the next cursor.
 local function count_sets(call, first, rank, depth)
-    local places = places_of(call.base)
-    for number = first, places.n do
+    local sets = sets_of(call.base)
+    for number = first, sets.n do
         if number - first == PROBES then
             return num(number) .. ' 0'
         end
-        local name = walk.place_name(places, number)
+        local name = walk.set_name(sets, number)
         local size = redis.call('ZCARD', call.base .. name)
         local last = math.min(size, depth)
         local n = math.min(last - rank, TASKS - call.read)

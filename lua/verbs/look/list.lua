@@ -38,26 +38,26 @@ local PROBES = 100 -- how many sets a call looks into
 local SINGLE_QUEUES = {keys.SUSPECTS, keys.QUEUED, keys.WAITING, keys.BROADCAST, keys.HELD}
 
 -- Returns the plan of the sets that hold tasks with that status, or all tasks if it is ''.
-local function places_of(base, status)
-    local places, is_any = {base = base, n = 0}, status == ''
+local function sets_of(base, status)
+    local sets, is_any = {base = base, n = 0}, status == ''
     if is_any or status == 'RUNNING' then
-        walk.add_places(places, keys.RUNNING_OF, 'worker')
-        walk.add_places(places, keys.CASTING)
+        walk.add_sets(sets, keys.RUNNING_OF, 'worker')
+        walk.add_sets(sets, keys.CASTING)
     end
     if is_any or status == 'ASSIGNED' then
-        walk.add_places(places, keys.ASSIGNED_OF, 'worker')
+        walk.add_sets(sets, keys.ASSIGNED_OF, 'worker')
     end
     if is_any or status == 'QUEUED' then
-        walk.add_places(places, keys.QUEUED_OF, 'level')
+        walk.add_sets(sets, keys.QUEUED_OF, 'level')
         for _, name in ipairs(SINGLE_QUEUES) do
-            walk.add_places(places, name)
+            walk.add_sets(sets, name)
         end
-        walk.add_places(places, keys.LINE_OF, 'line')
+        walk.add_sets(sets, keys.LINE_OF, 'line')
     end
     if is_any or ENDED[status] then
-        walk.add_places(places, keys.FINISHED)
+        walk.add_sets(sets, keys.FINISHED)
     end
-    return places
+    return sets
 end
 
 -- Reads about `count` ids of a set. Returns the ids, their scores, and the offset at which to read
@@ -112,13 +112,13 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, base)
     local call = {base = base, status = ARGV[3], fn = ARGV[4], reply = {num(now_us), ''},
                   bytes = 0, has_large = reads.has_large(base)}
-    local places = places_of(base, call.status)
+    local sets = sets_of(base, call.status)
     local number, offset, done = match(ARGV[6], '^(%d+) (%d+)%+?(%d*)$')
     number, offset, done = tonumber(number or 1), offset or '0', tonumber(done or nil) or 0
 
     local looked_at = 0
     for _ = 1, PROBES do
-        local name, row = walk.place_name(places, number)
+        local name, row = walk.set_name(sets, number)
         if not name then
             break
         end
@@ -144,7 +144,7 @@ return function(KEYS, ARGV)
             break
         end
     end
-    if number <= places.n then
+    if number <= sets.n then
         local tail = done > 0 and '+' .. num(done) or ''
         call.reply[2] = num(number) .. ' ' .. offset .. tail
     end

@@ -21,7 +21,7 @@ local audit = require 'public.audit'
 local carry = require 'public.carry'
 local change_one = require 'public.change_one'
 local filter = require 'public.filter'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local syntax = require 'public.syntax'
 local change_batch = require 'verbs.change.change_batch'
@@ -110,11 +110,11 @@ end
 
 -- The reaper asks the batch's other parts whether their members have ended.
 local function close_batch(here, order)
-    local home = place.key(here, batches.HOME, 0)
+    local home = routing.key(here, batches.HOME, 0)
     if here.base ~= home then
         return redis.error_reply(string.format('KEY %s is the key of all batches: call again with it', home))
     end
-    local reply = place.call(here, change_batch, order.batch, 'close')
+    local reply = routing.call(here, change_batch, order.batch, 'close')
     if reply.err then
         return reply
     end
@@ -137,12 +137,12 @@ local function act(KEYS, order)
     if order.id then
         return change_one.run(KEYS, order)
     end
-    local here = place.enter(KEYS)
+    local here = routing.enter(KEYS)
     if order.batch then
         return close_batch(here, order)
     end
     local words, wrong = filter.words(syntax.members(order.filter, {}))
-    local refusal = not words and request.invalid(wrong) or not order.cursor and place.group_refusal(here, words.group_name)
+    local refusal = not words and request.invalid(wrong) or not order.cursor and routing.group_refusal(here, words.group_name)
     if refusal then
         return refusal
     end

@@ -12,14 +12,14 @@
 --           key.
 -- Refuses: EXISTS, INVALID, KEY, NOTFOUND, STATE, TOOBIG
 -- end generated: call
-local place = require 'public.place'
+local routing = require 'public.routing'
 local queueing = require 'public.queueing'
 local request = require 'public.request'
 
 local FURTHER = '%s takes further calls: use stint_queue, the command line, HTTP, or a package of Stint'
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS)
+    local here = routing.enter(KEYS)
     if #ARGV ~= 1 and #ARGV ~= 2 then
         return request.invalid('pass one task, as a JSON object, and perhaps its body')
     end
@@ -28,7 +28,7 @@ return function(KEYS, ARGV)
     if answer.refusal then
         return redis.error_reply(answer.refusal)
     elseif answer.key then
-        return place.other_key(answer.key)
+        return routing.other_key(answer.key)
     elseif answer.needs then
         return request.invalid(answer.needs == 'digest' and 'unique: needs a key, because a script does not read a body'
                                or string.format(FURTHER, 'durability: more than 1'))

@@ -14,7 +14,7 @@
 local num = require('base.numbers').num
 local statuses = require 'features.observing.statuses'
 local options = require 'public.options'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local stats = require 'verbs.look.stats'
 
 local COUNTS = {'queued', 'due', 'unknown', 'disabled', 'waiting', 'broadcasts', 'assigned',
@@ -47,8 +47,8 @@ local function kept_json(here, census, cursor)
 end
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS)
-    local reply, counts = place.call(here, stats, 'breakers'), {}
+    local here = routing.enter(KEYS)
+    local reply, counts = routing.call(here, stats, 'breakers'), {}
     for i, name in ipairs(options.STATS_REPLY) do
         counts[name] = tonumber(reply[i + 1]) or 0
     end

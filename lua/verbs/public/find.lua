@@ -17,7 +17,7 @@ local num = require('base.numbers').num
 local members = require 'finding.members'
 local search = require 'finding.search'
 local filter = require 'public.filter'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local status = require 'public.status'
 local syntax = require 'public.syntax'
@@ -82,7 +82,7 @@ local function filter_names(order)
 end
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS)
+    local here = routing.enter(KEYS)
     local refusal = request.check(ARGV, 'filter', 'use stint list or HTTP')
     if refusal then
         return refusal
@@ -97,7 +97,7 @@ return function(KEYS, ARGV)
     elseif given.cursor then
         cursor, refusal = request.read_cursor('find ' .. here.group .. (f.id or ''), syntax.text_of(given.cursor) or '')
     end
-    refusal = refusal or place.group_refusal(here, f.group_name)
+    refusal = refusal or routing.group_refusal(here, f.group_name)
     if refusal then
         return refusal
     end
@@ -106,7 +106,7 @@ return function(KEYS, ARGV)
     local scanned, part = 0, here.name
     while part == here.name and scanned < tonumber(SCAN) and not page.is_full do
         local step = {base = here.base, part = here.name, now = here.now, now_us = here.now_us, state = {},
-                      request = {'parts', place.parts(here), 'scan', STEP, 'errors', '1', 'by_part', '1', unpack(f)}}
+                      request = {'parts', routing.parts(here), 'scan', STEP, 'errors', '1', 'by_part', '1', unpack(f)}}
         if cursor and cursor ~= FIRST then
             step.request[#step.request + 1], step.request[#step.request + 2] = 'cursor', cursor
         end
@@ -120,6 +120,6 @@ return function(KEYS, ARGV)
     return request.object({
         'tasks', page.is_short and request.lines(page.tasks) or '[' .. table.concat(page.tasks, ',') .. ']',
         'cursor', part == '' and 'null' or request.cursor('find ' .. here.group .. (f.id or ''), cursor),
-        'key', part ~= '' and part ~= here.name and syntax.quote(place.key(here, part, 0)), 'scanned', num(scanned),
+        'key', part ~= '' and part ~= here.name and syntax.quote(routing.key(here, part, 0)), 'scanned', num(scanned),
         'skipped', page.skipped[1] ~= nil and '[' .. table.concat(page.skipped, ',') .. ']'})
 end

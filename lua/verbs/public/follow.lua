@@ -15,19 +15,19 @@
 -- Refuses: INVALID, KEY, NOTFOUND
 -- end generated: call
 local keys = require 'base.keys'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local read_stream = require 'verbs.streams.read_stream'
 local watch_stream = require 'verbs.streams.watch_stream'
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS)
+    local here = routing.enter(KEYS)
     local id, refusal = request.task_id(here, #ARGV <= 3 and ARGV[1])
     if refusal then
         return refusal
     end
     local waiter = ARGV[3] or ''
-    local reply = place.call(here, waiter ~= '' and watch_stream or read_stream, id,
+    local reply = routing.call(here, waiter ~= '' and watch_stream or read_stream, id,
                              ARGV[2] or '0', waiter)
     if reply.err then
         return reply

@@ -11,16 +11,16 @@
 --   piece  How many pieces the value has, a blank, and the piece.
 -- Refuses: INVALID, KEY, NOTFOUND
 -- end generated: call
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local get_piece = require 'verbs.values.get_piece'
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS)
+    local here = routing.enter(KEYS)
     local id, refusal = request.task_id(here, #ARGV == 4 and ARGV[1])
     if refusal then
         return refusal
     end
-    local reply = place.call(here, get_piece, id, ARGV[2], ARGV[3], ARGV[4])
+    local reply = routing.call(here, get_piece, id, ARGV[2], ARGV[3], ARGV[4])
     return reply.err and reply or table.concat({reply[2], ' ', reply[3]})
 end

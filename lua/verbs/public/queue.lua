@@ -19,7 +19,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local procedure = require 'base.procedure'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local queueing = require 'public.queueing'
 local request = require 'public.request'
 local syntax = require 'public.syntax'
@@ -57,7 +57,7 @@ local function begin(KEYS, given)
         end
         q = procedure.unpack(text)
     end
-    q.base, q.home = KEYS[1], q.home and q.home.base ~= KEYS[1] and q.home or place.enter(KEYS)
+    q.base, q.home = KEYS[1], q.home and q.home.base ~= KEYS[1] and q.home or routing.enter(KEYS)
     return q
 end
 
@@ -73,7 +73,7 @@ local function write_queued(home, answer)
     end
     local list = ids[1] and '"' .. concat(ids, '","') .. '"' or ''
     return format('{"ids":[%s],"key":"%s"%s%s}', has_gaps and string.gsub(list, '"%?"', 'null') or list,
-                  answer.key or home.parts > 1 and place.key(home, home.group, (home.part + 1) % home.parts) or home.base,
+                  answer.key or home.parts > 1 and routing.key(home, home.group, (home.part + 1) % home.parts) or home.base,
                   duplicates[1] and ',"duplicates":[' .. concat(duplicates, ',') .. ']' or '',
                   answer.replicas > 0 and ',"replicas":' .. num(answer.replicas) or '')
 end

@@ -12,7 +12,7 @@
 -- Refuses: INVALID, KEY, NOTFOUND
 -- end generated: call
 local records = require 'base.records'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local status = require 'public.status'
 local task_status = require 'verbs.look.task_status'
@@ -21,14 +21,14 @@ local watch = require 'verbs.look.watch'
 local format = string.format
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS)
+    local here = routing.enter(KEYS)
     local id, refusal = request.task_id(here, #ARGV <= 2 and ARGV[1])
     if refusal then
         return refusal
-    elseif ARGV[2] and place.call(here, watch, ARGV[2], 'end', id).err then
+    elseif ARGV[2] and routing.call(here, watch, ARGV[2], 'end', id).err then
         return request.invalid('the name of a waiter is a number of 2 to 20 digits')
     end
-    local _, record, task, _, outcome = unpack(place.call(here, task_status, 'outcomes', id))
+    local _, record, task, _, outcome = unpack(routing.call(here, task_status, 'outcomes', id))
     if task ~= '+' then
         return redis.error_reply(task == '-' and 'NOTFOUND the task has ended, and is not kept any more'
                                  or 'NOTFOUND the group has no task with this id')

@@ -12,18 +12,18 @@
 --           objects in the list `unsplit`.
 -- Refuses: INVALID, KEY, NOTFOUND
 -- end generated: call
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local status = require 'public.status'
 local task_status = require 'verbs.look.task_status'
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS)
+    local here = routing.enter(KEYS)
     local id, refusal = request.task_id(here, #ARGV == (ARGV[2] == 'unsplit' and 2 or 1) and ARGV[1])
     if refusal then
         return refusal
     end
-    local reply = place.call(here, task_status, 'runs 0', id)
+    local reply = routing.call(here, task_status, 'runs 0', id)
     if reply[3] == '' or reply[3] == '-' then
         return redis.error_reply('NOTFOUND the group has no task with this id')
     end

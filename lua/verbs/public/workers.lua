@@ -13,7 +13,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local registry = require 'features.fleet.registry'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local request = require 'public.request'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -40,7 +40,7 @@ local function write(name, record, lease_end, now)
 end
 
 return function(KEYS, ARGV)
-    local here = place.enter(KEYS, true)
+    local here = routing.enter(KEYS, true)
     local key, group, now = '{' .. here.prefix .. '}', here.group, here.now
     local cursor, refusal = '', #ARGV > 1 and request.invalid('pass at most the cursor of the last answer')
         or not request.reaches(key)

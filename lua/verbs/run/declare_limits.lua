@@ -67,7 +67,7 @@ end
 local function declare_copy(w, name, values, homes, is_new)
     local plain_name = limits.plain_name(name)
     if name == plain_name and (is_new or homes and homes ~= limit_homes.FIRST) then
-        limit_homes.place(w, name, values, homes, false)
+        limit_homes.assign(w, name, values, homes, false)
     end
     if is_new and name == plain_name then
         limit_settings.store(w, name, values)
@@ -82,7 +82,7 @@ end
 local function declare_again(w, name, stored, homes, in_force)
     local before = limits.write_values(stored)
     if before ~= '' then
-        limit_homes.place(w, name, stored, homes, homes_in(in_force))
+        limit_homes.assign(w, name, stored, homes, homes_in(in_force))
     end
     local has_changed = limits.write_values(stored) ~= before
     if has_changed then
@@ -112,7 +112,7 @@ local function declare(w, caller, name, values, homes)
         return text == one.in_force and declare_again(w, name, stored, homes, one.in_force)
     end
     values.paused, values.away, values.kept = stored.paused, stored.away, stored.kept
-    limit_homes.place(w, name, values, text ~= '' and homes or nil, homes_in(one.in_force))
+    limit_homes.assign(w, name, values, text ~= '' and homes or nil, homes_in(one.in_force))
     if one.is_new or is_new or not one.in_force then
         writer.put(w, 'HDEL', base .. keys.SEEN, 'operator ' .. name)
     else

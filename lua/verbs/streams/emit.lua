@@ -3,13 +3,13 @@
 --
 -- begin generated: call
 -- FLAGS: allow-oom
--- Arguments: <id> <ticket> <n> <place> <value> [<place> <value>]...
+-- Arguments: <id> <ticket> <n> <origin> <value> [<origin> <value>]...
 --   ARGV[3] id      The id of a task.
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] n       The number of the first value within the run, from 1 on. If the worker skips
 --                   numbers, followers are told that they have missed values.
---   ARGV[8] place   Where the function has emitted the value:
+--   ARGV[8] origin  Where the function has emitted the value:
 --                   - `=NAME`: in that step of a workflow.
 --                   - A number: it is the run's Nth value outside of steps. A replay emits the
 --                     same ones again.
@@ -31,7 +31,7 @@ local streams = require 'features.observing.streams'
 local find = string.find
 
 local BYTES_MAX = 131072 -- of the values of one call. Each may push many small ones out.
-local PLACE_MAX = 129
+local ORIGIN_MAX = 129
 
 local function is_number(text)
     return #text <= 15 and find(text, '^[1-9]%d*$')
@@ -43,9 +43,9 @@ local function are_valid(argv)
     end
     local bytes = 0
     for i = 6, #argv, 2 do
-        local place, object = argv[i], argv[i + 1]
+        local origin, object = argv[i], argv[i + 1]
         bytes = bytes + #object
-        if not (place == '' or is_number(place) or #place <= PLACE_MAX and find(place, '^=%C+$'))
+        if not (origin == '' or is_number(origin) or #origin <= ORIGIN_MAX and find(origin, '^=%C+$'))
             or not find(object, '^{"') then
             return false
         end
@@ -58,7 +58,7 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV)
     if not are_valid(ARGV) then
         return redis.error_reply('INVALID emit takes a number, and 1 to 250 values of 128 KiB '
-            .. 'together, each a JSON object after its place')
+            .. 'together, each a JSON object after its origin')
     end
     local r = steps.held_with(base, id, ARGV[4])
     if not r then

@@ -6,7 +6,7 @@ target_sources(stintworker PRIVATE
   pool_end.c
   pool_fork.c
   pool_overstay.c
-  pool_place.c
+  pool_entry.c
   pool_room.c
   pool_run.c
   pool_sharing.c

@@ -30,14 +30,14 @@ static void run_mark(struct pool_run *e, const char *why)
         e->run->collection != NULL)
         return;
     if (why == stalled &&
-        json_object_get(e->place->hello.threaded, e->run->function) != NULL)
+        json_object_get(e->entry->hello.threaded, e->run->function) != NULL)
         e->delay = "the process was too busy to answer";
     else
         e->disturbance = why;
     e->disturbed_ms = clock_mono_ms();
 }
 
-void place_disturb(struct place *p, const char *why, const struct pool_run *by)
+void entry_disturb(struct entry *p, const char *why, const struct pool_run *by)
 {
     for (struct pool_run *e = p->run; e != NULL; e = e->next)
         if (e != by && e->had_company && e->ending == RUN_COMPLETED)
@@ -46,23 +46,23 @@ void place_disturb(struct place *p, const char *why, const struct pool_run *by)
 
 /* The damage may be older than these runs, so even a run without company is
  * marked. The child may report the damage in answer to a cancel. */
-void place_spoil(struct place *p, const char *why, const struct pool_run *by)
+void entry_spoil(struct entry *p, const char *why, const struct pool_run *by)
 {
     for (struct pool_run *e = p->run; e != NULL; e = e->next)
         if (e != by)
             run_mark(e, why);
-    place_retire(p, why);
+    entry_retire(p, why);
 }
 
 /* ---- Stalls -------------------------------------------------------------- */
 
-static void watch_at(struct place *p, int64_t due_ms)
+static void watch_at(struct entry *p, int64_t due_ms)
 {
     p->watch_ms = due_ms;
-    place_look_at(p, due_ms);
+    entry_look_at(p, due_ms);
 }
 
-void stall_watch(struct place *p, int64_t now_ms)
+void stall_watch(struct entry *p, int64_t now_ms)
 {
     if (p->n_held > 1 && p->watch_ms == INT64_MAX)
         watch_at(p, now_ms + WATCH_MS);
@@ -70,7 +70,7 @@ void stall_watch(struct place *p, int64_t now_ms)
 
 /* One of the runs in the process is likely to block it, so the log names their
  * functions. */
-static void stall_log(const struct place *p)
+static void stall_log(const struct entry *p)
 {
     char names[300] = " ", name[STINT_NAME_LEN * 2 + 3];
     for (const struct pool_run *e = p->run; e != NULL; e = e->next) {
@@ -91,11 +91,11 @@ static void stall_log(const struct place *p)
                               "compute much, raise --processes"));
 }
 
-void stall_look(struct place *p, int64_t now_ms)
+void stall_look(struct entry *p, int64_t now_ms)
 {
     if (now_ms < p->watch_ms)
         return;
-    place_ping(p, now_ms);
+    entry_ping(p, now_ms);
     p->watch_ms = MAX(p->pinged_ms + STALL_MS, p->loaded_ms);
     if (now_ms < p->watch_ms)
         return;
@@ -103,23 +103,23 @@ void stall_look(struct place *p, int64_t now_ms)
         stall_log(p);
     p->is_stalled = p->was_stalled = 1;
     p->watch_ms = INT64_MAX;
-    place_disturb(p, stalled, NULL);
+    entry_disturb(p, stalled, NULL);
 }
 
-void stall_on_loading(struct place *p, int64_t now_ms)
+void stall_on_loading(struct entry *p, int64_t now_ms)
 {
     p->loaded_ms = now_ms + LOAD_MS;
 }
 
-void stall_on_pong(struct place *p, int64_t now_ms)
+void stall_on_pong(struct entry *p, int64_t now_ms)
 {
     int has_stalled = p->is_stalled;
     p->loaded_ms = p->pinged_ms = p->is_stalled = 0;
-    if (p->state != PLACE_BUSY)
+    if (p->state != ENTRY_BUSY)
         return;
     if (p->watch_ms != INT64_MAX || has_stalled)
         watch_at(p, now_ms + WATCH_MS);
-    place_cancel_late(p, now_ms);
+    entry_cancel_late(p, now_ms);
     if (has_stalled) {
         pool_feed(p->pool);
         pools_wake(p->pool->pools);

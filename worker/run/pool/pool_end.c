@@ -29,14 +29,14 @@
 
 static int is_attached(const struct pool_run *e)
 {
-    return resident_is_attached(&e->place->resident);
+    return resident_is_attached(&e->entry->resident);
 }
 
 void pool_run_set_due(struct pool_run *e, int64_t due_ms)
 {
     e->due_ms = due_ms;
     e->is_late = 0;
-    place_look_at(e->place, due_ms);
+    entry_look_at(e->entry, due_ms);
 }
 
 /* ---- Its programs -------------------------------------------------------- */
@@ -45,7 +45,7 @@ void pool_run_set_due(struct pool_run *e, int64_t due_ms)
  * go to a parent that we do not know, so it looks at all processes then. */
 static struct offspring programs_signal(struct pool_run *e, int signal_number)
 {
-    struct resident *r = &e->place->resident;
+    struct resident *r = &e->entry->resident;
     struct offspring found = {.root = r->kid.pid,
                               .brand = r->kid.brand,
                               .is_adopted =
@@ -60,8 +60,8 @@ static struct offspring programs_signal(struct pool_run *e, int signal_number)
     offspring_signal(&found, signal_number);
     if (found.n_own > 0 && signal_number != 0) {
         e->has_programs = 1;
-        place_disturb(e->place, PROGRAMS_ENDED, e);
-        place_retire(e->place, PROGRAMS_ENDED);
+        entry_disturb(e->entry, PROGRAMS_ENDED, e);
+        entry_retire(e->entry, PROGRAMS_ENDED);
     }
     return found;
 }
@@ -76,7 +76,7 @@ static void orphans_end(const struct pool_run *e, const char *name)
     }
 }
 
-void place_kill_orphans(const struct pool_run *e)
+void entry_kill_orphans(const struct pool_run *e)
 {
     char kept[sizeof(e->name) + sizeof(" kept")];
     snprintf(kept, sizeof(kept), "%s kept", e->name);
@@ -86,10 +86,10 @@ void place_kill_orphans(const struct pool_run *e)
 
 /* ---- Runs that linger ---------------------------------------------------- */
 
-void place_review(struct place *p)
+void entry_review(struct entry *p)
 {
     int all_have_answered = 1;
-    if (p->state != PLACE_BUSY || !p->is_retired)
+    if (p->state != ENTRY_BUSY || !p->is_retired)
         return;
     for (const struct pool_run *e = p->run; e != NULL; e = e->next) {
         if (!e->lingers)
@@ -97,9 +97,9 @@ void place_review(struct place *p)
         all_have_answered &= e->answer != NULL;
     }
     if (all_have_answered)
-        place_dismiss(p);
+        entry_dismiss(p);
     else
-        place_kill(p);
+        entry_kill(p);
 }
 
 /* Tells the log and the task's status how the run has ended, since its report
@@ -116,7 +116,7 @@ static void linger_tell(struct pool_run *e)
         text, sizeof(text),
         "The run %s, but some of its work goes on. It is reported when "
         "that work has ended, or else when the other runs of process %d have.",
-        ends[e->ending].text, (int)e->place->resident.kid.pid);
+        ends[e->ending].text, (int)e->entry->resident.kid.pid);
     log_warn(e->pool->pools->o.log, log_event("linger"),
              log_text("id", e->run->id), log_text("function", e->run->function),
              log_text("text", text),
@@ -129,13 +129,13 @@ static void run_linger(struct pool_run *e, const char *why)
 {
     if (e->waits == NULL) {
         linger_tell(e);
-        for (struct pool_run *o = e->place->run; o != NULL; o = o->next)
+        for (struct pool_run *o = e->entry->run; o != NULL; o = o->next)
             pools_leave(NULL, o->run);
     }
     e->lingers = 1;
     e->due_ms = INT64_MAX;
-    place_retire(e->place, why);
-    place_review(e->place);
+    entry_retire(e->entry, why);
+    entry_review(e->entry);
 }
 
 /* ---- Answers ------------------------------------------------------------- */
@@ -164,7 +164,7 @@ static enum leftover leftover_find(struct pool_run *e, const json_t *frame)
         return left;
     if (json_is_true(json_object_get(frame, "lingers")))
         return LEFT_ALIVE;
-    if ((is_cancelled || has_failed) && resident_has_ended(&e->place->resident))
+    if ((is_cancelled || has_failed) && resident_has_ended(&e->entry->resident))
         return LEFT_ALIVE;
     if (has_failed && !is_cancelled && programs_signal(e, 0).n_own > 0)
         return LEFT_ALIVE;
@@ -176,38 +176,38 @@ static void answer_wait(struct pool_run *e, enum leftover left)
 {
     e->lingers = 0;
     if (left == LEFT_NOTHING)
-        place_hear_kept(e);
+        entry_hear_kept(e);
     else if (left == LEFT_ALIVE)
         run_linger(e, "something of a run goes on");
     else
         pool_run_set_due(e, clock_mono_ms() + LOOK_MS);
 }
 
-int place_keeps_answer(struct pool_run *e, const json_t *frame,
+int entry_keeps_answer(struct pool_run *e, const json_t *frame,
                        const char *json)
 {
     enum leftover left = leftover_find(e, frame);
     if (left == LEFT_NOTHING)
         return 0;
-    e->answer = strndup(json, e->place->resident.frame_len);
+    e->answer = strndup(json, e->entry->resident.frame_len);
     check(e->answer != NULL);
     answer_wait(e, left);
     return 1;
 }
 
-void place_settle(struct pool_run *e)
+void entry_settle(struct pool_run *e)
 {
     if (e == NULL || !e->lingers || e->answer == NULL ||
-        e->place->state != PLACE_BUSY)
+        e->entry->state != ENTRY_BUSY)
         return;
     if (e->ending != RUN_COMPLETED ? cancelled_look(e) == LEFT_NOTHING
                                    : programs_signal(e, 0).n_own == 0)
-        place_hear_kept(e);
+        entry_hear_kept(e);
 }
 
 /* ---- Cancelling ---------------------------------------------------------- */
 
-void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
+void entry_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
 {
     /* An application may end a program as soon as it reads the cancel. The
      * orphans of that program are then no longer among its descendants. */
@@ -217,19 +217,19 @@ void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
     (void)programs_signal(e, SIGTERM);
     e->has_programs |= has_programs;
     if (is_attached(e) && e->has_steps)
-        place_ping(e->place, now_ms); /* for overstay_begin */
+        entry_ping(e->entry, now_ms); /* for overstay_begin */
 }
 
-void place_cut(struct pool_run *e, int64_t now_ms)
+void entry_cut(struct pool_run *e, int64_t now_ms)
 {
     if (!is_attached(e)) {
         if (e->ending == RUN_COMPLETED && e->answer == NULL)
             e->ending = RUN_STOPPED;
-        place_kill(e->place);
+        entry_kill(e->entry);
         return;
     }
     if (e->ending == RUN_COMPLETED)
-        place_cancel(e, RUN_STOPPED, now_ms);
+        entry_cancel(e, RUN_STOPPED, now_ms);
     pool_run_set_due(e, now_ms);
 }
 
@@ -244,14 +244,14 @@ static int64_t stall_patience_ms(const struct pool_run *e)
  * this is called repeatedly. */
 static void run_overdue(struct pool_run *e, int64_t now_ms)
 {
-    struct place *p = e->place;
+    struct entry *p = e->entry;
     if (is_attached(e) && cancelled_look(e) == LEFT_DYING) {
         e->due_ms = now_ms + LOOK_MS;
     } else if (is_attached(e)) {
         overstay_begin(e, now_ms);
     } else if (!e->had_company || (p->is_stalled && now_ms - p->pinged_ms >=
                                                         stall_patience_ms(e))) {
-        place_kill(p);
+        entry_kill(p);
     } else {
         if (!e->lingers)
             (void)programs_signal(e, SIGKILL);
@@ -266,31 +266,31 @@ static void run_overdue(struct pool_run *e, int64_t now_ms)
 static void run_time_out(struct pool_run *e, int64_t now_ms)
 {
     if (!e->had_company) {
-        place_cancel(e, RUN_TIMEOUT, now_ms);
+        entry_cancel(e, RUN_TIMEOUT, now_ms);
     } else if (!e->is_late) {
         e->is_late = 1;
         e->due_ms = now_ms + stall_patience_ms(e);
-        place_ping(e->place, now_ms);
+        entry_ping(e->entry, now_ms);
     } else {
-        place_cancel(e, RUN_TIMEOUT, now_ms);
+        entry_cancel(e, RUN_TIMEOUT, now_ms);
         run_overdue(e, now_ms);
     }
 }
 
-void place_cancel_late(struct place *p, int64_t now_ms)
+void entry_cancel_late(struct entry *p, int64_t now_ms)
 {
     for (struct pool_run *e = p->run; e != NULL; e = e->next)
         if (e->is_late && e->answer == NULL && e->ending == RUN_COMPLETED)
-            place_cancel(e, RUN_TIMEOUT, now_ms);
+            entry_cancel(e, RUN_TIMEOUT, now_ms);
 }
 
 /* Runs that join during this loop go to the front of the list, so it skips
  * them. */
-void place_runs_due(struct place *p, int64_t now_ms)
+void entry_runs_due(struct entry *p, int64_t now_ms)
 {
     struct pool_run *e, *next;
     stall_look(p, now_ms);
-    for (e = p->run; e != NULL && p->state == PLACE_BUSY; e = next) {
+    for (e = p->run; e != NULL && p->state == ENTRY_BUSY; e = next) {
         next = e->next;
         if (e->due_ms > now_ms)
             continue;
@@ -301,7 +301,7 @@ void place_runs_due(struct place *p, int64_t now_ms)
         else
             run_overdue(e, now_ms);
     }
-    place_look_at(p, p->watch_ms);
+    entry_look_at(p, p->watch_ms);
     for (e = p->run; e != NULL; e = e->next)
-        place_look_at(p, e->due_ms);
+        entry_look_at(p, e->due_ms);
 }

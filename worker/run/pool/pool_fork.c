@@ -11,34 +11,34 @@
 
 #define FORK_MS 30000 /* how long the template may take to answer */
 
-static void template_ask(struct pool *pool, struct place *p)
+static void template_ask(struct pool *pool, struct entry *p)
 {
     if (resident_ask(&p->resident, &pool->template->resident) < 0) {
-        place_fail_start(p);
+        entry_fail_start(p);
         return;
     }
     pool->forking = p;
-    place_set_due(pool->template, clock_mono_ms() + FORK_MS);
+    entry_set_due(pool->template, clock_mono_ms() + FORK_MS);
 }
 
 void template_feed(struct pool *pool)
 {
-    struct place *template = pool->template;
+    struct entry *template = pool->template;
     if (template == NULL)
         return;
-    for (struct place *p = pool->places; p < template; p++) {
-        if (p->state != PLACE_FORKING || p == pool->forking)
+    for (struct entry *p = pool->entries; p < template; p++) {
+        if (p->state != ENTRY_FORKING || p == pool->forking)
             continue;
         if (!pool_is_needed(pool))
-            p->state = PLACE_EMPTY;
-        else if (place_is_unused(template))
-            place_start(template);
-        else if (template->state == PLACE_TEMPLATE && pool->forking == NULL)
+            p->state = ENTRY_EMPTY;
+        else if (entry_is_unused(template))
+            entry_start(template);
+        else if (template->state == ENTRY_TEMPLATE && pool->forking == NULL)
             template_ask(pool, p);
     }
-    if (!pool_is_needed(pool) && template->state == PLACE_TEMPLATE &&
+    if (!pool_is_needed(pool) && template->state == ENTRY_TEMPLATE &&
         pool->forking == NULL)
-        place_dismiss(template);
+        entry_dismiss(template);
 }
 
 static void refusal_log(const struct log *log, const char *connections,
@@ -64,10 +64,10 @@ static void refusal_log(const struct log *log, const char *connections,
 static void template_give_up(struct pool *pool)
 {
     pool->must_not_fork = 1;
-    place_dismiss(pool->template);
-    for (struct place *p = pool->places; p < pool->template; p++)
-        if (p->state == PLACE_FORKING)
-            place_start(p);
+    entry_dismiss(pool->template);
+    for (struct entry *p = pool->entries; p < pool->template; p++)
+        if (p->state == ENTRY_FORKING)
+            entry_start(p);
 }
 
 void template_on_hello(struct pool *pool, const json_t *frame)
@@ -80,13 +80,13 @@ void template_on_hello(struct pool *pool, const json_t *frame)
         template_give_up(pool);
         return;
     }
-    place_enter(pool->template, PLACE_TEMPLATE, INT64_MAX);
+    entry_enter(pool->template, ENTRY_TEMPLATE, INT64_MAX);
     template_feed(pool);
 }
 
 void template_on_forked(struct pool *pool, const json_t *frame)
 {
-    struct place *p = pool->forking, *template = pool->template;
+    struct entry *p = pool->forking, *template = pool->template;
     const char *why = json_string_value(json_object_get(frame, "error"));
     double pid = json_number_value(json_object_get(frame, "pid"));
     if (p == NULL) {
@@ -95,14 +95,14 @@ void template_on_forked(struct pool *pool, const json_t *frame)
     }
     pool->forking = NULL;
     template->n_failures = 0;
-    if (template->state == PLACE_TEMPLATE)
+    if (template->state == ENTRY_TEMPLATE)
         template->due_ms = INT64_MAX;
     if (resident_adopt(&p->resident, &template->resident,
                        pid > 0 && pid < INT32_MAX ? (pid_t)pid : 0,
                        why != NULL ? why : "the process is not its fork") < 0)
-        place_fail_start(p);
+        entry_fail_start(p);
     else
-        place_await_hello(p);
+        entry_await_hello(p);
     template_feed(pool);
 }
 

@@ -17,7 +17,7 @@
  * could not do the undo either. */
 static int may_write_off(const struct pool_run *e, int64_t now_ms)
 {
-    const struct place *p = e->place;
+    const struct entry *p = e->entry;
     int64_t grace_ms = run_grace_ms(e->run, &e->pool->pools->o);
     return e->has_steps && e->is_concurrent &&
            (p->pinged_ms == 0 || now_ms - p->pinged_ms < grace_ms) &&
@@ -26,7 +26,7 @@ static int may_write_off(const struct pool_run *e, int64_t now_ms)
 
 void overstay_begin(struct pool_run *e, int64_t now_ms)
 {
-    struct place *p = e->place;
+    struct entry *p = e->entry;
     e->due_ms = INT64_MAX;
     p->takes_more |= e->is_concurrent; /* even if it was to be alone */
     if (!may_write_off(e, now_ms)) {
@@ -43,10 +43,10 @@ void overstay_begin(struct pool_run *e, int64_t now_ms)
              log_text("id", e->run->id), log_text("function", e->run->function),
              log_text("text", "its function does not return, and may still be "
                               "running beside its retry or its compensation"));
-    place_write_off(e);
+    entry_write_off(e);
 }
 
-int overstay_hear(struct place *p, const json_t *frame, int is_last)
+int overstay_hear(struct entry *p, const json_t *frame, int is_last)
 {
     const char *name = json_string_value(json_object_get(frame, "run"));
     const char *id = json_string_value(json_object_get(p->written_off, name));

@@ -3,7 +3,7 @@
  * task which would only wait here while another worker is idle.
  *
  * A process that is starting has no room until its hello, which may take
- * minutes. But an unused place has room, because only tasks make the pool
+ * minutes. But an unused entry has room, because only tasks make the pool
  * grow. That room is "unready": its tasks stay ASSIGNED until a process has
  * loaded (decide/assigned.c).
  *

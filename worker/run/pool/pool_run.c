@@ -44,7 +44,7 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     capture_init(&e->output, run->may_clear);
     e->progress = (struct run_progress){0};
     e->error[0] = '\0';
-    memset(e->name, 0, sizeof(e->name)); /* place_find reads beyond its end */
+    memset(e->name, 0, sizeof(e->name)); /* entry_find reads beyond its end */
     snprintf(e->name, sizeof(e->name), "%s@%" PRIu64 "%s", run->id, run->fence,
              run->collection != NULL ? "+" : "");
     run->slot = e;
@@ -83,7 +83,7 @@ void queue_remove(struct pool_run *e)
 void pool_run_end_soon(struct pool_run *e)
 {
     struct pools *ps = e->pool->pools;
-    e->place = NULL;
+    e->entry = NULL;
     e->next = ps->over;
     ps->over = e;
     event_active(ps->timer, 0, 0);
@@ -142,22 +142,22 @@ static void cancel_send(struct pool_run *e, const char *name,
     const char *reason = why == RUN_TIMEOUT ? "timeout"
                          : run->is_recalled ? "shutdown"
                                             : "stopped";
-    place_send(e->place, json_pack("{s:s, s:s, s:s}", "type", "cancel", "run",
+    entry_send(e->entry, json_pack("{s:s, s:s, s:s}", "type", "cancel", "run",
                                    name, "reason", reason));
 }
 
 static void member_on_cancel(struct member *m)
 {
     struct pool_run *e = m->collection->run.slot;
-    if (e->place != NULL)
+    if (e->entry != NULL)
         cancel_send(e, m->name, m->run, m->end.outcome);
 }
 
 int pool_run_begin(struct pool_run *e, int64_t now_ms)
 {
-    struct place *place = e->place;
+    struct entry *entry = e->entry;
     struct buf *frame = &e->pool->pools->frame;
-    const char *lack = abilities_lack(&place->hello, e->run->function,
+    const char *lack = abilities_lack(&entry->hello, e->run->function,
                                       e->run->collection != NULL);
     if (lack != NULL) {
         snprintf(e->error, sizeof(e->error), "%s", lack);
@@ -169,8 +169,8 @@ int pool_run_begin(struct pool_run *e, int64_t now_ms)
     e->run->late_ms += now_ms - e->came_ms; /* The timeout counts from now. */
     e->run->deadline_wall_ms += now_ms - e->came_ms;
     e->came_ms = now_ms;
-    e->run->takes_large = place->hello.takes_large;
-    size_t most = place->resident.frames.most;
+    e->run->takes_large = entry->hello.takes_large;
+    size_t most = entry->resident.frames.most;
     if (run_write(e, frame) < 0 || frame->len - FRAME_HEAD > most) {
         frame_forget(frame);
         snprintf(e->error, sizeof(e->error),
@@ -182,11 +182,11 @@ int pool_run_begin(struct pool_run *e, int64_t now_ms)
     if (e->waits != NULL)
         pool_run_say_wait(e, NULL, "");
     if (e->had_company) {
-        resident_send_soon(&place->resident, frame);
+        resident_send_soon(&entry->resident, frame);
     } else {
-        resident_listen(&place->resident, e->run->may_clear);
-        place->resident.also = e->is_concurrent ? &e->output : NULL;
-        resident_send(&place->resident, frame);
+        resident_listen(&entry->resident, e->run->may_clear);
+        entry->resident.also = e->is_concurrent ? &e->output : NULL;
+        resident_send(&entry->resident, frame);
     }
     frame_forget(frame);
     return 0;
@@ -258,7 +258,7 @@ static void output_add(struct pool_run *e, const json_t *text)
 {
     if (json_is_string(text))
         capture_add(e->is_concurrent ? &e->output
-                                     : resident_capture(&e->place->resident),
+                                     : resident_capture(&e->entry->resident),
                     PIPE_OUT, json_string_value(text),
                     json_string_length(text));
 }
@@ -316,9 +316,9 @@ void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
     size_t len;
     const char *state = frame_value(json, "state", &len);
     if (state == NULL)
-        resident_break(&e->place->resident, "a save without a state");
+        resident_break(&e->entry->resident, "a save without a state");
     else if (step_value_check(STEP_STATE, state, len, &why) < 0)
-        resident_break(&e->place->resident, why.text);
+        resident_break(&e->entry->resident, why.text);
     else if (json_is_string(step) &&
              journal_name_is_valid(json_string_value(step),
                                    json_string_length(step)))
@@ -338,12 +338,12 @@ void pool_run_on_emit(struct pool_run *e, const struct json_t *frame,
                                   json_is_true(json_object_get(frame, "new"))};
     value.json = frame_value(json, "value", &value.len);
     if (value.json == NULL)
-        resident_break(&e->place->resident, "an emit without a value");
+        resident_break(&e->entry->resident, "an emit without a value");
     else if (value.step != NULL &&
              !journal_name_is_valid(value.step, json_string_length(step)))
-        resident_break(&e->place->resident, "an emit with an invalid step");
+        resident_break(&e->entry->resident, "an emit with an invalid step");
     else if (step_value_check(STEP_EMITTED, value.json, value.len, &why) < 0)
-        resident_break(&e->place->resident, why.text);
+        resident_break(&e->entry->resident, why.text);
     else
         o->on_emit(e->run, &value, o->arg);
 }
@@ -352,7 +352,7 @@ void pools_saved(struct executor *executor, struct run *run, int64_t n)
 {
     struct pool_run *e = run->slot;
     (void)executor;
-    place_send(e->place, json_pack("{s:s, s:s, s:I}", "type", "saved", "run",
+    entry_send(e->entry, json_pack("{s:s, s:s, s:I}", "type", "saved", "run",
                                    e->name, "n", (json_int_t)n));
 }
 
@@ -361,8 +361,8 @@ static struct capture *output_get(struct pool_run *e)
 {
     if (e->is_concurrent)
         return &e->output;
-    return e->place != NULL && e->place->resident.has_capture
-               ? &e->place->resident.capture
+    return e->entry != NULL && e->entry->resident.has_capture
+               ? &e->entry->resident.capture
                : NULL;
 }
 
@@ -390,7 +390,7 @@ static void pool_run_free(struct pool_run *e)
 static void pool_run_deliver(struct pool_run *e, struct run_result *result)
 {
     struct pools *ps = e->pool->pools;
-    struct resident *r = e->place != NULL ? &e->place->resident : NULL;
+    struct resident *r = e->entry != NULL ? &e->entry->resident : NULL;
     struct run *run = e->run;
     struct buf output;
     result->is_unrun |= e->is_unrun;
@@ -458,7 +458,7 @@ void pool_run_on_done(struct pool_run *e, const struct json_t *frame,
     (void)frame;
     struct run_result result = result_of_done(json, e->error);
     if (!e->had_company)
-        resident_drain(&e->place->resident);
+        resident_drain(&e->entry->resident);
     pool_run_deliver(e, &result);
 }
 
@@ -471,7 +471,7 @@ void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
         snprintf(e->error, sizeof(e->error), "%s", why.text);
         result.outcome = RUN_FAILED;
     }
-    resident_drain(&e->place->resident);
+    resident_drain(&e->entry->resident);
     pool_run_deliver(e, &result);
 }
 
@@ -479,7 +479,7 @@ void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
                         const char *json)
 {
     (void)json;
-    struct resident *r = &e->place->resident;
+    struct resident *r = &e->entry->resident;
     struct run_result result = result_of_failed(frame, e->error);
     struct buf tail;
     if (json_is_true(json_object_get(frame, "before_cancel")) &&
@@ -513,7 +513,7 @@ void loss_describe(struct resident *r, const char *prefix,
 
 void pool_run_lose(struct pool_run *e)
 {
-    struct resident *r = &e->place->resident;
+    struct resident *r = &e->entry->resident;
     struct run_result result = {.outcome = RUN_FAILED};
     loss_describe(r,
                   r->fault[0] != '\0' ? "the child broke the protocol: " : "",

@@ -39,19 +39,19 @@ static int needs_own_process(const struct pool_run *e)
 /* ---- Counting ------------------------------------------------------------ */
 
 /* Returns 1 if further runs may join those of a busy process. */
-static int is_open(const struct place *p)
+static int is_open(const struct entry *p)
 {
-    return p->state == PLACE_BUSY && p->run != NULL && p->takes_more &&
+    return p->state == ENTRY_BUSY && p->run != NULL && p->takes_more &&
            p != p->pool->clearing;
 }
 
-static int answers(const struct place *p)
+static int answers(const struct entry *p)
 {
     return !p->is_stalled && !resident_has_ended(&p->resident);
 }
 
 /* Counts a busy process whose runs are of functions that can share. */
-static void census_add_shared(struct census *c, const struct place *p)
+static void census_add_shared(struct census *c, const struct entry *p)
 {
     if (p->is_retired) {
         c->n_staying--;
@@ -69,7 +69,7 @@ static void census_add_shared(struct census *c, const struct place *p)
 static int runs_of_each(const struct pool *pool, const struct census *c)
 {
     int n_closed = c->n_busy - c->n_open + c->n_cleared;
-    int n = MAX(pool->n_places - n_closed, 1);
+    int n = MAX(pool->n_entries - n_closed, 1);
     if (!pool->how->is_elastic || pool->how->concurrency <= 1 ||
         n >= pool->n_kept)
         return MAX(pool->how->concurrency, 1);
@@ -78,7 +78,7 @@ static int runs_of_each(const struct pool *pool, const struct census *c)
 
 static void census_add_room(struct census *c, const struct pool *pool)
 {
-    for (struct place *p = pool->places; p < pool->places + pool->n_reached;
+    for (struct entry *p = pool->entries; p < pool->entries + pool->n_reached;
          p++) {
         int64_t left = pool->how->max_tasks - p->n_runs;
         int most = left > 0 && left < c->each ? (int)left : c->each;
@@ -94,24 +94,24 @@ static void census_add_room(struct census *c, const struct pool *pool)
 struct census sharing_census(const struct pool *pool)
 {
     struct census c = {.n_vacant = pool->n_kept,
-                       .n_unused = pool->n_places - pool->n_reached};
-    for (struct place *p = pool->places; p < pool->places + pool->n_reached;
+                       .n_unused = pool->n_entries - pool->n_reached};
+    for (struct entry *p = pool->entries; p < pool->entries + pool->n_reached;
          p++) {
-        c.n_idle += p->state == PLACE_IDLE;
-        c.n_busy += p->state == PLACE_BUSY;
-        c.n_unused += place_is_unused(p);
-        c.n_staying += !place_is_unused(p) && p->state != PLACE_LEAVING;
-        c.n_coming += p->state != PLACE_IDLE && p->state != PLACE_BUSY &&
-                      !place_is_unused(p);
-        if (p->state == PLACE_BUSY && p->run != NULL && p->run->is_concurrent)
+        c.n_idle += p->state == ENTRY_IDLE;
+        c.n_busy += p->state == ENTRY_BUSY;
+        c.n_unused += entry_is_unused(p);
+        c.n_staying += !entry_is_unused(p) && p->state != ENTRY_LEAVING;
+        c.n_coming += p->state != ENTRY_IDLE && p->state != ENTRY_BUSY &&
+                      !entry_is_unused(p);
+        if (p->state == ENTRY_BUSY && p->run != NULL && p->run->is_concurrent)
             census_add_shared(&c, p);
     }
-    c.n_cleared = pool->clearing != NULL && pool->clearing->state == PLACE_IDLE;
+    c.n_cleared = pool->clearing != NULL && pool->clearing->state == ENTRY_IDLE;
     c.each = runs_of_each(pool, &c);
     if (c.n_open > 0)
         census_add_room(&c, pool);
     if (pool->n_kept == 1 && c.n_alone + pool->n_waiting_alone > 0)
-        c.n_vacant += pool->n_places > 1;
+        c.n_vacant += pool->n_entries > 1;
     c.n_vacant = MAX(c.n_vacant, 0);
     if (pool->fault[0] != '\0')
         c.n_coming = 0;
@@ -138,14 +138,14 @@ static int is_full(const struct pool *pool)
 }
 
 /* Returns the process for a run, or NULL if the run has to wait. */
-static struct place *place_choose(struct pool *pool, const struct pool_run *e)
+static struct entry *entry_choose(struct pool *pool, const struct pool_run *e)
 {
     if (is_full(pool))
         return NULL;
     if (needs_own_process(e))
         return pool->idle;
     const struct census c = sharing_census(pool);
-    struct place *idle = pool->idle;
+    struct entry *idle = pool->idle;
     if (idle != NULL && idle == pool->clearing && !e->run->is_alone)
         idle = idle->next_idle;
     int must_wait =
@@ -153,7 +153,7 @@ static struct place *place_choose(struct pool *pool, const struct pool_run *e)
     if (idle != NULL && c.n_vacant > 0 && !must_wait)
         return idle;
     if (e->run->is_alone && !must_be_alone(e) && pool->clearing != NULL &&
-        pool->clearing->state == PLACE_BUSY && answers(pool->clearing))
+        pool->clearing->state == ENTRY_BUSY && answers(pool->clearing))
         return pool->clearing;
     return c.emptiest != NULL && !must_be_alone(e) &&
                    can_share(e, c.emptiest->hello.concurrent)
@@ -163,15 +163,15 @@ static struct place *place_choose(struct pool *pool, const struct pool_run *e)
 
 /* The same for the run of a broadcast. It overfills a process only under the
  * entry "*", because other children may rely on their `concurrency`. */
-static struct place *place_choose_for_cast(struct pool *pool,
+static struct entry *entry_choose_for_cast(struct pool *pool,
                                            const struct pool_run *e)
 {
-    struct place *best = place_choose(pool, e);
+    struct entry *best = entry_choose(pool, e);
     if (best != NULL || pool->idle != NULL)
         return best != NULL ? best : pool->idle;
-    for (struct place *p = pool->places; p < pool->places + pool->n_reached;
+    for (struct entry *p = pool->entries; p < pool->entries + pool->n_reached;
          p++)
-        if (pool->how->reports && !e->run->is_alone && p->state == PLACE_BUSY &&
+        if (pool->how->reports && !e->run->is_alone && p->state == ENTRY_BUSY &&
             p->takes_more && answers(p) && can_share(e, p->hello.concurrent) &&
             (best == NULL || p->n_held < best->n_held))
             best = p;
@@ -181,12 +181,12 @@ static struct place *place_choose_for_cast(struct pool *pool,
 /* ---- Making room --------------------------------------------------------- */
 
 /* The timer starts the process, because a start that fails calls on_done. */
-static void place_add(struct pool *pool)
+static void entry_add(struct pool *pool)
 {
-    for (int i = 0; i < pool->n_places + pool->n_spare; i++)
-        if (place_is_unused(&pool->places[i])) {
+    for (int i = 0; i < pool->n_entries + pool->n_spare; i++)
+        if (entry_is_unused(&pool->entries[i])) {
             pool->n_reached = MAX(pool->n_reached, i + 1);
-            place_set_due(&pool->places[i], clock_mono_ms());
+            entry_set_due(&pool->entries[i], clock_mono_ms());
             return;
         }
 }
@@ -196,7 +196,7 @@ void pool_replenish(struct pool *pool)
     const struct census c = sharing_census(pool);
     if (c.n_staying < pool->n_kept && c.n_unused > 0 && c.n_retired > 0 &&
         !pool->pools->is_retiring && !pool->pools->is_terminating)
-        place_add(pool);
+        entry_add(pool);
 }
 
 /* The last open process stays open, unless it is the only one. A run can wait
@@ -226,7 +226,7 @@ void sharing_expect(struct pool *pool, int n, int needs_own)
         n_wanted += !e->run->is_alone && needs_own_process(e);
     n = n_wanted - c.n_coming - c.n_idle;
     for (int i = 0; i < n && i < c.n_unused; i++)
-        place_add(pool);
+        entry_add(pool);
     if (needs_own && c.n_unused + c.n_idle + c.n_coming == 0)
         pool_clear(pool, &c);
 }
@@ -239,7 +239,7 @@ static void pool_grow(struct pool *pool, const struct pool_run *e)
     if ((pool->pools->is_retiring && c.n_staying == 0 && c.n_unused == 0) ||
         (e->run->is_cast && c.n_coming + c.n_idle == 0 &&
          pool->fault[0] == '\0')) {
-        place_add(pool);
+        entry_add(pool);
         return;
     }
     int n = pool->pools->o.n_threads - pool->n_held;
@@ -254,7 +254,7 @@ static void pool_grow(struct pool *pool, const struct pool_run *e)
     }
     n = n_wanted - c.n_coming - c.n_idle;
     for (int i = 0; i < n && i < c.n_unused; i++)
-        place_add(pool);
+        entry_add(pool);
     if (must_clear && c.n_coming == 0)
         pool_clear(pool, &c);
 }
@@ -274,15 +274,15 @@ static int may_be_passed(const struct pool *pool, const struct pool_run *e)
 void pool_feed(struct pool *pool)
 {
     for (struct pool_run *e = pool->first, *next; e != NULL; e = next) {
-        struct place *p = e->run->is_cast ? place_choose_for_cast(pool, e)
-                                          : place_choose(pool, e);
+        struct entry *p = e->run->is_cast ? entry_choose_for_cast(pool, e)
+                                          : entry_choose(pool, e);
         next = e->next;
         if (p != NULL) {
             if (e->run->is_alone || needs_own_process(e))
                 pool->clearing = NULL;
             queue_remove(e);
             e->is_concurrent = can_share(e, p->hello.concurrent);
-            place_take(p, e);
+            entry_take(p, e);
             continue;
         }
         pool_grow(pool, e);
@@ -300,10 +300,10 @@ void pool_feed(struct pool *pool)
 void sharing_make_way(struct pool *pool, int64_t now_ms)
 {
     const struct census c = sharing_census(pool);
-    struct place *p = pool->clearing != NULL ? pool->clearing : c.emptiest;
+    struct entry *p = pool->clearing != NULL ? pool->clearing : c.emptiest;
     if (pool->first->run->is_alone &&
         now_ms >= pool->first->came_ms + TURN_MS &&
         c.n_alone + c.n_vacant == 0 && c.n_unused > 0 && p != NULL)
-        place_retire(p, "a run needs a process to itself");
+        entry_retire(p, "a run needs a process to itself");
     pool_feed(pool);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Handles a process from its start to its hello. A start that fails is no
  * task's fault, so the waiting runs go back. The pool then counts on no new
- * process until one has said hello, and the place tries again after a pause
+ * process until one has said hello, and the entry tries again after a pause
  * that grows. */
 #include <jansson.h>
 #include <stdio.h>
@@ -21,44 +21,44 @@
 
 /* ---- Starting ------------------------------------------------------------ */
 
-void place_start(struct place *p)
+void entry_start(struct entry *p)
 {
     struct pool *pool = p->pool;
     p->n_runs = 0;
     p->was_told = p->is_retired = 0;
-    place_enter(p, PLACE_EMPTY, INT64_MAX);
+    entry_enter(p, ENTRY_EMPTY, INT64_MAX);
     p->resident.is_template = p == pool->template;
     if (p == pool->template && pool->must_not_fork)
         return;
     if (!pool_is_needed(pool)) {
-        place_vacate(p);
+        entry_vacate(p);
     } else if (pool->template != NULL && p != pool->template &&
                !pool->must_not_fork) {
-        p->state = PLACE_FORKING;
+        p->state = ENTRY_FORKING;
         template_feed(pool);
     } else if (resident_start(&p->resident) < 0) {
-        place_fail_start(p);
+        entry_fail_start(p);
     } else {
-        place_await_hello(p);
+        entry_await_hello(p);
     }
 }
 
 /* Its stderr is held back at first. If the start fails, the log shows the
  * traceback once, and not for each process. */
-void place_await_hello(struct place *p)
+void entry_await_hello(struct entry *p)
 {
     log_debug(p->pool->pools->o.log, log_event("child"),
               log_text("program", pool_name(p->pool)),
               log_n("pid", p->resident.kid.pid));
     p->began_ms = clock_mono_ms();
     p->resident.lines[PIPE_ERR].is_held = 1;
-    place_enter(p, PLACE_STARTING,
+    entry_enter(p, ENTRY_STARTING,
                 resident_is_attached(&p->resident)
                     ? INT64_MAX
                     : p->began_ms + MIN(SLOW_MS, p->pool->start_timeout_ms));
 }
 
-void place_starting_due(struct place *p, int64_t now_ms)
+void entry_starting_due(struct entry *p, int64_t now_ms)
 {
     struct pool *pool = p->pool;
     struct resident *r = &p->resident;
@@ -83,12 +83,12 @@ void place_starting_due(struct place *p, int64_t now_ms)
                  log_text("text", "it is still starting: the worker waits"));
         pools_wake(pool->pools);
     }
-    place_set_due(p, now_ms + MIN(SLOW_AGAIN_MS, left_ms));
+    entry_set_due(p, now_ms + MIN(SLOW_AGAIN_MS, left_ms));
 }
 
 /* Keeps how its process has started, for children_executor_news: either an error,
  * or parts of its hello, which it takes. */
-static void place_report(struct place *p, const char *error, json_t *hello)
+static void entry_report(struct entry *p, const char *error, json_t *hello)
 {
     struct pools *ps = p->pool->pools;
     if (error != NULL && ps->news.error[0] != '\0')
@@ -137,7 +137,7 @@ static void abilities_read(struct abilities *a, const json_t *frame)
 }
 
 /* Returns what is wrong with a hello, or NULL. */
-static const char *hello_fault(const struct place *p, const json_t *frame)
+static const char *hello_fault(const struct entry *p, const json_t *frame)
 {
     if (json_number_value(json_object_get(frame, "protocol")) != 1)
         return "it does not speak version 1 of the protocol";
@@ -160,12 +160,12 @@ static json_t *settings_read(const char *json)
     return text != NULL ? json_loadb(text, len, 0, NULL) : NULL;
 }
 
-void place_on_hello(struct place *p, const json_t *frame, const char *json)
+void entry_on_hello(struct entry *p, const json_t *frame, const char *json)
 {
     struct pool *pool = p->pool;
     struct resident *r = &p->resident;
     const char *name = json_string_value(json_object_get(frame, "name"));
-    if (p->state != PLACE_STARTING)
+    if (p->state != ENTRY_STARTING)
         return;
     if (hello_fault(p, frame) != NULL) {
         resident_break(r, hello_fault(p, frame));
@@ -191,7 +191,7 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
     p->n_pings = p->pinged_ms = p->loaded_ms = 0;
     p->is_stalled = p->was_stalled = 0;
     if (pool->how->reports)
-        place_report(p, NULL,
+        entry_report(p, NULL,
                      json_pack("{s:O*, s:o*, s:O*, s:O*}", "functions",
                                p->hello.functions, "settings",
                                settings_read(json), "url",
@@ -199,28 +199,28 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
                                json_object_get(frame, "limits")));
     pool->n_warned = 0;
     pool->noted_ms = 0;
-    place_tell_terminating(p);
-    place_rest(p);
+    entry_tell_terminating(p);
+    entry_rest(p);
 }
 
 /* ---- Ends, and starts that fail ------------------------------------------ */
 
-/* Returns 1 if a place beyond n_kept need not try again, because another place
+/* Returns 1 if an entry beyond n_kept need not try again, because another entry
  * does. */
-static int place_may_give_up(const struct place *p)
+static int entry_may_give_up(const struct entry *p)
 {
     const struct pool *pool = p->pool;
-    if (p == pool->template || p < pool->places + pool->n_kept)
+    if (p == pool->template || p < pool->entries + pool->n_kept)
         return 0;
-    for (const struct place *o = pool->places;
-         o < pool->places + pool->n_reached; o++)
-        if (o != p && !place_is_unused(o) && o->state <= PLACE_STARTING)
+    for (const struct entry *o = pool->entries;
+         o < pool->entries + pool->n_reached; o++)
+        if (o != p && !entry_is_unused(o) && o->state <= ENTRY_STARTING)
             return 1;
     return 0;
 }
 
 /* Logs `what`, and starts the next process after a pause. */
-static void place_back_off(struct place *p, const char *what)
+static void entry_back_off(struct entry *p, const char *what)
 {
     const struct log *log = p->pool->pools->o.log;
     int64_t wait_ms =
@@ -232,11 +232,11 @@ static void place_back_off(struct place *p, const char *what)
     log_at(log, is_first ? STINT_LOG_WARN : STINT_LOG_DEBUG, log_event("child"),
            log_text("program", pool_name(p->pool)), log_text("error", what),
            log_s("again_s", wait_ms));
-    place_set_due(p,
-                  place_may_give_up(p) ? INT64_MAX : clock_mono_ms() + wait_ms);
+    entry_set_due(p,
+                  entry_may_give_up(p) ? INT64_MAX : clock_mono_ms() + wait_ms);
 }
 
-static void place_describe_end(const struct place *p, char *text, size_t cap)
+static void entry_describe_end(const struct entry *p, char *text, size_t cap)
 {
     const struct resident *r = &p->resident;
     if (r->fault[0] != '\0')
@@ -266,17 +266,17 @@ static void cause_add(const struct resident *r, char *text, size_t cap)
     buf_close(&tail);
 }
 
-void place_fail_start(struct place *p)
+void entry_fail_start(struct entry *p)
 {
     struct pool *pool = p->pool;
     struct resident *r = &p->resident;
     char why[ERROR_BYTES_MAX + 1];
-    p->state = PLACE_EMPTY;
-    place_describe_end(p, pool->fault, sizeof(pool->fault));
+    p->state = ENTRY_EMPTY;
+    entry_describe_end(p, pool->fault, sizeof(pool->fault));
     if (r->fault[0] != '\0')
         snprintf(pool->fault, sizeof(pool->fault), "%s", r->fault);
     if (pool->how->reports) {
-        place_report(p,
+        entry_report(p,
                      r->status == 0 ? "the child ended without naming a task"
                                     : pool->fault,
                      NULL);
@@ -285,7 +285,7 @@ void place_fail_start(struct place *p)
         echo_end(r->home->echo, &r->lines[PIPE_ERR]);
     }
     cause_add(r, pool->fault, sizeof(pool->fault));
-    place_back_off(p, pool->fault);
+    entry_back_off(p, pool->fault);
     loss_describe(r, "the child did not start: ", why);
     while (pool->first != NULL)
         pool_run_give_back(pool->first, why);
@@ -296,9 +296,9 @@ void place_fail_start(struct place *p)
 /* Call it when a process is gone. If the pool now lacks a process, it gets one
  * at once. But if the old process has failed before its first run, the next one
  * follows after a pause. */
-void place_on_gone(struct resident *r)
+void entry_on_gone(struct resident *r)
 {
-    struct place *p = (struct place *)r;
+    struct entry *p = (struct entry *)r;
     int had_run = p->run != NULL || p->n_runs > 0;
     char text[300];
     abilities_forget(&p->hello);
@@ -309,15 +309,15 @@ void place_on_gone(struct resident *r)
     if (p == p->pool->template)
         template_forget_ask(p->pool);
     pools_wake(p->pool->pools);
-    if (p->state == PLACE_STARTING) {
-        place_fail_start(p);
+    if (p->state == ENTRY_STARTING) {
+        entry_fail_start(p);
         return;
     }
-    place_enter(p, PLACE_EMPTY, INT64_MAX);
-    place_lose_runs(p);
+    entry_enter(p, ENTRY_EMPTY, INT64_MAX);
+    entry_lose_runs(p);
     resident_ignore(r);
     echo_end(r->home->echo, &r->lines[PIPE_ERR]);
-    place_describe_end(p, text, sizeof(text));
+    entry_describe_end(p, text, sizeof(text));
     if (had_run || (p->was_told && !p->is_retired)) {
         if (!p->was_told)
             log_info(p->pool->pools->o.log, log_event("child"),
@@ -325,11 +325,11 @@ void place_on_gone(struct resident *r)
                      log_text("error", text));
         p->n_failures = 0;
         if (sharing_census(p->pool).n_staying < p->pool->n_kept)
-            place_start(p);
+            entry_start(p);
         else
             template_feed(p->pool);
         pool_feed(p->pool);
     } else {
-        place_back_off(p, text);
+        entry_back_off(p, text);
     }
 }

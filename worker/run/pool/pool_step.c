@@ -69,7 +69,7 @@ void pool_run_take_step(struct pool_run *e, const char *json,
         }
         step_ask_close(&ask);
     } else if (ask.n < 0) {
-        resident_break(&e->place->resident, why.text);
+        resident_break(&e->entry->resident, why.text);
     } else {
         step_refuse(e, &ask, &why);
     }
@@ -96,7 +96,7 @@ void pools_stepped(struct executor *executor, struct run *run, int64_t n,
           buf_add_str(frame, ",") == 0 && buf_add_str(frame, answer + 1) == 0 &&
           frame_end(frame) == 0);
     /* Other answers may have come with this one, and share its write. */
-    resident_send_soon(&e->place->resident, frame);
+    resident_send_soon(&e->entry->resident, frame);
     frame_forget(frame);
 }
 
@@ -104,8 +104,8 @@ void pools_stepped(struct executor *executor, struct run *run, int64_t n,
 static struct pool_run *going_get(const struct run *run)
 {
     struct pool_run *e = run->slot;
-    int goes_on = e != NULL && e->place != NULL &&
-                  e->place->state == PLACE_BUSY && e->ending == RUN_COMPLETED &&
+    int goes_on = e != NULL && e->entry != NULL &&
+                  e->entry->state == ENTRY_BUSY && e->ending == RUN_COMPLETED &&
                   e->answer == NULL;
     return goes_on ? e : NULL;
 }
@@ -130,5 +130,5 @@ void pools_leave(struct executor *executor, struct run *run)
           buf_printf(frame, "{\"type\":\"leave\",\"run\":\"%s\"}", e->name) ==
               0 &&
           frame_end(frame) == 0);
-    resident_send(&e->place->resident, frame);
+    resident_send(&e->entry->resident, frame);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs tasks in processes that stay (PROTOCOL.md). Functions with the same
- * settings share a pool. A pool has a fixed number of places, and each place
+ * settings share a pool. A pool has a fixed number of entries, and each entry
  * has one process after another. A run goes to an
  * idle process, joins other runs, or waits in the queue of its pool; its
  * timeout counts from the moment the process gets it.
  *
- * Each place has one deadline (due_ms), and one timer serves all. */
+ * Each entry has one deadline (due_ms), and one timer serves all. */
 #include "pools.h"
 
 #include <event2/event.h>
@@ -30,12 +30,12 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
     int64_t next_ms = INT64_MAX;
     if (now_mono_ms < ps->next_ms)
         return ps->next_ms;
-    for (struct place *p = ps->places; p < ps->places_end; p++)
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++)
         if (p->due_ms <= now_mono_ms)
-            place_due(p, now_mono_ms);
+            entry_due(p, now_mono_ms);
     for (int i = 0; i < ps->n_pools; i++)
         next_ms = sooner(next_ms, pool_tick(&ps->pools[i], now_mono_ms));
-    for (struct place *p = ps->places; p < ps->places_end; p++)
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++)
         next_ms = sooner(next_ms, p->due_ms);
     ps->next_ms = next_ms;
     pools_set_timer(ps, now_mono_ms);
@@ -81,7 +81,7 @@ static void pools_start(struct executor *e, struct run *run)
         prev = prev->prev;
     queue_insert(r, prev);
     pool_feed(pool);
-    if (r->place != NULL || r->error[0] != '\0')
+    if (r->entry != NULL || r->error[0] != '\0')
         return;
     if (run->is_alone)
         pool_run_say_wait(r, "turn", "It waits for a process to itself.");
@@ -101,24 +101,24 @@ static void pools_stop(struct executor *e, struct run *run, int at_once)
     (void)e;
     if (r == NULL)
         return;
-    struct place *p = r->place;
+    struct entry *p = r->entry;
     if (p == NULL) {
         if (r->ending != RUN_COMPLETED || r->error[0] != '\0')
             return; /* it is over already */
         waiting_stop(r);
         return;
     }
-    if (p->state == PLACE_EMPTY)
+    if (p->state == ENTRY_EMPTY)
         return; /* its attached process is gone */
     if (at_once)
-        place_cut(r, clock_mono_ms());
+        entry_cut(r, clock_mono_ms());
     else if (r->ending == RUN_COMPLETED && r->answer == NULL)
-        place_cancel(r, RUN_STOPPED, clock_mono_ms());
+        entry_cancel(r, RUN_STOPPED, clock_mono_ms());
 }
 
 static void pools_free(struct pools *ps)
 {
-    for (struct place *p = ps->places; p < ps->places_end; p++) {
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++) {
         resident_ignore(&p->resident);
         abilities_forget(&p->hello);
         json_decref(p->counts);
@@ -140,40 +140,40 @@ static void pools_free(struct pools *ps)
     buf_close(&ps->frame);
     buf_close(&ps->news.stderr_tail);
     json_decref(ps->news.hello);
-    free(ps->places);
+    free(ps->entries);
     free(ps->pools);
     free(ps);
 }
 
 /* Closes the processes that have ended, or all if it must. Returns 1 if all are
  * gone. */
-static int places_close(struct pools *ps, int must)
+static int entries_close(struct pools *ps, int must)
 {
     int gone = 1;
-    for (struct place *p = ps->places; p < ps->places_end; p++)
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++)
         gone &= resident_close(&p->resident, must);
     return gone;
 }
 
-static void place_end(struct place *p)
+static void entry_end(struct entry *p)
 {
     if (p == p->pool->template)
         template_forget_ask(p->pool);
-    if (p->state == PLACE_IDLE || p->state == PLACE_TEMPLATE ||
+    if (p->state == ENTRY_IDLE || p->state == ENTRY_TEMPLATE ||
         resident_is_attached(&p->resident))
-        place_send(p, json_pack("{s:s}", "type", "exit"));
-    else if (p->run != NULL || p->state == PLACE_STARTING)
+        entry_send(p, json_pack("{s:s}", "type", "exit"));
+    else if (p->run != NULL || p->state == ENTRY_STARTING)
         resident_kill(&p->resident);
 }
 
 /* Ends runs that the worker has not ended. */
 static void runs_end(struct pools *ps)
 {
-    for (struct place *p = ps->places; p < ps->places_end; p++) {
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++) {
         for (struct pool_run *e = p->run; e != NULL; e = e->next)
             e->ending = RUN_STOPPED;
-        p->state = PLACE_EMPTY;
-        place_lose_runs(p);
+        p->state = ENTRY_EMPTY;
+        entry_lose_runs(p);
     }
     for (int i = 0; i < ps->n_pools; i++)
         while (ps->pools[i].first != NULL)
@@ -186,9 +186,9 @@ static void pools_close(struct executor *e)
     struct pools *ps = (struct pools *)e;
     const struct timespec pause = {0, 1000000};
     int64_t end_ms = clock_mono_ms() + CLOSE_MS;
-    for (struct place *p = ps->places; p < ps->places_end; p++)
-        place_end(p);
-    while (!places_close(ps, clock_mono_ms() >= end_ms))
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++)
+        entry_end(p);
+    while (!entries_close(ps, clock_mono_ms() >= end_ms))
         nanosleep(&pause, NULL);
     runs_end(ps);
     pools_free(ps);
@@ -198,15 +198,15 @@ void children_executor_retire(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
     ps->is_retiring = 1;
-    for (struct place *p = ps->places; p < ps->places_end; p++)
-        place_vacate(p);
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++)
+        entry_vacate(p);
 }
 
 void children_executor_ready(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
     if (ps->attached != NULL && !ps->is_ready)
-        place_send(ps->attached, json_pack("{s:s, s:s}", "type", "ready",
+        entry_send(ps->attached, json_pack("{s:s, s:s}", "type", "ready",
                                            "worker", ps->o.worker));
     ps->is_ready = 1;
 }
@@ -215,7 +215,7 @@ void children_executor_declare(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
     if (ps->attached != NULL && ps->is_ready)
-        place_send(ps->attached, json_pack("{s:s}", "type", "declare"));
+        entry_send(ps->attached, json_pack("{s:s}", "type", "declare"));
 }
 
 void children_executor_terminating(struct executor *e)
@@ -224,10 +224,10 @@ void children_executor_terminating(struct executor *e)
     if (ps->is_terminating)
         return;
     ps->is_terminating = 1;
-    for (struct place *p = ps->places; p < ps->places_end; p++)
-        if (p->state == PLACE_TEMPLATE || p->state == PLACE_IDLE ||
-            p->state == PLACE_BUSY)
-            place_tell_terminating(p);
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++)
+        if (p->state == ENTRY_TEMPLATE || p->state == ENTRY_IDLE ||
+            p->state == ENTRY_BUSY)
+            entry_tell_terminating(p);
 }
 
 int children_executor_is_deserted(const struct executor *e)
@@ -258,8 +258,8 @@ int children_executor_is_gone(const struct executor *e)
 {
     const struct pools *ps = (const struct pools *)e;
     int gone = ps->over == NULL;
-    for (struct place *p = ps->places; p < ps->places_end; p++)
-        gone &= p->state == PLACE_EMPTY && p->pool->first == NULL;
+    for (struct entry *p = ps->entries; p < ps->entries_end; p++)
+        gone &= p->state == ENTRY_EMPTY && p->pool->first == NULL;
     return gone;
 }
 
@@ -277,7 +277,7 @@ static int spare_processes(const struct child_pool *how)
     return how->processes == 0 && how->attach_fd == 0;
 }
 
-/* Adds a pool, and gives it the next places. */
+/* Adds a pool, and gives it the next entries. */
 static void pool_add(struct pools *ps, const struct child_pool *how)
 {
     struct pool *pool = &ps->pools[ps->n_pools++];
@@ -289,18 +289,18 @@ static void pool_add(struct pools *ps, const struct child_pool *how)
     *pool =
         (struct pool){.pools = ps,
                       .how = how,
-                      .places = ps->places_end,
-                      .n_places = n,
+                      .entries = ps->entries_end,
+                      .n_entries = n,
                       .n_spare = spare_processes(how),
                       .start_timeout_ms = start_ms > 0 ? start_ms : INT64_MAX};
     pool->n_kept = pool->n_reached =
         how->n_kept > 0 && how->n_kept < n ? how->n_kept : n;
     if (how->attach_fd > 0)
-        ps->attached = pool->places;
+        ps->attached = pool->entries;
     n += pool->n_spare;
-    pool->template = how->preloads ? &pool->places[n] : NULL;
+    pool->template = how->preloads ? &pool->entries[n] : NULL;
     for (int i = 0; i < n + how->preloads; i++) {
-        struct place *p = ps->places_end++;
+        struct entry *p = ps->entries_end++;
         p->pool = pool;
         p->due_ms = INT64_MAX;
         p->resident.home = &ps->home;
@@ -313,11 +313,11 @@ static int pools_init(struct pools *ps, struct stint_err *err)
 {
     const struct executor_options *o = &ps->o;
     struct resident_home *home = &ps->home;
-    int n_functions = 0, n_places = 1;
+    int n_functions = 0, n_entries = 1;
     for (int i = 0; i < o->n_pools; i++) {
         n_functions += child_pool_is_of_functions(o->pools[i]);
-        n_places += most_processes(ps, o->pools[i]) +
-                    spare_processes(o->pools[i]) + o->pools[i]->preloads;
+        n_entries += most_processes(ps, o->pools[i]) +
+                     spare_processes(o->pools[i]) + o->pools[i]->preloads;
     }
     *home = (struct resident_home){.base = o->base,
                                    .children = o->children,
@@ -327,17 +327,18 @@ static int pools_init(struct pools *ps, struct stint_err *err)
                                    .nursery = &ps->nursery,
                                    .env = env_child(o->worker),
                                    .hash_seed = o->hash_seed,
-                                   .on_text = place_on_text,
-                                   .on_frame = place_on_frame,
-                                   .on_silent = place_on_silent,
-                                   .on_caught_up = place_on_caught_up,
-                                   .on_gone = place_on_gone};
+                                   .on_text = entry_on_text,
+                                   .on_frame = entry_on_frame,
+                                   .on_silent = entry_on_silent,
+                                   .on_caught_up = entry_on_caught_up,
+                                   .on_gone = entry_on_gone};
     snprintf(home->worker, sizeof(home->worker), "%s", o->worker);
     ps->timer = evtimer_new(o->base, pools_on_timer, ps);
     ps->pools = calloc((size_t)o->n_pools + 1, sizeof(*ps->pools));
-    ps->places = ps->places_end = calloc((size_t)n_places, sizeof(*ps->places));
+    ps->entries = ps->entries_end =
+        calloc((size_t)n_entries, sizeof(*ps->entries));
     if (home->env == NULL || ps->timer == NULL || ps->pools == NULL ||
-        ps->places == NULL)
+        ps->entries == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
     for (int i = 0; i < o->n_pools; i++)
         pool_add(ps, o->pools[i]);
@@ -346,18 +347,18 @@ static int pools_init(struct pools *ps, struct stint_err *err)
                                             o->find, o->find_arg, err);
 }
 
-static void places_start(struct pools *ps)
+static void entries_start(struct pools *ps)
 {
     for (int i = 0; i < ps->n_pools; i++)
         for (int k = 0; k < ps->pools[i].n_kept; k++)
-            place_start(&ps->pools[i].places[k]);
+            entry_start(&ps->pools[i].entries[k]);
 }
 
 void children_executor_begin(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
     if (ps->o.is_deferred)
-        places_start(ps);
+        entries_start(ps);
     ps->o.is_deferred = 0;
 }
 
@@ -383,6 +384,6 @@ struct executor *children_executor_new(const struct executor_options *o,
         return NULL;
     }
     if (!o->is_deferred)
-        places_start(ps);
+        entries_start(ps);
     return &ps->executor;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* A pool has the processes that run one kind of function, task after task. A
- * place holds one of these processes, and then the one that replaces it.
+ * entry holds one of these processes, and then the one that replaces it.
  *
  *     pools.c         the executor, through which the worker uses its pools
- *     pool_place.c    the runs and frames of one process
+ *     pool_entry.c    the runs and frames of one process
  *     pool_start.c    the start of a process, its hello and its end
  *     pool_fork.c     the template that a pool's processes are forks of
  *     pool_sharing.c  how many processes there are, and which one gets a run
@@ -33,16 +33,16 @@
 #define TURN_MS 5000
 
 struct member;
-struct place;
+struct entry;
 struct pool;
 struct pools;
 
 /* A run in a pool. It exists from the executor's `start` until on_done. */
 struct pool_run {
-    struct pool_run *prev, *next; /* in its pool's queue, or its place's list */
+    struct pool_run *prev, *next; /* in its pool's queue, or its entry's list */
     struct pool *pool;
     struct run *run;
-    struct place *place; /* NULL while it waits, and when it is over */
+    struct entry *entry; /* NULL while it waits, and when it is over */
     int64_t came_ms;     /* when it began to wait, or reached its process */
     int64_t due_ms;      /* when its timeout or its grace period ends */
     /* Why it was cancelled. RUN_COMPLETED means that it was not. */
@@ -81,15 +81,15 @@ struct pool_run {
     char error[ERROR_BYTES_MAX + 1];
 };
 
-/* Each comment says what happens when the place's due_ms comes. */
-enum place_state {
-    PLACE_EMPTY,    /* It has no process, and starts one then. */
-    PLACE_FORKING,  /* It waits for the template, and nothing is due. */
-    PLACE_STARTING, /* A process without hello is logged or killed then. */
-    PLACE_TEMPLATE, /* A template that has not forked is killed then. */
-    PLACE_IDLE,     /* The process is pinged then, or ended. */
-    PLACE_BUSY,     /* A run's time ends then, or the process is pinged. */
-    PLACE_LEAVING   /* A process that has not exited is killed then. */
+/* Each comment says what happens when the entry's due_ms comes. */
+enum entry_state {
+    ENTRY_EMPTY,    /* It has no process, and starts one then. */
+    ENTRY_FORKING,  /* It waits for the template, and nothing is due. */
+    ENTRY_STARTING, /* A process without hello is logged or killed then. */
+    ENTRY_TEMPLATE, /* A template that has not forked is killed then. */
+    ENTRY_IDLE,     /* The process is pinged then, or ended. */
+    ENTRY_BUSY,     /* A run's time ends then, or the process is pinged. */
+    ENTRY_LEAVING   /* A process that has not exited is killed then. */
 };
 
 /* What a hello has said. The keys of the objects name functions. */
@@ -103,17 +103,17 @@ struct abilities {
     int takes_large;         /* It knows large values, and takes long frames. */
 };
 
-struct place {
+struct entry {
     struct resident resident; /* its process; this must be the first member */
     struct pool *pool;
-    struct place *next_idle;
-    enum place_state state;
+    struct entry *next_idle;
+    enum entry_state state;
     int64_t due_ms;
     /* The ids of the runs that were written off, by their names, or NULL. */
     struct json_t *written_off;
     struct pool_run *run;     /* the list of its runs, the newest first */
     struct pool_run *oldest;  /* the last of that list */
-    struct pool_run *speaker; /* where place_find begins, or NULL */
+    struct pool_run *speaker; /* where entry_find begins, or NULL */
     int n_held;               /* the length of that list */
     int takes_more;           /* Further runs may join these. */
     int64_t n_runs;           /* how many runs the process has answered */
@@ -141,19 +141,19 @@ struct place {
 struct pool {
     struct pools *pools;
     const struct child_pool *how; /* its settings; borrowed */
-    struct place *places;
-    int n_places;           /* the most processes that it may have */
+    struct entry *entries;
+    int n_entries;          /* the most processes that it may have */
     int n_spare;            /* It may have this many more for a broadcast. */
     int n_kept;             /* how many it keeps even without work */
-    int n_reached;          /* Places from this index on were never used. */
-    struct place *template; /* a place after these, or NULL */
-    struct place *forking;  /* the place for which the template forks now */
+    int n_reached;          /* Entries from this index on were never used. */
+    struct entry *template; /* an entry after these, or NULL */
+    struct entry *forking;  /* the entry for which the template forks now */
     int must_not_fork;      /* The template has refused to fork. */
-    struct place *idle;     /* a list that begins with the last one used */
+    struct entry *idle;     /* a list that begins with the last one used */
     int n_held;             /* how many runs its processes have */
     /* The process that is being cleared for a run that needs one to itself, or
      * NULL. No run that can share goes to it until clearing_ms. */
-    struct place *clearing;
+    struct entry *clearing;
     int64_t clearing_ms;
 
     struct pool_run *first, *last; /* the queue of runs without a process */
@@ -178,13 +178,13 @@ struct pool {
     } room;
 };
 
-/* What the places of a pool do at one moment. */
+/* What the entries of a pool do at one moment. */
 struct census {
     int n_idle, n_busy;
     int n_cleared; /* 1 if the process that is being cleared is idle */
     int n_staying; /* processes that run or start, and are not retired */
-    int n_coming;  /* places whose process starts or ends */
-    int n_unused;  /* places at which a process may be started */
+    int n_coming;  /* entries whose process starts or ends */
+    int n_unused;  /* entries at which a process may be started */
     /* The rest is about processes with runs of functions that can share. */
     int n_vacant;           /* how many more of them there may be */
     int n_alone;            /* how many have a run that must be alone */
@@ -193,7 +193,7 @@ struct census {
     int n_open;             /* how many take more runs when they have room */
     int each;               /* how many runs each of these may have */
     int room;               /* how many more runs they can take */
-    struct place *emptiest; /* the one with room and the fewest runs, or NULL */
+    struct entry *emptiest; /* the one with room and the fewest runs, or NULL */
 };
 
 struct pools {
@@ -203,8 +203,8 @@ struct pools {
     struct nursery nursery;
     struct pool *pools;
     int n_pools;
-    struct place *places, *places_end; /* those of all pools */
-    struct place *attached;            /* that of an application, or NULL */
+    struct entry *entries, *entries_end; /* those of all pools */
+    struct entry *attached;              /* that of an application, or NULL */
     struct event *timer;    /* It fires at next_ms, or at once for `over`. */
     int64_t next_ms;        /* Nothing is due before this time. */
     int is_retiring;        /* Idle processes exit, and none is started. */
@@ -222,7 +222,7 @@ struct pools {
     } news;
 };
 
-/* ---- pool_place.c -------------------------------------------------------- */
+/* ---- pool_entry.c -------------------------------------------------------- */
 
 /* Sets the timer to next_ms. */
 void pools_set_timer(struct pools *ps, int64_t now_ms);
@@ -234,92 +234,92 @@ void pools_wake(const struct pools *ps);
 const char *pool_name(const struct pool *pool);
 /* Returns 0 if the pool retires and no run waits. */
 int pool_is_needed(const struct pool *pool);
-void place_enter(struct place *p, enum place_state state, int64_t due_ms);
-void place_set_due(struct place *p, int64_t due_ms);
-/* Has the timer look at a busy place by due_ms. */
-void place_look_at(struct place *p, int64_t due_ms);
+void entry_enter(struct entry *p, enum entry_state state, int64_t due_ms);
+void entry_set_due(struct entry *p, int64_t due_ms);
+/* Has the timer look at a busy entry by due_ms. */
+void entry_look_at(struct entry *p, int64_t due_ms);
 /* Returns 1 if it is empty, and no start is to come. */
-int place_is_unused(const struct place *p);
+int entry_is_unused(const struct entry *p);
 /* Does what is due. */
-void place_due(struct place *p, int64_t now_ms);
+void entry_due(struct entry *p, int64_t now_ms);
 /* Sends the run to its process, which is idle or has room. */
-void place_take(struct place *p, struct pool_run *e);
+void entry_take(struct entry *p, struct pool_run *e);
 /* Gives its idle process a run, or ends it if it is not needed. */
-void place_rest(struct place *p);
+void entry_rest(struct entry *p);
 /* Gives its process no more runs, and ends it after the last one. */
-void place_retire(struct place *p, const char *why);
+void entry_retire(struct entry *p, const char *why);
 /* Ends the process of a retiring pool, unless it has runs or may get one. */
-void place_vacate(struct place *p);
+void entry_vacate(struct entry *p);
 /* Tells the process that the worker shuts down, if that is so. */
-void place_tell_terminating(struct place *p);
+void entry_tell_terminating(struct entry *p);
 /* Tells the process to exit. */
-void place_dismiss(struct place *p);
-void place_kill(struct place *p);
+void entry_dismiss(struct entry *p);
+void entry_kill(struct entry *p);
 /* Sends the object as a frame, and takes it. */
-void place_send(struct place *p, struct json_t *object);
+void entry_send(struct entry *p, struct json_t *object);
 /* Sends a ping, unless one still waits for its pong. */
-void place_ping(struct place *p, int64_t now_ms);
+void entry_ping(struct entry *p, int64_t now_ms);
 /* Ends a run with the answer that it has kept. */
-void place_hear_kept(struct pool_run *e);
+void entry_hear_kept(struct pool_run *e);
 /* Ends a cancelled run that has not answered. */
-void place_write_off(struct pool_run *e);
+void entry_write_off(struct pool_run *e);
 /* Ends the runs of a process that is gone. It may queue one again. */
-void place_lose_runs(struct place *p);
+void entry_lose_runs(struct entry *p);
 /* These are the callbacks of struct resident_home. */
-int place_on_text(struct resident *r, const char *json, size_t len);
-void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
+int entry_on_text(struct resident *r, const char *json, size_t len);
+void entry_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json);
-void place_on_silent(struct resident *r);
-void place_on_caught_up(struct resident *r);
+void entry_on_silent(struct resident *r);
+void entry_on_caught_up(struct resident *r);
 
 /* ---- pool_start.c -------------------------------------------------------- */
 
 /* Starts a process if the pool is needed, and retries after a failure. */
-void place_start(struct place *p);
+void entry_start(struct entry *p);
 /* Waits for the hello of a process that has been started. */
-void place_await_hello(struct place *p);
-void place_starting_due(struct place *p, int64_t now_ms);
+void entry_await_hello(struct entry *p);
+void entry_starting_due(struct entry *p, int64_t now_ms);
 void abilities_forget(struct abilities *a);
-void place_on_hello(struct place *p, const struct json_t *frame,
+void entry_on_hello(struct entry *p, const struct json_t *frame,
                     const char *json);
 /* Call it if no process has said hello. The waiting runs go back. */
-void place_fail_start(struct place *p);
-void place_on_gone(struct resident *r);
+void entry_fail_start(struct entry *p);
+void entry_on_gone(struct resident *r);
 
 /* ---- pool_fork.c --------------------------------------------------------- */
 
-/* Has the template fork a process for the next place that waits. It starts the
+/* Has the template fork a process for the next entry that waits. It starts the
  * template if need be, and ends it if the pool is not needed. */
 void template_feed(struct pool *pool);
 /* Begins to fork, unless the hello names connections or native threads. */
 void template_on_hello(struct pool *pool, const struct json_t *frame);
 void template_on_forked(struct pool *pool, const struct json_t *frame);
-/* Gives up the fork that the template was asked for. The place for that fork
+/* Gives up the fork that the template was asked for. The entry for that fork
  * keeps waiting. */
 void template_forget_ask(struct pool *pool);
 
 /* ---- pool_end.c ---------------------------------------------------------- */
 
 /* Asks a run and its programs to end within the grace period. */
-void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms);
+void entry_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms);
 /* Kills the programs of a run whose application is gone. */
-void place_kill_orphans(const struct pool_run *e);
+void entry_kill_orphans(const struct pool_run *e);
 /* Ends it without a grace period. */
-void place_cut(struct pool_run *e, int64_t now_ms);
+void entry_cut(struct pool_run *e, int64_t now_ms);
 /* Returns 1 if the answer must wait until the work that the run has left behind
  * is over. It keeps the answer then. */
-int place_keeps_answer(struct pool_run *e, const struct json_t *frame,
+int entry_keeps_answer(struct pool_run *e, const struct json_t *frame,
                        const char *json);
 /* Call it when the work that a lingering run had left in its process has ended.
  * It reports the run, unless programs that the run has started are still
  * running. It ignores NULL, and runs that do not linger. */
-void place_settle(struct pool_run *e);
+void entry_settle(struct pool_run *e);
 /* Ends the process if all its runs linger. */
-void place_review(struct place *p);
+void entry_review(struct entry *p);
 /* Cancels the runs whose timeouts have waited for a pong. */
-void place_cancel_late(struct place *p, int64_t now_ms);
+void entry_cancel_late(struct entry *p, int64_t now_ms);
 /* Handles timeouts, ends of grace periods, and answers that wait. */
-void place_runs_due(struct place *p, int64_t now_ms);
+void entry_runs_due(struct entry *p, int64_t now_ms);
 void pool_run_set_due(struct pool_run *e, int64_t due_ms);
 
 /* ---- pool_room.c --------------------------------------------------------- */
@@ -344,7 +344,7 @@ struct census sharing_census(const struct pool *pool);
 void pool_feed(struct pool *pool);
 /* Starts or clears processes for n runs that are to come. */
 void sharing_expect(struct pool *pool, int n, int needs_own);
-/* Starts a process if the pool has fewer than it keeps, and a place for it. */
+/* Starts a process if the pool has fewer than it keeps, and an entry for it. */
 void pool_replenish(struct pool *pool);
 /* Returns 1 if a run that needs a process to itself can get one by waiting until
  * the runs of a shared process have ended. */
@@ -358,21 +358,21 @@ void sharing_make_way(struct pool *pool, int64_t now_ms);
 /* Reports a run whose grace period in an attached process is over. */
 void overstay_begin(struct pool_run *e, int64_t now_ms);
 /* Returns 1 if a frame names a run that was written off. */
-int overstay_hear(struct place *p, const struct json_t *frame, int is_last);
+int overstay_hear(struct entry *p, const struct json_t *frame, int is_last);
 
 /* ---- pool_disturb.c ------------------------------------------------------ */
 
 /* Marks the runs that share the process and have not been cancelled. It leaves
  * out the run `by`, which has caused this, and may be NULL. `why` is kept. */
-void place_disturb(struct place *p, const char *why, const struct pool_run *by);
+void entry_disturb(struct entry *p, const char *why, const struct pool_run *by);
 /* Marks all runs but `by`, and retires the process. The child has asked for it. */
-void place_spoil(struct place *p, const char *why, const struct pool_run *by);
+void entry_spoil(struct entry *p, const char *why, const struct pool_run *by);
 /* Begins to ping a process once it has several runs. */
-void stall_watch(struct place *p, int64_t now_ms);
+void stall_watch(struct entry *p, int64_t now_ms);
 /* Sends the next ping, or notes that its pong is late. */
-void stall_look(struct place *p, int64_t now_ms);
-void stall_on_loading(struct place *p, int64_t now_ms);
-void stall_on_pong(struct place *p, int64_t now_ms);
+void stall_look(struct entry *p, int64_t now_ms);
+void stall_on_loading(struct entry *p, int64_t now_ms);
+void stall_on_pong(struct entry *p, int64_t now_ms);
 
 /* ---- pool_run.c ---------------------------------------------------------- */
 

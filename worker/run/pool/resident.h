@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A resident is a process that stays and takes run after run. These functions
  * start it, exchange frames with it and read its output, until nothing of it is
- * left. Its owner (pool_place.c, pool_run.c) knows what the frames mean. */
+ * left. Its owner (pool_entry.c, pool_run.c) knows what the frames mean. */
 #ifndef STINT_WORKER_RESIDENT_H
 #define STINT_WORKER_RESIDENT_H
 

@@ -23,7 +23,7 @@
 
 #define SECRET_BYTES_MAX (1 << 20) /* a file of many certificates */
 #define URL_BYTES_MAX    32768
-#define PLACES           3
+#define FOLDERS          3
 
 struct grant_file {
     struct grant_file *next;
@@ -53,17 +53,17 @@ static const struct secret {
 /* ---- The directory ------------------------------------------------------- */
 
 /* Folders for the directory, the best first. NULL: this one cannot be used. */
-static const char *place(int i)
+static const char *folder(int i)
 {
-    const char *const places[PLACES] = {"/dev/shm", getenv("TMPDIR"), "/tmp"};
+    const char *const folders[FOLDERS] = {"/dev/shm", getenv("TMPDIR"), "/tmp"};
 
-    return places[i] && places[i][0] == '/' ? places[i] : NULL;
+    return folders[i] && folders[i][0] == '/' ? folders[i] : NULL;
 }
 
 static int dir_name(char dir[static GRANT_DIR_CAP], int i, const char *worker)
 {
-    int n = place(i)
-                ? snprintf(dir, GRANT_DIR_CAP, "%s/stint-%s", place(i), worker)
+    int n = folder(i)
+                ? snprintf(dir, GRANT_DIR_CAP, "%s/stint-%s", folder(i), worker)
                 : -1;
 
     return n > 0 && n < GRANT_DIR_CAP ? 0 : -1;
@@ -83,7 +83,7 @@ static int dir_make(const char *dir)
 
 static int dir_open(struct grant *a, struct stint_err *err)
 {
-    for (int i = 0; !a->dir[0] && i < PLACES; i++)
+    for (int i = 0; !a->dir[0] && i < FOLDERS; i++)
         if (dir_name(a->dir, i, a->worker) < 0 || dir_make(a->dir) < 0)
             a->dir[0] = '\0';
     return a->dir[0] ? 0
@@ -113,7 +113,7 @@ void grant_sweep(const char *worker)
 {
     char dir[GRANT_DIR_CAP];
 
-    for (int i = 0; i < PLACES; i++)
+    for (int i = 0; i < FOLDERS; i++)
         if (dir_name(dir, i, worker) == 0)
             dir_remove(dir);
 }
@@ -241,9 +241,9 @@ static int is_file(const char *path)
 }
 
 /* Replaces a secret by a path that the run's user can read. */
-static int secret_place(struct grant *a, struct conf *to,
-                        const struct secret *s, uid_t uid,
-                        struct stint_err *err)
+static int secret_folder(struct grant *a, struct conf *to,
+                         const struct secret *s, uid_t uid,
+                         struct stint_err *err)
 {
     char *path = (char *)to + s->path, none[] = "";
     char *text = s->has_text ? (char *)to + s->text : none;
@@ -263,8 +263,8 @@ static int secret_place(struct grant *a, struct conf *to,
 }
 
 /* Without the worker's keys a run would queue its tasks as plain text. */
-static int keys_place(struct grant *a, struct confine *c, uid_t uid,
-                      struct stint_err *err)
+static int keys_folder(struct grant *a, struct confine *c, uid_t uid,
+                       struct stint_err *err)
 {
     char own[CONF_PATH_CAP];
     const char *path = keyring_path();
@@ -290,9 +290,9 @@ static int url_make(struct grant *a, struct confine *c, struct stint_err *err)
     struct buf b;
 
     for (size_t i = 0; i < sizeof(secrets) / sizeof(*secrets); i++)
-        if (secret_place(a, &to, &secrets[i], uid, err) < 0)
+        if (secret_folder(a, &to, &secrets[i], uid, err) < 0)
             return -1;
-    if (keys_place(a, c, uid, err) < 0)
+    if (keys_folder(a, c, uid, err) < 0)
         return -1;
     buf_init(&b, URL_BYTES_MAX);
     if (buf_add_str(&b, "STINT_URL=") < 0 || conf_write_url(&to, &b) < 0) {

@@ -13,9 +13,9 @@ const OWN_FOLDER = typeof __filename === 'string' && /lib[\\/]base[\\/]files\.js
     ? __filename.slice(0, -'base/files.js'.length) : null;
 
 /** Jest hands out a subclass of Module, whose loader refuses the import() in wasmoon.
- * @param {string} place */
-function createRequire(place) {
-    return (Object.getPrototypeOf(Module)?.createRequire ?? Module.createRequire)(place);
+ * @param {string} location */
+function createRequire(location) {
+    return (Object.getPrototypeOf(Module)?.createRequire ?? Module.createRequire)(location);
 }
 
 /** Returns what load() returns, or null if the module or file that it wants is not there.
@@ -52,7 +52,7 @@ function luaText(name) {
  * take it along: wasmoon reads a file that lies beside its code.
  * @param {'drizzle-orm' | 'kysely' | 'redis' | 'wasmoon-lua5.1'} name */
 function optionalPackage(name) {
-    const from = (place) => unlessMissing(() => createRequire(place)(name));
+    const from = (location) => unlessMissing(() => createRequire(location)(name));
     return from(path.resolve(process.argv[1] ?? 'program')) ?? (OWN_FOLDER && from(__filename));
 }
 
@@ -78,8 +78,8 @@ function ownProgram() {
     if (existsSync(own))
         return own;
     // With pnpm and Yarn, only the application may see what it has installed.
-    const from = (place) => unlessMissing(
-        () => createRequire(place).resolve(`stint-${platformName()}/bin/stint`));
+    const from = (location) => unlessMissing(
+        () => createRequire(location).resolve(`stint-${platformName()}/bin/stint`));
     return from(__filename) ?? from(path.resolve(process.argv[1] ?? 'program')) ?? undefined;
 }
 

@@ -36,9 +36,9 @@ function passwordFollow(conn, user) {
 }
 
 // Returns the options of node-redis for a socket.
-function socketAt(place, tlsAt) {
-    const tls = tlsAt(place.host);
-    return {...place, ...tls && {tls: true, ...tls}};
+function socketAt(server, tlsAt) {
+    const tls = tlsAt(server.host);
+    return {...server, ...tls && {tls: true, ...tls}};
 }
 
 // node-redis 4 does not close a socket that is still connecting, and that keeps
@@ -63,12 +63,12 @@ function nodeAt(address) {
 // They speak RESP 2, because 3 needs more rights.
 
 // Returns a connection to {host, port} or {path}, which connects again by itself.
-function serverOpen(redis, url, place, user, db) {
+function serverOpen(redis, url, server, user, db) {
     const conn = passwordFollow(abortable((signal) => redis.createClient({
         ...user, database: db, RESP: 2,
         // The timeout of version 6 would fail a command that only stands behind many others.
         commandOptions: {timeout: undefined},
-        socket: {...socketAt(place, tlsOptions(url)), signal}})), user);
+        socket: {...socketAt(server, tlsOptions(url)), signal}})), user);
     conn.on('error', () => {}); // calls tell
     conn.connect().catch(() => {});
     return conn;

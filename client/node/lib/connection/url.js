@@ -89,12 +89,12 @@ function nodeRead(text, port) {
             port: rest === '' ? port : number(rest.slice(1), 1, 65535, 'port')};
 }
 
-function placeRead(to, hosts, place, end) {
+function addressRead(to, hosts, address, end) {
     if (to.kind === 'unix') {
-        if (hosts !== '' || place === '')
+        if (hosts !== '' || address === '')
             refuse('the path of a unix:// URL must start with / ' +
                    '(unix:///path)');
-        to.path = decode(place, 'path');
+        to.path = decode(address, 'path');
         return;
     }
     const several = to.kind === 'redis' ? [hosts] : hosts.split(',');
@@ -102,7 +102,7 @@ function placeRead(to, hosts, place, end) {
         refuse(`the URL names more than ${NODES_MAX} nodes (it need not name all)`);
     to.nodes = several.map((node) =>
         nodeRead(node, to.kind === 'sentinel' ? 26379 : 6379));
-    let db = place.slice(1);
+    let db = address.slice(1);
     if (to.kind === 'cluster' && (db !== '' || end[0] === '#'))
         refuse('nothing but a ? may follow the nodes of a redis+cluster:// ' +
                'URL (a cluster has database 0 only)');
@@ -237,7 +237,7 @@ function restRead(scheme, rest) {
     const to = {kind: scheme.split('+')[1] ?? scheme.replace('ss', 's'),
                 tls: scheme.startsWith('rediss'), user: '', password: '',
                 nodes: [], path: '', master: '', db: 0, own: {}};
-    const [, authority, place, end] =
+    const [, authority, address, end] =
         /^([^/?#]*)([^?#]*)(.*)$/s.exec(rest);
     const at = authority.lastIndexOf('@');
     const [user, password] = split(authority.slice(0, Math.max(at, 0)), ':');
@@ -248,7 +248,7 @@ function restRead(scheme, rest) {
                `${PASSWORD_BYTES_MAX} bytes)`);
     if (password === '' && to.user !== '')
         refuse('the URL has a user with an empty password');
-    placeRead(to, authority.slice(at + 1), place, end);
+    addressRead(to, authority.slice(at + 1), address, end);
     queryRead(to, end);
     environmentRead(to);
     to.own.tls_fingerprint &&=

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Reads events, with the cursors of client/lib/events/events.c. The streams of all parts
-// become one. A page ends at its horizon, the place up to which all were read, so
+// become one. A page ends at its horizon, the position up to which all were read, so
 // nothing can come later that belongs in between.
 'use strict';
 const {setTimeout: sleep} = require('node:timers/promises');
@@ -18,8 +18,8 @@ const CALLS_MAX = 10; // of one stream for one page
 const LOOK_MS = 250;
 const LAST = 2 ** 32 - 1; // behind all events of an entry
 
-// A place is event n of the entry ms-seq of a part. seq -1: before all of that ms.
-function placeRead(text) {
+// A position is event n of the entry ms-seq of a part. seq -1: before all of that ms.
+function positionRead(text) {
     const m = /^(\d{1,15})(?:-(\d{1,15})\.(\d{1,10})(?:@([\w.~-]+))?)?$/.exec(text);
     if (m === null)
         throw new StintError('INVALID', 'after: this is not a valid cursor of events');
@@ -32,14 +32,14 @@ function order(a, b) {
 }
 
 function entryRead(part, [entry, verb, lines]) {
-    const place = placeRead(`${entry}.0@${part}`);
+    const position = positionRead(`${entry}.0@${part}`);
     return lines.split('\n').flatMap((line) => {
         const [status, worker, fence, fn, ...ids] = line.split(' ');
         return ids.map((id) => ({
-            group_name: groupOfPart(part), at: timeWrite(place.ms), verb, id,
+            group_name: groupOfPart(part), at: timeWrite(position.ms), verb, id,
             function: fn, status, worker: worker === '-' ? '' : worker,
             fence: Number(fence)}));
-    }).map((event, n) => ({...place, n, event}));
+    }).map((event, n) => ({...position, n, event}));
 }
 
 // The parts of a broadcast, ID@1 and so on, belong to ID.
@@ -52,7 +52,7 @@ function isWanted(event, {id, ended}) {
         (!ended || (hasEnded(event.status) && !event.id.includes('@')));
 }
 
-// Returns the rows behind `after`, the last place read, and endMs: when the stream
+// Returns the rows behind `after`, the last position read, and endMs: when the stream
 // had no more.
 async function streamRead(caller, part, after, options) {
     const rows = [];
@@ -67,7 +67,7 @@ async function streamRead(caller, part, after, options) {
         for (let i = 3; i + 2 < reply.length; i += 3)
             rows.push(...entryRead(part, reply.slice(i, i + 3)).filter((row) =>
                 order(row, after) > 0 && isWanted(row.event, options)));
-        last = placeRead(`${reply[2]}.${LAST}@${part}`);
+        last = positionRead(`${reply[2]}.${LAST}@${part}`);
     }
     return {rows, last};
 }
@@ -86,16 +86,16 @@ async function functionsFill(caller, part, events) {
         event.function = known.get(taskOf(event));
 }
 
-async function pageRead(caller, groups, place, options) {
+async function pageRead(caller, groups, position, options) {
     const parts = (await groups.wanted(options.group)).flatMap((name) =>
         options.id ? [groups.route(name, options.id)] : groups.partsNamed(name));
     const isOnly = parts.length === 1;
-    const after = place.part === undefined && !isOnly ? placeRead(place.ms) : place;
+    const after = position.part === undefined && !isOnly ? positionRead(position.ms) : position;
     const ends = [];
     let rows = [], isAll = true;
     for (const part of parts) {
         const read = await streamRead(caller, part, after, options);
-        ends.push(isOnly || !read.endMs ? read.last : placeRead(read.endMs));
+        ends.push(isOnly || !read.endMs ? read.last : positionRead(read.endMs));
         rows = [...rows, ...read.rows].sort(order);
         const isCut = rows.splice(PAGE).length > 0;
         if (isCut)
@@ -120,20 +120,20 @@ async function pageRead(caller, groups, place, options) {
 async function* eventsRead(caller, groups, options) {
     const {follow, signal} = options;
     const startMs = await abortable(signal, () => caller.nowMs());
-    let place = placeRead(options.after ?? (follow ? startMs : 0));
+    let position = positionRead(options.after ?? (follow ? startMs : 0));
     for (;;) {
         const page = await abortable(signal, () =>
-            pageRead(caller, groups, place, options).catch((err) => {
+            pageRead(caller, groups, position, options).catch((err) => {
                 if (!follow || !mayRetry(err))
                     throw err;
-                return {next: place, isAll: true, events: []};
+                return {next: position, isAll: true, events: []};
             }));
         for (const event of page.events) {
             signal?.throwIfAborted();
             yield event;
         }
-        place = page.next;
-        if (!follow && (page.isAll || place.ms > startMs))
+        position = page.next;
+        if (!follow && (page.isAll || position.ms > startMs))
             return;
         if (follow && page.isAll)
             await abortable(signal, () => sleep(LOOK_MS));

@@ -59,10 +59,10 @@ function taskIfFits({text, error, error_digest: digest}, [nowUs, id, record, tas
     /** @type {Record<string, any>} */
     const t = {...statusMake(id, part, stateRead(record, due), task, null, Math.floor(Number(nowUs) / 1000)),
                error: run.error};
-    const places = [t.id, t.function, t.task_name, t.error, t.args, t.vars, t.unique];
+    const fields = [t.id, t.function, t.task_name, t.error, t.args, t.vars, t.unique];
     const fits = (!error || has(t.error ?? '', lower(error))) &&
         (!digest || digest === errorDigest(t.error ?? '')) &&
-        (!text || has(places.filter(Boolean), lower(text)));
+        (!text || has(fields.filter(Boolean), lower(text)));
     if (!fits && (t.locked || run.locked) && (text || error))
         throw new StintError('STATE',
             `the filters text and error need the key of encrypted tasks, such as ${id}. Other filters do not`);

@@ -118,7 +118,7 @@ async function parentsOrder(groups, tasks) {
 }
 
 // PART/ID of a parent named GROUP/ID.
-function parentPlace(groups, ref) {
+function parentLocate(groups, ref) {
     const [group, id] = refSplit(ref);
     return `${groups.route(group, id)}/${id}`;
 }
@@ -127,7 +127,7 @@ function parentPlace(groups, ref) {
 function parentsAreFar(groups, task) {
     const own = `${groups.route(task.group, task.id)}/`;
     return task.depends.length > CHUNK_TASKS_MAX || task.depends.some((ref) =>
-        !parentPlace(groups, ref).startsWith(own));
+        !parentLocate(groups, ref).startsWith(own));
 }
 
 // Carries the messages of a part to other parts, and if `isBoth` their answers.
@@ -153,4 +153,4 @@ async function deliver(caller, part, isBoth = true) {
     }
 }
 
-module.exports = {deliver, parentPlace, parentsAreFar, parentsOrder};
+module.exports = {deliver, parentLocate, parentsAreFar, parentsOrder};

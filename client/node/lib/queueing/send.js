@@ -9,7 +9,7 @@ const {CHUNK_BYTES_MAX, CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX,
        CHUNK_TIED_MAX} = require('../base/generated.js');
 const {mayRetry} = require('../connection/scripts.js');
 const {batchesJoin} = require('./batch_join.js');
-const {parentPlace, parentsAreFar} = require('./parents.js');
+const {parentLocate, parentsAreFar} = require('./parents.js');
 const {taskInheritUnique, taskMove} = require('./record.js');
 
 const FLIGHT_MAX = 4; // full chunks in flight
@@ -81,7 +81,7 @@ function deal(groups, tasks) {
 function rulesOf(groups, task) {
     if (task.depends.length === 0)
         return task.rules;
-    const after = task.depends.map((ref) => `after=${parentPlace(groups,
+    const after = task.depends.map((ref) => `after=${parentLocate(groups,
                                                                  ref)}`);
     return [task.rules, ...after].filter((rule) => rule !== '').join(' ');
 }

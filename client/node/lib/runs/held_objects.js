@@ -56,12 +56,12 @@ const memberOf = (owner, key) => CREDENTIALS.has(key) &&
 /** Returns the value itself, or a copy in which `replace` has changed what instances hold. A value
  * that has no JSON comes back as it is, and whoever writes it says why.
  * @param {any} whole
- * @param {(one: unknown, place: string[], isHeld: boolean) => unknown} replace gets each member of an
+ * @param {(one: unknown, path: string[], isHeld: boolean) => unknown} replace gets each member of an
  *     instance, and with `isHeld` each member of an object that an instance holds
  * @param {(error: any) => unknown} [replaceError] */
 function withoutHeld(whole, replace, replaceError = (error) => error) {
     /** @type {string[]} */
-    const place = [], owners = [];
+    const path = [], owners = [];
     let nMembers = 0;
     /** @param {any} given @param {boolean} isHeld @returns {unknown} */
     const walk = (given, isHeld) => {
@@ -75,7 +75,7 @@ function withoutHeld(whole, replace, replaceError = (error) => error) {
             if (rest !== given)
                 return walk(rest, false);
         }
-        const value = hasJson ? given.toJSON(place.at(-1) ?? '') : given;
+        const value = hasJson ? given.toJSON(path.at(-1) ?? '') : given;
         if (value === null || typeof value !== 'object')
             return given;
         const keys = Object.keys(value), holds = isHeld || isHolder(value);
@@ -85,9 +85,9 @@ function withoutHeld(whole, replace, replaceError = (error) => error) {
         let copy;
         for (const key of keys) {
             const one = memberOf(value, key);
-            place.push(key);
-            const kept = walk(holds ? replace(one, place, isHeld) : one, holds && isUndeclared(one));
-            place.pop();
+            path.push(key);
+            const kept = walk(holds ? replace(one, path, isHeld) : one, holds && isUndeclared(one));
+            path.pop();
             if (!Object.is(kept, one) || (kept === UNSTORED && CREDENTIALS.has(key)))
                 (copy ??= copyOf(value))[key] = kept;
         }
@@ -112,8 +112,8 @@ function copyOf(value) {
 
 /** Returns the value itself, or a copy with a mask for each credential.
  * @param {unknown} value @param {(error: any) => unknown} [replaceError] */
-const heldMasked = (value, replaceError) => withoutHeld(value, (one, place, isHeld) =>
-    isHeld && isCredential(place.at(-1), one) ? UNSTORED : one, replaceError);
+const heldMasked = (value, replaceError) => withoutHeld(value, (one, path, isHeld) =>
+    isHeld && isCredential(path.at(-1), one) ? UNSTORED : one, replaceError);
 
 /** Returns what a task stores of its result: it has masks, and the JSON of its errors' copies.
  * @param {unknown} value */
@@ -172,9 +172,9 @@ const refusedLoss = (err) => refusals.get(err);
 async function declaredWrite(schema, what, value) {
     const json = await valueWrite(schema, what, value);
     /** @param {unknown} output */
-    const usedBy = (output) => withoutHeld(value, (one, place, isHeld) =>
-        (typeof one === 'object' || (isHeld && isCredential(place.at(-1), one))) &&
-        place.reduce((owner, key) => owner?.[key], output) === undefined ? undefined : one);
+    const usedBy = (output) => withoutHeld(value, (one, path, isHeld) =>
+        (typeof one === 'object' || (isHeld && isCredential(path.at(-1), one))) &&
+        path.reduce((owner, key) => owner?.[key], output) === undefined ? undefined : one);
     if (Object.is(usedBy(undefined), value))
         return json;
     const output = await valueRead(schema, what, json), rest = travelled(usedBy(output));

@@ -22,7 +22,7 @@ const CHECKS_MAX = 20; // changed members that the schemas do not give back as t
 const memberAt = (value, keys) => keys.reduce((one, key) => one?.[key], value);
 
 /** @param {string[]} keys */
-const placeOf = (keys) => [Number(keys[0]) + 1, ...keys.slice(1)].join('.');
+const pathOf = (keys) => [Number(keys[0]) + 1, ...keys.slice(1)].join('.');
 
 /** @param {unknown} v */
 const isRecord = (v) => !isScalar(v) && !Array.isArray(v);
@@ -111,13 +111,13 @@ async function memberCheck(read, json, keys) {
     };
     const once = await readWith(memberAt(json, keys)), without = await readWith(undefined);
     const twice = await readWith(once?.[0]);
-    const place = placeOf(keys);
+    const path = pathOf(keys);
     if (isDeepStrictEqual(once, without))
-        throw new TypeError(`startOver: the schema ignores argument ${place}, so the next round ` +
+        throw new TypeError(`startOver: the schema ignores argument ${path}, so the next round ` +
                             'would not get it. Let the schema take it under that name');
     if (twice !== undefined && !isDeepStrictEqual(once, twice))
         throw new TypeError('startOver: the schema would transform the arguments again in each ' +
-                            `round, at argument ${place}. Move its transform into the handler`);
+                            `round, at argument ${path}. Move its transform into the handler`);
 }
 
 /** Returns the JSON of the arguments. They may be what the schemas have made, or what they take.
@@ -149,12 +149,12 @@ async function checkedArgs(schemas, args, queued, onDoubt) {
     const others = changed.filter(isOther);
     if (others.length > CHECKS_MAX)
         throw new TypeError(`startOver: the schema alters more than ${CHECKS_MAX} of the changed ` +
-            `members, such as argument ${placeOf(others[0])}. Move its transform into the handler`);
+            `members, such as argument ${pathOf(others[0])}. Move its transform into the handler`);
     for (const keys of others) {
         await memberCheck(read, json, keys);
         const given = memberAt(args, keys), arrives = memberAt(next, keys);
         if (lostAt(given, given, arrives) !== undefined && hasAll(arrives, travelled(given)))
-            refuse(new Error(`argument ${placeOf(keys)} would arrive as its JSON`));
+            refuse(new Error(`argument ${pathOf(keys)} would arrive as its JSON`));
     }
     return json;
 }

@@ -143,7 +143,7 @@ class Url:
                     % _PASSWORD_BYTES_MAX)
         if colon and self.user and not self.password:
             _refuse("the URL has a user with an empty password")
-        self._read_place(hosts, path, end)
+        self._read_endpoint(hosts, path, end)
         self._read_query(end)
         for name, (_, variable) in _QUERIES.items():
             value = os.environ.get(variable or "")
@@ -156,9 +156,9 @@ class Url:
                 ":", "").lower()
         self._check()
         end = ":***@" if self.password else "@" if user else ""
-        self.shown = "%s://%s%s%s" % (scheme, user[:60], end, self._place())
+        self.shown = "%s://%s%s%s" % (scheme, user[:60], end, self._endpoint())
 
-    def _read_place(self, hosts: str, path: str, end: str) -> None:
+    def _read_endpoint(self, hosts: str, path: str, end: str) -> None:
         if self.kind == "unix":
             if hosts or not path:
                 _refuse("the path of a unix:// URL must start with / "
@@ -272,7 +272,7 @@ class Url:
             if is_wrong:
                 _refuse(text)
 
-    def _place(self) -> str:
+    def _endpoint(self) -> str:
         if self.kind == "unix":
             return self.path + ("?db=%d" % self.db if self.db else "")
         text = ",".join(("[%s]:%d" if ":" in host else "%s:%d") % (host, port)

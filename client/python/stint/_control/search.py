@@ -16,7 +16,7 @@ from .._queueing.options import options_read
 from .error_digest import error_digest
 from .status import State, _outcome, status_dict
 
-_PLACES = ("id", "function", "task_name", "error", "args", "vars", "unique")
+_FIELDS = ("id", "function", "task_name", "error", "args", "vars", "unique")
 # The letters beyond A to Z whose case is ignored, as in lua/base/letters.lua.
 _SMALL = {0x3C2: "\u03c3", **{
     code: chr(code).lower()
@@ -113,7 +113,7 @@ def task_if_fits(f: Mapping[str, Any], row: list[str]) -> dict[str, Any] | None:
             and ("error_digest" not in f
                  or f["error_digest"] == error_digest(error or ""))
             and ("text" not in f
-                 or _has([t[k] for k in _PLACES if t[k]], _lower(f["text"]))))
+                 or _has([t[k] for k in _FIELDS if t[k]], _lower(f["text"]))))
     if not fits and (t.get("locked") or run["locked"]) and (
             "text" in f or "error" in f):
         raise StateError("the filters text and error need the key of encrypted "

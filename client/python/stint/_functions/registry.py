@@ -30,14 +30,14 @@ class Origin:
                       for name in ("__spec__", "__file__"))
         if self.module in ("__main__", "__mp_main__") and (spec or file):
             self.module = spec.name if spec else pathlib.Path(str(file)).stem
-        self._place = (file and pathlib.Path(file).resolve(),
+        self._location = (file and pathlib.Path(file).resolve(),
                        getattr(fn, "__qualname__", None))
         self._load = module, spec  # a reload makes a new spec
         self.file: str | None = file
 
     def repeats(self, other: Origin) -> bool:
         """Is it the same definition, in a module that is loaded again?"""
-        return (all(self._place) and self._place == other._place and any(
+        return (all(self._location) and self._location == other._location and any(
             a is not b for a, b in zip(self._load, other._load)))
 
 

@@ -138,10 +138,10 @@ class Signature:
 
     def _each(self, args: Sequence[Any], vars: Mapping[str, Any],
               convert: _Convert) -> Arguments:
-        """Converts the arguments of a call that fits, and keeps their places.
+        """Converts the arguments of a call that fits, and keeps their positions.
         Raises WrongCall."""
         every = list(self._own.parameters.values())
-        places = [p for p in every if p.kind <= Parameter.VAR_POSITIONAL]
+        positions = [p for p in every if p.kind <= Parameter.VAR_POSITIONAL]
         named = {p.name: p for p in every if p.kind in (
             Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)}
 
@@ -152,7 +152,7 @@ class Signature:
                 raise WrongCall({field: "%s (%s of %s)" % (
                     why, p.name, self._name)}) from None
 
-        return ([one("args", places[min(i, len(places) - 1)], value)
+        return ([one("args", positions[min(i, len(positions) - 1)], value)
                  for i, value in enumerate(args)],
                 {name: one("vars", named.get(name, every[-1]), value)
                  for name, value in vars.items()})
@@ -230,7 +230,7 @@ class Signature:
         if bound is None:
             return args, vars
         every = self._own.parameters
-        # Only the last of the arguments that need their place can be left out.
+        # Only the last of the arguments that need their position can be left out.
         needed = list(every)[:len(args)]
         while needed and self._is_sure and self._is_default(
                 every[needed[-1]], bound.arguments[needed[-1]]):

@@ -215,7 +215,7 @@ def _pruned(data: Any, pattern: Any) -> Any:
 
 
 def _changes(a: Any, b: Any) -> Iterator[tuple[type, type]]:
-    """Yields the types at each place where two values have different ones."""
+    """Yields the types at each path where two values have different ones."""
     if a is b:
         return
     x, y = _members(a), _members(b)
@@ -242,21 +242,21 @@ class WouldChange(Unfit):
     """The value fits its annotation, but another would arrive, or none."""
 
 
-def _difference(a: Any, b: Any, place: str) -> str:
+def _difference(a: Any, b: Any, path: str) -> str:
     """Says where a value differs from the one that would arrive, and how."""
     x, y = _members(a), _members(b)
     if type(a) is not type(b):
         return "%s would change its class from %s to %s" % (
-            place, type(a).__name__, type(b).__name__)
+            path, type(a).__name__, type(b).__name__)
     if isinstance(x, list) and isinstance(y, list):
         x, y = dict(enumerate(x)), dict(enumerate(y))
     if isinstance(x, dict) and isinstance(y, dict):
         for key in x:
             if key not in y:
-                return "%s.%s would be missing" % (place, key)
+                return "%s.%s would be missing" % (path, key)
             if not _is_same(x[key], y[key]):
-                return _difference(x[key], y[key], "%s.%s" % (place, key))
-    return "%s would arrive as another value" % place
+                return _difference(x[key], y[key], "%s.%s" % (path, key))
+    return "%s would arrive as another value" % path
 
 
 def _not_brought_back(value: Any, read: Any) -> Unfit:
@@ -285,7 +285,7 @@ def _misfit(e: Exception) -> Unfit:
     faults = [(".".join(map(str, one["loc"][1:])), one["msg"])
               for one in e.errors()[:3]]
     return Unfit("does not fit its annotation: " + "; ".join(
-        "%s: %s" % (place, text) if place else text for place, text in faults))
+        "%s: %s" % (path, text) if path else text for path, text in faults))
 
 
 class Codec:

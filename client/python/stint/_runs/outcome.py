@@ -34,9 +34,9 @@ _FINAL = "_stint_is_final"  # an attribute of exceptions
 _UNRUN = "_stint_is_unrun"  # another one
 
 _HEADING = "Traceback (most recent call last):\n"
-_PLACES_KEPT = 100
+_LOCATIONS_KEPT = 100
 _CAUSES_MAX = 20  # Causes may form a cycle.
-_frames: dict[tuple[object, ...], list[str]] = {}  # by the place of an error
+_frames: dict[tuple[object, ...], list[str]] = {}  # by the location of an error
 
 
 class _Done(Frame):
@@ -73,18 +73,18 @@ def _own_traceback(tb: TracebackType | None) -> TracebackType | None:
 
 def _traceback_lines(e: BaseException, tb: TracebackType | None) -> list[str]:
     """Formats an error without a cause. Python parses the source of each frame
-    for that, and tasks often fail at the same place, so this keeps the
+    for that, and tasks often fail at the same location, so this keeps the
     frames."""
     if _leaves(e)[0] is not e:  # A group indents its frames.
         return traceback.format_exception(type(e), e, tb)
-    place, one = [], tb
+    location, one = [], tb
     while one is not None:
         code, at = one.tb_frame.f_code, one.tb_lasti
-        place.append((code.co_filename, code, at, one.tb_lineno))
+        location.append((code.co_filename, code, at, one.tb_lineno))
         one = one.tb_next
-    frames = _frames.get(key := tuple(place))
+    frames = _frames.get(key := tuple(location))
     if frames is None:
-        if len(_frames) >= _PLACES_KEPT:
+        if len(_frames) >= _LOCATIONS_KEPT:
             _frames.clear()
         frames = _frames[key] = traceback.format_tb(tb)
     last = traceback.format_exception(type(e), e, tb, limit=0)
@@ -195,7 +195,7 @@ def failed(e: BaseException, retry_on: Errors | None = None,
             and not _is_one_of(e, retry_on)):
         out["retry"] = "never"
     cause = e.__cause__ or (None if e.__suppress_context__ else e.__context__)
-    meant = isinstance(e, (Retry, NoRetry))  # its place tells nothing
+    meant = isinstance(e, (Retry, NoRetry))  # its location tells nothing
     if cause is not None or (tb is not None and not meant):
         try:
             lines = (_traceback_lines(e, tb) if cause is None

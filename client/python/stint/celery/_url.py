@@ -89,13 +89,13 @@ def url_of(connection: Any) -> str:
             "[^A-Za-z0-9_.-]", "_", options["global_keyprefix"]) + "stint"
     scheme = "rediss" if address["ssl"] else "redis"
     if address["transport"] == "socket":
-        scheme, place = "unix", quote(address["path"])
+        scheme, endpoint = "unix", quote(address["path"])
     elif address["transport"] == "sentinel":
-        scheme, place = scheme + "+sentinel", _sentinels(connection, query)
+        scheme, endpoint = scheme + "+sentinel", _sentinels(connection, query)
     else:
-        place = _node(address["hostname"], address["port"] or 6379)
+        endpoint = _node(address["hostname"], address["port"] or 6379)
     login = "%s:%s@" % (quote(address["userid"] or "", safe=""),
                         quote(address["password"] or "", safe=""))
     return "%s://%s%s?%s" % (
-        scheme, login if address["password"] else "", place,
+        scheme, login if address["password"] else "", endpoint,
         urlencode({"db": address["db"], **query}, quote_via=quote))

@@ -6,7 +6,7 @@ const {ERROR_BYTES_MAX} = require('../../base/generated.js');
 const {SENT_IDS, groupOf} = require('../../base/option_names.js');
 const {cut} = require('../../base/stored_error.js');
 const {hasEnded, isThere, objectRead, outcomeRead, reasonOf, stateRead} = require('../../control/status.js');
-const {deliver, parentPlace} = require('../../queueing/parents.js');
+const {deliver, parentLocate} = require('../../queueing/parents.js');
 const {markUnrun} = require('../../runs/outcome.js');
 const {Trouble} = require('../journal/journal.js');
 
@@ -24,7 +24,7 @@ const REOPENED = Symbol('a child has not ended');
 /** Returns PART/ID for each GROUP/ID.
  * @param {Groups} groups @param {string[]} refs */
 function refsPlaced(groups, refs) {
-    return refs.map((ref) => parentPlace(groups, ref));
+    return refs.map((ref) => parentLocate(groups, ref));
 }
 
 /** Sorts PLACE/ID by their places.
@@ -97,7 +97,7 @@ function statusesOf(groups, rows, stops) {
     return new Map([...rows].map(([ref, [record]]) => {
         const {status, rules, stop} = stateRead(record);
         stops?.push(stop);
-        return [parentPlace(groups, ref),
+        return [parentLocate(groups, ref),
                 !hasEnded(status) && (rules.stopping || 'ending' in rules) ? 'STOPPING' : status];
     }));
 }

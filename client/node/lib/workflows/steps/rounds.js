@@ -9,7 +9,7 @@ const {Trouble} = require('../journal/journal.js');
 
 /** @typedef {import('../journal/journal.js').Step} Step */
 
-/** @typedef {object} Place what a branch has passed
+/** @typedef {object} Position what a branch has passed
  * @property {Step} [wait] its last waitAny
  * @property {number} [before] the highest index of its steps before that wait
  * @property {number} [highest] */
@@ -18,8 +18,8 @@ class StepRounds {
     #steps;
     /** @type {Map<string, {first: number, last: number}>} for each waitAny, the indexes of its rounds */
     #rounds = new Map();
-    /** @type {Place} that of the last outcome */
-    place = {};
+    /** @type {Position} that of the last outcome */
+    position = {};
 
     /** @param {Map<string, Step>} steps */
     constructor(steps) {
@@ -30,16 +30,16 @@ class StepRounds {
     }
 
     /** Is told that a branch gets the outcome of a step.
-     * @param {Step | undefined} step @param {Place} at */
+     * @param {Step | undefined} step @param {Position} at */
     pass(step, at = {}) {
         if (step?.kind === 'step' || step?.kind === 'call')
-            this.place = {...at, highest: Math.max(at.highest ?? 0, step.index)};
+            this.position = {...at, highest: Math.max(at.highest ?? 0, step.index)};
         else
-            this.place = step && this.#rounds.has(givenOf(step.name)) ? {...at, wait: step, before: at.highest} : at;
+            this.position = step && this.#rounds.has(givenOf(step.name)) ? {...at, wait: step, before: at.highest} : at;
     }
 
     /** Returns why a branch must not come to a step.
-     * @param {string} kind @param {string} name @param {Place} at */
+     * @param {string} kind @param {string} name @param {Position} at */
     trouble(kind, name, {wait, before} = {}) {
         if (wait === undefined || (kind !== 'step' && kind !== 'call'))
             return undefined;

@@ -163,7 +163,7 @@ def _found(client: Client, group: str,
     return ["%s/%s" % (group, id) if id in there else "" for id in ids]
 
 
-def _placed(link: Link, ref: str) -> str:
+def _located(link: Link, ref: str) -> str:
     """Returns PART/ID for GROUP/ID."""
     group, id = ref.split("/")
     return "%s/%s" % (link.route(group, id), id)
@@ -193,7 +193,7 @@ def _statuses(link: Link, refs: list[str]) -> dict[str, str]:
     STOPPING while the task is being stopped, or undoes its work."""
     states = {ref: _status.State(row[0])
               for ref, row in _look(link, refs).items()}
-    return {_placed(link, ref): "STOPPING" if not st.has_ended() and (
+    return {_located(link, ref): "STOPPING" if not st.has_ended() and (
         "stopping" in st.rules or "ending" in st.rules) else st.status
             for ref, st in states.items()}
 
@@ -230,7 +230,7 @@ def _requeue(client: Client, own: str, refs: list[str], mark: str) -> list[str]:
 def _without_deleted(client: Client, refs: list[str]) -> list[str]:
     """Returns the same list, with "" for each task that is gone."""
     there = _statuses(client._link, refs)
-    return [ref if _placed(client._link, ref) in there else "" for ref in refs]
+    return [ref if _located(client._link, ref) in there else "" for ref in refs]
 
 
 def failure(id: str, group: str, status: str, error: str,
@@ -456,7 +456,7 @@ class Children:
         if self._refusal and (owner := _LEAVING.fullmatch(
                 self._refusal.errors.get("unique", ""))):
             await self._wait_for([await self._with_client(
-                lambda client: _placed(
+                lambda client: _located(
                     client._link, "%s/%s" % (self._callee.group, owner[1])))])
         if self._refusal and not any(refs):
             raise self._refusal
@@ -562,7 +562,7 @@ class Children:
         """Returns PART/ID of the children that have not ended."""
         if not self._stored:  # they have just been queued
             return list(dict.fromkeys(
-                _placed(client._link, ref) for ref in refs[-CHUNK_TASKS_MAX:]))
+                _located(client._link, ref) for ref in refs[-CHUNK_TASKS_MAX:]))
         # If the workflow has waited for nothing else, they have likely ended.
         link, is_last_look = client._link, len(refs) == 1 or (
             len(refs) <= CHUNK_TASKS_MAX and all(
@@ -574,7 +574,7 @@ class Children:
         states = {ref: _status.State(rows[ref][0])
                   for ref in refs if ref in rows}
         self._stops += [st.stop_ms for st in states.values()]
-        return [_placed(link, ref) for ref, st in states.items()
+        return [_located(link, ref) for ref, st in states.items()
                 if st.status not in _status.ENDED]
 
     async def _outcomes(self, refs: list[str], first: int) -> list[Outcome]:

@@ -15,7 +15,7 @@ from ..._base.errors import Error
 from ..journal.journal import Step, Trouble
 
 
-class _Place(NamedTuple):
+class _Position(NamedTuple):
     """What a branch has passed."""
     key: object = None  # of the run
     wait: Step | None = None  # its last wait_any
@@ -23,7 +23,7 @@ class _Place(NamedTuple):
     highest: int = -1
 
 
-_place: ContextVar[_Place | None] = ContextVar("stint.place", default=None)
+_position: ContextVar[_Position | None] = ContextVar("stint.place", default=None)
 
 
 class StepRounds:
@@ -41,16 +41,16 @@ class StepRounds:
         """Is told that the calling branch comes to a step."""
         if not self._rounds:
             return
-        at, step = _place.get(), self._steps.get(name)
+        at, step = _position.get(), self._steps.get(name)
         if at is None or at.key is not self._key:
-            at = _Place(self._key)
+            at = _Position(self._key)
         given = name.partition("#")[0]
         if step and given in self._rounds:
-            _place.set(at._replace(wait=step, before=at.highest))
+            _position.set(at._replace(wait=step, before=at.highest))
         if kind not in ("step", "call"):
             return
         if step:
-            _place.set(at._replace(highest=max(at.highest, step["index"])))
+            _position.set(at._replace(highest=max(at.highest, step["index"])))
         if (wait := at.wait) is None:
             return
         rounds = self._rounds[wait["name"].partition("#")[0]]

@@ -17,8 +17,8 @@ from . import orm_rows
 from .instances import is_kept, private_changes
 
 # The keys, indexes and field names that lead to a part, as texts.
-Place = list[str]
-Part = tuple[Place, Any]
+Path = list[str]
+Part = tuple[Path, Any]
 _UNDECLARED = object()  # stands for a member that a TypedDict leaves out
 _COMPARED = str, int, float, UUID, datetime
 
@@ -45,20 +45,20 @@ def _has_zone(value: Any) -> bool:
         value.tzinfo, "key", "UTC") != "UTC"
 
 
-def words_for(place: Place, part: Any) -> str:
-    if place[-1:] == [orm_rows.SAVED]:
+def words_for(path: Path, part: Any) -> str:
+    if path[-1:] == [orm_rows.SAVED]:
         return "the relation %s of a row" % " and ".join(part["unloaded"])
     if part is _UNDECLARED:
-        return "the undeclared key " + place[-1]
-    if place and place[-1].startswith("_"):
-        return "the private attribute " + place[-1]
+        return "the undeclared key " + path[-1]
+    if path and path[-1].startswith("_"):
+        return "the private attribute " + path[-1]
     return ("the time zone %s" % part.tzinfo if _has_zone(part)
             else "the name of %r" % part if isinstance(part, Enum)
-            else "the default of " + place[-1])
+            else "the default of " + path[-1])
 
 
 def found(value: Any, read: Any) -> Iterator[Part]:
-    """Yields each part that `read` lacks, with its place."""
+    """Yields each part that `read` lacks, with its path."""
     if isinstance(value, datetime):
         # A validator may have changed the time on purpose.
         if _has_zone(value) and _is_same(value, read):
@@ -76,8 +76,8 @@ def found(value: Any, read: Any) -> Iterator[Part]:
     if members := nested(value):
         others = nested(read)
         for name in members.keys() & others.keys():
-            for place, part in found(members[name], others[name]):
-                yield [name, *place], part
+            for path, part in found(members[name], others[name]):
+                yield [name, *path], part
 
 
 def instances_in(data: Any, value: Any) -> Iterator[tuple[Any, Any]]:
@@ -124,9 +124,9 @@ def _generated(data: Any, first: Any, second: Any,
                 continue
             below = given[name][1] if name in given else {} if (
                 name in made) else None
-            for place, part in _generated(below, one, seconds[name][1],
+            for path, part in _generated(below, one, seconds[name][1],
                                           own[name][1]):
-                yield [name, *place], part
+                yield [name, *path], part
         elif name in made or isinstance(one, _COMPARED) and (
                 one != seconds[name][1]):
             yield [name], own[name][1]
@@ -141,14 +141,14 @@ def generated(data: Any, value: Any,
 
 
 def restored(value: Any, parts: list[Part]) -> Any:
-    """Returns the value with the parts. It skips one whose place a deployment
+    """Returns the value with the parts. It skips one whose path a deployment
     has removed, and one that the annotation now reads as another type."""
     below: dict[str, list[Part]] = {}
-    for place, part in parts:
-        if not place:
+    for path, part in parts:
+        if not path:
             return part if isinstance(value, type(part)) or (
                 type(value) in (set, frozenset) and value == part) else value
-        below.setdefault(place[0], []).append((place[1:], part))
+        below.setdefault(path[0], []).append((path[1:], part))
     if orm_rows.SAVED in below:
         orm_rows.guard(value, below[orm_rows.SAVED][0][1])
     for name in below.keys() & getattr(value, "__private_attributes__", {}):

@@ -4,7 +4,7 @@ the time, unless a step has stored that beside its result. This concerns the
 arguments, the results of children, and fields that a deployment has added.
 
 A run stores new values as parts before it goes on. Each part has the member
-`generated`, a list of pairs: the owner of a value, and a part with its place.
+`generated`, a list of pairs: the owner of a value, and a part with its path.
 The owner is the name of a step, or empty for the arguments."""
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ class GeneratedValues:
 
     def kept(self, owner: str, value: Any, generated: Iterable[Part]) -> Any:
         """Returns the value with what an earlier run has generated in the same
-        places. An edit may have given a value for one since, and that stays."""
-        new = {tuple(place): (place, part) for place, part in generated}
+        paths. An edit may have given a value for one since, and that stays."""
+        new = {tuple(path): (path, part) for path, part in generated}
         known = [one for one in parts_read(owner, self._known.get(owner, []))
                  if new.pop(tuple(one[0]), None)]
         parts = parts_written(

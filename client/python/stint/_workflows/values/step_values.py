@@ -240,20 +240,20 @@ def generated(codec: Codec, data: Any, value: Any) -> list[Part]:
 
 def parts_written(run: Run, whole: str, parts: Iterable[Part],
                   room: float = math.inf) -> list[Any]:
-    """Returns the place and the JSON of each part, as far as these fit into
+    """Returns the keys and the JSON of each part, as far as these fit into
     `room` bytes. It warns of the others."""
     written, lost = [], []
-    for place, part in parts:
-        is_private = bool(place) and place[-1].startswith("_")
+    for keys, part in parts:
+        is_private = bool(keys) and keys[-1].startswith("_")
         with contextlib.suppress(Unfit):
             tagger = Tagger()
-            one = [place, tagger.data_of(part, True)]
+            one = [keys, tagger.data_of(part, True)]
             room -= _size(_json.dumps([one]))
             if room >= 0 and not tagger.has_stand_in and not (
-                    is_private and stored_error.is_secret(place[-1])):
+                    is_private and stored_error.is_secret(keys[-1])):
                 written.append(one)
                 continue
-        lost.append(dropped_parts.words_for(place, part))
+        lost.append(dropped_parts.words_for(keys, part))
     if lost:
         warn_of_value(run, "%s in %s is not stored, so each run gets what the "
                       "annotation makes of the rest." % (lost[0], whole))
@@ -282,13 +282,13 @@ def _beside_typed(flow: Workflow, fn: Callable[..., Any], name: str, value: Any,
 
 def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
     """The arguments and the result of a task have nothing beside their JSON."""
-    for place, part in dropped_parts.found(value, read):
+    for keys, part in dropped_parts.found(value, read):
         # The number of an enum does arrive, and so does a row that lacks no
         # relation.
-        if (part["unloaded"] if place[-1:] == [SAVED]
+        if (part["unloaded"] if keys[-1:] == [SAVED]
                 else not isinstance(part, Enum)):
             warn(run, "%s in %s is not kept. Pass it as a field of its own."
-                 % (dropped_parts.words_for(place, part), whole))
+                 % (dropped_parts.words_for(keys, part), whole))
             return
 
 

@@ -30,8 +30,8 @@ def _text(data: Any) -> str:
 
 
 def _carry(queued: Any, known: Any, new: Any) -> Iterator[str]:
-    """Adds the unknown members to `new`, in their places. An item of a list has
-    no place, and keeps them only if it is unchanged. Yields those of others."""
+    """Adds the unknown members to `new`, at their paths. An item of a list has
+    no path, and keeps them only if it is unchanged. Yields those of others."""
     if type(queued) is type(known) is type(new) is dict:
         for key, one in queued.items():
             if key not in known:
@@ -39,11 +39,11 @@ def _carry(queued: Any, known: Any, new: Any) -> Iterator[str]:
             elif key in new:
                 yield from _carry(one, known[key], new[key])
     elif type(queued) is type(known) is type(new) is list:
-        places: dict[str, list[int]] = {}
+        paths: dict[str, list[int]] = {}
         for i in reversed(range(len(new))):
-            places.setdefault(_text(new[i]), []).append(i)
+            paths.setdefault(_text(new[i]), []).append(i)
         for one, read in zip(queued, known):
-            same = places.get(_text(read))
+            same = paths.get(_text(read))
             yield from (_carry(one, read, new[same.pop()]) if same
                         else _unknown(one, read))
 

@@ -10,11 +10,11 @@ local floor = math.floor
 
 local SLOTS = 16384
 
-local place = {}
+local routing = {}
 
 -- Begins a call. Returns a table with the time, and with what the call's key names. With
 -- `takes_fleet`, that may be the key of the fleet, and the table then has only `prefix` and `now`.
-function place.enter(KEYS, takes_fleet)
+function routing.enter(KEYS, takes_fleet)
     local base = #KEYS == 1 and KEYS[1] or ''
     local fleet = takes_fleet and match(base, '^{([%w_.-]+)}$')
     if fleet then
@@ -30,19 +30,19 @@ function place.enter(KEYS, takes_fleet)
 end
 
 -- Calls another verb with the key of this call, and returns its reply.
-function place.call(here, verb, ...)
+function routing.call(here, verb, ...)
     return verb({here.base}, {protocol.VERSION, '0', ...})
 end
 
 -- Adds the group to those that the fleet knows, as a client does. A cluster refuses that
 -- unless the call has the key of the fleet. The group's first worker registers it, too.
-function place.register(here, group)
+function routing.register(here, group)
     redis.pcall('ZADD', '{' .. here.prefix .. '}' .. keys.GROUPS, 'NX', format('%.0f', here.now),
                 group)
 end
 
 -- Returns the part of the group in which an id or a unique key belongs.
-function place.part_of(here, name)
+function routing.part_of(here, name)
     if here.parts == 0 then
         error({err = 'TRYAGAIN the number of the parts of this group is being changed'})
     end
@@ -50,43 +50,43 @@ function place.part_of(here, name)
 end
 
 -- Returns the names of the group's parts, with blanks between them.
-function place.parts(here)
+function routing.parts(here)
     local names = {here.group}
-    place.part_of(here, '') -- It fails while the parts are being changed.
+    routing.part_of(here, '') -- It fails while the parts are being changed.
     for k = 1, here.parts - 1 do
         names[k + 1] = format('%s~%d', here.group, k)
     end
     return table.concat(names, ' ')
 end
 
-function place.key(here, group, part)
+function routing.key(here, group, part)
     return format('{%s:%s%s}', here.prefix, group, part > 0 and format('~%d', part) or '')
 end
 
 -- Returns the key of a task. For another group it is the first key, whose call knows the parts.
-function place.key_of(here, group, id)
-    local part = group == here.group and place.part_of(here, id) or 0
-    return group == here.group and part == here.part and here.base or place.key(here, group, part)
+function routing.key_of(here, group, id)
+    local part = group == here.group and routing.part_of(here, id) or 0
+    return group == here.group and part == here.part and here.base or routing.key(here, group, part)
 end
 
-function place.other_key(key)
+function routing.other_key(key)
     return redis.error_reply(format('KEY %s is the key of this task: call again with it', key))
 end
 
 -- Returns an error reply that names the key of the task, or nil if the call has that key.
-function place.refusal(here, group, id)
-    local key = place.key_of(here, group, id)
-    return key ~= here.base and place.other_key(key) or nil
+function routing.refusal(here, group, id)
+    local key = routing.key_of(here, group, id)
+    return key ~= here.base and routing.other_key(key) or nil
 end
 
 -- The same for the group of a filter, which may be nil.
-function place.group_refusal(here, group)
+function routing.group_refusal(here, group)
     return group and group ~= here.group and redis.error_reply(
-        format('KEY %s is the key of this group: call again with it', place.key(here, group, 0)))
+        format('KEY %s is the key of this group: call again with it', routing.key(here, group, 0)))
 end
 
 -- Returns a mark for a change that began at this time. A script has no random numbers.
-function place.mark(time_us)
+function routing.mark(time_us)
     return format('%.0f', time_us % 2 ^ 48)
 end
 
@@ -100,7 +100,7 @@ end
 
 -- Returns a new id, in the form that clients make: a UUID of version 7. A script has no source of
 -- random numbers, so the rest of the id is a digest of the key, the time in us, and `text`.
-function place.new_id(here, text)
+function routing.new_id(here, text)
     local digest = redis.sha1hex(format('%s %.0f %s', here.base, here.now_us, text))
     local a, b = tonumber(sub(digest, 1, 8), 16), tonumber(sub(digest, 9, 16), 16)
     local fraction = floor(here.now_us % 1000 * 4096 / 1000)
@@ -110,7 +110,7 @@ end
 
 -- Changes the end of a made id so that it belongs where its unique key belongs, or else in the part
 -- of this call.
-function place.fit_id(here, id, unique_key)
+function routing.fit_id(here, id, unique_key)
     if unique_key then
         return partition.with_slot(id, partition.slot_of(unique_key))
     elseif here.parts > 1 and here.part < here.parts then
@@ -119,4 +119,4 @@ function place.fit_id(here, id, unique_key)
     return id
 end
 
-return place
+return routing

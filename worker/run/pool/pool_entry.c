@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Keeps a process at each place of a pool: it is started, says hello, is idle
+/* Keeps a process at each entry of a pool: it is started, says hello, is idle
  * or has runs, ends, and the next one follows. A process that dies fails one
- * run at most. What is due depends on the state of the place, see pools.h. */
+ * run at most. What is due depends on the state of the entry, see pools.h. */
 #include <event2/event.h>
 #include <inttypes.h>
 #include <jansson.h>
@@ -49,16 +49,16 @@ void pools_look_at(struct pools *ps, int64_t due_ms)
     pools_set_timer(ps, clock_mono_ms());
 }
 
-void place_set_due(struct place *p, int64_t due_ms)
+void entry_set_due(struct entry *p, int64_t due_ms)
 {
     p->due_ms = due_ms;
     pools_look_at(p->pool->pools, due_ms);
 }
 
-void place_look_at(struct place *p, int64_t due_ms)
+void entry_look_at(struct entry *p, int64_t due_ms)
 {
-    if (p->state == PLACE_BUSY && due_ms < p->due_ms)
-        place_set_due(p, due_ms);
+    if (p->state == ENTRY_BUSY && due_ms < p->due_ms)
+        entry_set_due(p, due_ms);
 }
 
 void pools_wake(const struct pools *ps)
@@ -67,11 +67,11 @@ void pools_wake(const struct pools *ps)
         ps->o.on_child(ps->o.arg);
 }
 
-/* ---- Places -------------------------------------------------------------- */
+/* ---- Entries -------------------------------------------------------------- */
 
-int place_is_unused(const struct place *p)
+int entry_is_unused(const struct entry *p)
 {
-    return p->state == PLACE_EMPTY && p->due_ms == INT64_MAX;
+    return p->state == ENTRY_EMPTY && p->due_ms == INT64_MAX;
 }
 
 const char *pool_name(const struct pool *pool)
@@ -81,22 +81,22 @@ const char *pool_name(const struct pool *pool)
     return pool->how->argv != NULL ? pool->how->argv[0] : "C functions";
 }
 
-void place_enter(struct place *p, enum place_state state, int64_t due_ms)
+void entry_enter(struct entry *p, enum entry_state state, int64_t due_ms)
 {
-    if (p->state == PLACE_IDLE) {
-        struct place **at = &p->pool->idle;
+    if (p->state == ENTRY_IDLE) {
+        struct entry **at = &p->pool->idle;
         while (*at != p)
             at = &(*at)->next_idle;
         *at = p->next_idle;
     }
     p->state = state;
-    place_set_due(p, due_ms);
+    entry_set_due(p, due_ms);
 }
 
-static void idle_add(struct place *p)
+static void idle_add(struct entry *p)
 {
     p->idle_ms = clock_mono_ms();
-    place_enter(p, PLACE_IDLE,
+    entry_enter(p, ENTRY_IDLE,
                 resident_is_attached(&p->resident) ? INT64_MAX
                                                    : p->idle_ms + PING_MS);
     p->next_idle = p->pool->idle;
@@ -107,7 +107,7 @@ static void idle_add(struct place *p)
     }
 }
 
-static void place_hold(struct place *p, struct pool_run *e)
+static void entry_hold(struct entry *p, struct pool_run *e)
 {
     /* If the run changes where the output goes, the pipes are read first: what
      * is in them belongs to earlier runs. */
@@ -117,7 +117,7 @@ static void place_hold(struct place *p, struct pool_run *e)
     r->also = NULL;
     r->is_hushed = 0;
     r->n_unechoed += !e->run->is_echoed;
-    e->place = p;
+    e->entry = p;
     e->prev = NULL;
     e->next = p->run;
     *(p->run != NULL ? &p->run->prev : &p->oldest) = e;
@@ -128,7 +128,7 @@ static void place_hold(struct place *p, struct pool_run *e)
         e->had_company = e->next->had_company = 1;
 }
 
-static void place_let_go(struct place *p, struct pool_run *e)
+static void entry_let_go(struct entry *p, struct pool_run *e)
 {
     *(e->prev != NULL ? &e->prev->next : &p->run) = e->next;
     *(e->next != NULL ? &e->next->prev : &p->oldest) = e->prev;
@@ -147,11 +147,11 @@ static void place_let_go(struct place *p, struct pool_run *e)
 
 /* Retires the process when it has begun the last run that max_tasks allows, be
  * that the pool's or the function's. */
-static void place_count(struct place *p, const struct run *run)
+static void entry_count(struct entry *p, const struct run *run)
 {
     int64_t most = p->pool->how->max_tasks;
     if (most > 0 && p->n_runs + p->n_held >= most)
-        place_retire(p, NULL);
+        entry_retire(p, NULL);
     if (run->settings.max_tasks == 0)
         return;
     if (p->counts == NULL)
@@ -160,28 +160,28 @@ static void place_count(struct place *p, const struct run *run)
         json_integer_value(json_object_get(p->counts, run->function)) + 1;
     json_object_set_new(p->counts, run->function, json_integer(n));
     if (n >= run->settings.max_tasks)
-        place_retire(p, NULL);
+        entry_retire(p, NULL);
 }
 
-/* The place is BUSY before the run is sent, as sending may break the
+/* The entry is BUSY before the run is sent, as sending may break the
  * process. */
-void place_take(struct place *p, struct pool_run *e)
+void entry_take(struct entry *p, struct pool_run *e)
 {
     int64_t now_ms = clock_mono_ms();
-    if (p->state == PLACE_IDLE) {
-        place_enter(p, PLACE_BUSY, INT64_MAX);
+    if (p->state == ENTRY_IDLE) {
+        entry_enter(p, ENTRY_BUSY, INT64_MAX);
         p->watch_ms = INT64_MAX;
     }
     if (p->run == NULL)
         p->takes_more = e->is_concurrent && !e->run->is_alone;
-    place_hold(p, e);
+    entry_hold(p, e);
     pool_run_set_due(e, now_ms + e->run->timeout_ms);
     stall_watch(p, now_ms);
     if (pool_run_begin(e, now_ms) == 0) {
-        place_count(p, e->run);
+        entry_count(p, e->run);
         return;
     }
-    place_let_go(p, e);
+    entry_let_go(p, e);
     pool_run_end_soon(e);
     if (p->run == NULL)
         idle_add(p);
@@ -192,60 +192,60 @@ int pool_is_needed(const struct pool *pool)
     return !pool->pools->is_retiring || pool->first != NULL;
 }
 
-void place_rest(struct place *p)
+void entry_rest(struct entry *p)
 {
     idle_add(p);
     if (pool_is_needed(p->pool))
         pool_feed(p->pool);
     else
-        place_vacate(p);
+        entry_vacate(p);
 }
 
-void place_send(struct place *p, json_t *object)
+void entry_send(struct entry *p, json_t *object)
 {
     struct buf *frame = &p->pool->pools->frame;
     check(frame_write(frame, object) == 0);
     resident_send(&p->resident, frame);
 }
 
-void place_tell_terminating(struct place *p)
+void entry_tell_terminating(struct entry *p)
 {
     if (p->pool->pools->is_terminating && p->pool->how->argv != NULL)
-        place_send(p, json_pack("{s:s}", "type", "terminating"));
+        entry_send(p, json_pack("{s:s}", "type", "terminating"));
 }
 
-void place_dismiss(struct place *p)
+void entry_dismiss(struct entry *p)
 {
     int64_t grace_ms = MAX(p->pool->pools->o.grace_ms, EXIT_MS);
-    place_enter(p, PLACE_LEAVING, clock_mono_ms() + grace_ms);
+    entry_enter(p, ENTRY_LEAVING, clock_mono_ms() + grace_ms);
     p->was_told = 1;
-    place_send(p, json_pack("{s:s}", "type", "exit"));
+    entry_send(p, json_pack("{s:s}", "type", "exit"));
 }
 
-void place_kill(struct place *p)
+void entry_kill(struct entry *p)
 {
-    place_enter(p, PLACE_LEAVING, INT64_MAX);
+    entry_enter(p, ENTRY_LEAVING, INT64_MAX);
     resident_kill(&p->resident);
 }
 
-void place_vacate(struct place *p)
+void entry_vacate(struct entry *p)
 {
     struct pool *pool = p->pool;
-    if (p->state == PLACE_IDLE) {
-        place_dismiss(p);
-    } else if (p->state == PLACE_STARTING && !pool_is_needed(pool)) {
+    if (p->state == ENTRY_IDLE) {
+        entry_dismiss(p);
+    } else if (p->state == ENTRY_STARTING && !pool_is_needed(pool)) {
         p->was_told = 1;
-        place_kill(p);
-    } else if (p->state == PLACE_EMPTY && !pool_is_needed(pool)) {
+        entry_kill(p);
+    } else if (p->state == ENTRY_EMPTY && !pool_is_needed(pool)) {
         p->due_ms = INT64_MAX;
     }
     template_feed(pool);
 }
 
-void place_retire(struct place *p, const char *why)
+void entry_retire(struct entry *p, const char *why)
 {
     if (p->is_retired || resident_is_attached(&p->resident) ||
-        (p->state != PLACE_IDLE && p->state != PLACE_BUSY))
+        (p->state != ENTRY_IDLE && p->state != ENTRY_BUSY))
         return;
     if (why != NULL)
         log_info(p->pool->pools->o.log, log_event("retire"),
@@ -255,15 +255,15 @@ void place_retire(struct place *p, const char *why)
     p->takes_more = 0;
     if (p->pool->clearing == p)
         p->pool->clearing = NULL;
-    if (p->state == PLACE_IDLE)
-        place_dismiss(p);
+    if (p->state == ENTRY_IDLE)
+        entry_dismiss(p);
     else
         pool_replenish(p->pool);
 }
 
 /* Retires a process that uses too much memory. max_rss_bytes is the limit of the
  * function that it has just run, or 0. */
-static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
+static void entry_retire_if_spent(struct entry *p, int64_t max_rss_bytes)
 {
     const struct child_pool *how = p->pool->how;
     char why[120];
@@ -276,39 +276,39 @@ static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
         snprintf(why, sizeof(why),
                  "it uses %" PRId64 "K of memory, and max_rss is %" PRId64 "K",
                  rss / 1024, max_rss_bytes / 1024);
-        place_retire(p, why);
+        entry_retire(p, why);
     }
 }
 
 /* Call it when the process has answered one of its runs. */
-static void place_take_back(struct place *p, int64_t max_rss_bytes)
+static void entry_take_back(struct entry *p, int64_t max_rss_bytes)
 {
     p->n_runs++;
     p->n_failures = 0;
-    if (p->state != PLACE_BUSY)
+    if (p->state != ENTRY_BUSY)
         return;
-    place_retire_if_spent(p, max_rss_bytes);
+    entry_retire_if_spent(p, max_rss_bytes);
     if (p->run != NULL) {
-        place_review(p);
+        entry_review(p);
         pool_feed(p->pool);
         return;
     }
     resident_ignore(&p->resident);
     if (resident_has_ended(&p->resident))
         /* The answer was read after the process had ended. */
-        p->state = PLACE_LEAVING;
+        p->state = ENTRY_LEAVING;
     else if (p->is_retired)
-        place_dismiss(p);
+        entry_dismiss(p);
     else
-        place_rest(p);
+        entry_rest(p);
 }
 
-void place_write_off(struct pool_run *e)
+void entry_write_off(struct pool_run *e)
 {
-    struct place *p = e->place;
-    place_let_go(p, e);
+    struct entry *p = e->entry;
+    entry_let_go(p, e);
     pool_run_write_off(e);
-    place_take_back(p, 0);
+    entry_take_back(p, 0);
 }
 
 /* ---- The end of a process ------------------------------------------------ */
@@ -316,7 +316,7 @@ void place_write_off(struct pool_run *e)
 /* Returns 1 if the process has ended before it can have read its run, which
  * then goes to another one. But if the process has never answered a run, this
  * run may be what has ended it. */
-static int run_is_untouched(const struct place *p)
+static int run_is_untouched(const struct entry *p)
 {
     const struct pool_run *e = p->run;
     return !e->had_company && p->resident.unread && p->n_runs > 0 &&
@@ -324,7 +324,7 @@ static int run_is_untouched(const struct place *p)
            p->resident.fault[0] == '\0';
 }
 
-void place_lose_runs(struct place *p)
+void entry_lose_runs(struct entry *p)
 {
     struct pool_run *e, *next;
     for (e = p->run; e != NULL; e = next) {
@@ -336,23 +336,23 @@ void place_lose_runs(struct place *p)
             e->draft = NULL;
         }
         if (e->answer != NULL) {
-            place_hear_kept(e);
+            entry_hear_kept(e);
         } else if (e->is_given_up) {
-            place_let_go(p, e);
+            entry_let_go(p, e);
             pool_run_return(e);
         }
     }
     e = p->run;
     if (e != NULL && run_is_untouched(p)) {
-        place_let_go(p, e);
+        entry_let_go(p, e);
         p->resident.also = NULL;
-        e->place = NULL;
+        e->entry = NULL;
         e->is_concurrent = 0;
         queue_insert(e, NULL);
     }
-    place_disturb(p, "the process has ended", NULL);
+    entry_disturb(p, "the process has ended", NULL);
     for (e = p->run; e != NULL; e = p->run) {
-        place_let_go(p, e);
+        entry_let_go(p, e);
         pool_run_lose(e);
     }
 }
@@ -360,7 +360,7 @@ void place_lose_runs(struct place *p)
 /* The attached process has closed its socket or broken the protocol. Its runs
  * may go on, or may have ended it: they stay RUNNING, and Redis recovers them as
  * those of a lost worker. */
-static void place_desert(struct place *p)
+static void entry_desert(struct entry *p)
 {
     struct pools *ps = p->pool->pools;
     int is_well = p->run == NULL && p->resident.fault[0] == '\0';
@@ -370,50 +370,50 @@ static void place_desert(struct place *p)
                                  ? p->resident.fault
                                  : "it has closed its socket"));
     for (const struct pool_run *e = p->run; e != NULL; e = e->next)
-        place_kill_orphans(e);
+        entry_kill_orphans(e);
     (void)resident_close(&p->resident, 1);
-    p->state = PLACE_EMPTY;
+    p->state = ENTRY_EMPTY;
     ps->is_deserted = 1;
     pools_wake(ps);
 }
 
 /* ---- Deadlines ----------------------------------------------------------- */
 
-void place_ping(struct place *p, int64_t now_ms)
+void entry_ping(struct entry *p, int64_t now_ms)
 {
     if (p->pinged_ms != 0)
         return;
     p->pinged_ms = now_ms;
-    place_send(p, json_pack("{s:s, s:I}", "type", "ping", "n", ++p->n_pings));
+    entry_send(p, json_pack("{s:s, s:I}", "type", "ping", "n", ++p->n_pings));
 }
 
-static void place_idle_due(struct place *p, int64_t now_ms)
+static void entry_idle_due(struct entry *p, int64_t now_ms)
 {
     if (p->pinged_ms != 0 && now_ms >= p->pinged_ms + PONG_MS) {
         resident_break(&p->resident, "no answer to a ping within 10 s");
     } else if (now_ms >= p->idle_ms + UNUSED_MS &&
                sharing_census(p->pool).n_staying > p->pool->n_kept) {
-        place_dismiss(p);
+        entry_dismiss(p);
     } else {
-        place_set_due(p, now_ms + PING_MS);
-        place_ping(p, now_ms);
+        entry_set_due(p, now_ms + PING_MS);
+        entry_ping(p, now_ms);
     }
 }
 
-void place_due(struct place *p, int64_t now_ms)
+void entry_due(struct entry *p, int64_t now_ms)
 {
     struct resident *r = &p->resident;
     p->due_ms = INT64_MAX;
     switch (p->state) {
-    case PLACE_EMPTY: place_start(p); break;
-    case PLACE_FORKING: break;
-    case PLACE_STARTING: place_starting_due(p, now_ms); break;
-    case PLACE_TEMPLATE: resident_break(r, "it does not fork"); break;
-    case PLACE_IDLE: place_idle_due(p, now_ms); break;
-    case PLACE_BUSY: place_runs_due(p, now_ms); break;
-    case PLACE_LEAVING:
+    case ENTRY_EMPTY: entry_start(p); break;
+    case ENTRY_FORKING: break;
+    case ENTRY_STARTING: entry_starting_due(p, now_ms); break;
+    case ENTRY_TEMPLATE: resident_break(r, "it does not fork"); break;
+    case ENTRY_IDLE: entry_idle_due(p, now_ms); break;
+    case ENTRY_BUSY: entry_runs_due(p, now_ms); break;
+    case ENTRY_LEAVING:
         if (resident_is_attached(r))
-            place_desert(p);
+            entry_desert(p);
         else if (r->at_eof && !p->was_told)
             resident_break(r, "it closed its socket");
         else
@@ -424,19 +424,19 @@ void place_due(struct place *p, int64_t now_ms)
 
 /* ---- Frames -------------------------------------------------------------- */
 
-void place_on_silent(struct resident *r)
+void entry_on_silent(struct resident *r)
 {
-    struct place *p = (struct place *)r;
+    struct entry *p = (struct entry *)r;
     if (resident_is_attached(r))
-        place_enter(p, PLACE_LEAVING, clock_mono_ms());
+        entry_enter(p, ENTRY_LEAVING, clock_mono_ms());
     else
-        place_enter(p, p->state == PLACE_STARTING ? p->state : PLACE_LEAVING,
+        entry_enter(p, p->state == ENTRY_STARTING ? p->state : ENTRY_LEAVING,
                     clock_mono_ms() + EXIT_MS);
 }
 
-void place_on_caught_up(struct resident *r)
+void entry_on_caught_up(struct resident *r)
 {
-    pool_feed(((struct place *)r)->pool);
+    pool_feed(((struct entry *)r)->pool);
 }
 
 /* These frames name a run. */
@@ -467,7 +467,7 @@ static const struct heard *heard_find(const char *type)
 
 /* While answers stream in and the process has much work left, we pause so as to
  * read several at a time. */
-static void place_note_answer(struct place *p, int64_t now_ms)
+static void entry_note_answer(struct entry *p, int64_t now_ms)
 {
     if (now_ms - p->answered_ms > 1)
         p->n_streamed = 0;
@@ -478,23 +478,23 @@ static void place_note_answer(struct place *p, int64_t now_ms)
         resident_nap(&p->resident);
 }
 
-static void place_hear_answer(struct pool_run *e, const struct heard *h,
+static void entry_hear_answer(struct pool_run *e, const struct heard *h,
                               const json_t *frame, const char *json)
 {
-    struct place *p = e->place;
+    struct entry *p = e->entry;
     int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
     int64_t now_ms = clock_mono_ms();
-    place_note_answer(p, now_ms);
+    entry_note_answer(p, now_ms);
     pool_note_answer(p->pool, e, now_ms);
-    place_let_go(p, e);
+    entry_let_go(p, e);
     if (e->is_given_up)
         pool_run_return(e);
     else
         h->hear(e, frame, json);
-    place_take_back(p, max_rss_bytes);
+    entry_take_back(p, max_rss_bytes);
 }
 
-void place_hear_kept(struct pool_run *e)
+void entry_hear_kept(struct pool_run *e)
 {
     struct stint_err err = {0};
     const char *type;
@@ -502,7 +502,7 @@ void place_hear_kept(struct pool_run *e)
     json_t *frame = frame_parse(json, strlen(json), &type, &err);
     check(frame != NULL); /* it was parsed before */
     e->answer = NULL;
-    place_hear_answer(e, heard_find(type), frame, json);
+    entry_hear_answer(e, heard_find(type), frame, json);
     json_decref(frame);
     free(json);
 }
@@ -510,7 +510,7 @@ void place_hear_kept(struct pool_run *e)
 /* Handles a run that did not reach its function. The process is retired,
  * because the next one may do better. The function pauses, so that its next run
  * does not come at once. */
-static void place_hear_unrun(struct place *p, const struct pool_run *e,
+static void entry_hear_unrun(struct entry *p, const struct pool_run *e,
                              const json_t *frame)
 {
     const char *why = json_string_value(json_object_get(frame, "error"));
@@ -521,7 +521,7 @@ static void place_hear_unrun(struct place *p, const struct pool_run *e,
         why = "a run did not reach it";
     pause_add(&p->pool->pause, e->run->function, why, clock_mono_ms());
     pools_look_at(p->pool->pools, pause_due_ms(&p->pool->pause));
-    place_retire(p, NULL);
+    entry_retire(p, NULL);
 }
 
 /* The names of runs begin alike, so this compares the last character first. */
@@ -533,7 +533,7 @@ static int is_named(const struct pool_run *e, const char *name, size_t len)
 
 /* Runs mostly send frames in the order in which they came. So this goes round
  * the list once, from the run that has sent the last frame. */
-static struct pool_run *place_find(struct place *p, const char *name,
+static struct pool_run *entry_find(struct entry *p, const char *name,
                                    size_t len)
 {
     struct pool_run *first = p->speaker != NULL ? p->speaker : p->oldest;
@@ -547,10 +547,10 @@ static struct pool_run *place_find(struct place *p, const char *name,
 }
 
 /* Returns the run that a frame names, or NULL. */
-static struct pool_run *place_find_named(struct place *p, const json_t *frame)
+static struct pool_run *entry_find_named(struct entry *p, const json_t *frame)
 {
     const char *name = json_string_value(json_object_get(frame, "run"));
-    return name != NULL ? place_find(p, name, strlen(name)) : NULL;
+    return name != NULL ? entry_find(p, name, strlen(name)) : NULL;
 }
 
 static void draft_keep(struct pool_run *e, const char *json, size_t len)
@@ -570,9 +570,9 @@ static int member_is(const struct json_member *m, const char *text)
 
 /* Takes the usual frames: a plain "done" or "step" of a run that nobody has
  * cancelled. */
-int place_on_text(struct resident *r, const char *json, size_t len)
+int entry_on_text(struct resident *r, const char *json, size_t len)
 {
-    struct place *p = (struct place *)r;
+    struct entry *p = (struct entry *)r;
     struct json_members all;
     if (!json_plain_object(json, len, &all))
         return 0;
@@ -582,7 +582,7 @@ int place_on_text(struct resident *r, const char *json, size_t len)
     if ((!is_done && !member_is(type, "\"step\"")) || run == NULL ||
         run->value[0] != '"' || json_member_find(&all, "lingers") != NULL)
         return 0;
-    struct pool_run *e = place_find(p, run->value + 1, run->value_len - 2);
+    struct pool_run *e = entry_find(p, run->value + 1, run->value_len - 2);
     if (e == NULL || e->answer != NULL || e->ending != RUN_COMPLETED)
         return 0;
     if (!is_done && (e->run->collection != NULL || e->is_given_up))
@@ -594,16 +594,16 @@ int place_on_text(struct resident *r, const char *json, size_t len)
     else if (draft != NULL && draft->value[0] == 't')
         draft_keep(e, json, len);
     else
-        place_hear_answer(e, heard_find("done"), NULL, json);
+        entry_hear_answer(e, heard_find("done"), NULL, json);
     return 1;
 }
 
-static void place_hear(struct place *p, const struct heard *h,
+static void entry_hear(struct entry *p, const struct heard *h,
                        const json_t *frame, const char *json)
 {
     const char *name = json_string_value(json_object_get(frame, "run"));
     struct collection *call = p->run != NULL ? p->run->run->collection : NULL;
-    struct pool_run *e = place_find_named(p, frame);
+    struct pool_run *e = entry_find_named(p, frame);
     struct member *m =
         e == NULL && call != NULL ? collection_find(call, name) : NULL;
     if (m != NULL)
@@ -623,12 +623,12 @@ static void place_hear(struct place *p, const struct heard *h,
     }
     if (e->is_given_up) {
         if (h->is_answer && m == NULL)
-            place_hear_answer(e, h, frame, json);
+            entry_hear_answer(e, h, frame, json);
         return;
     }
     if (h->hear == pool_run_on_failed &&
         json_is_true(json_object_get(frame, "unrun")))
-        place_hear_unrun(p, e, frame);
+        entry_hear_unrun(p, e, frame);
     const json_t *last = json_object_get(frame, "last");
     if (h->is_answer && json_is_number(last) &&
         json_number_value(last) <= (double)(clock_mono_ms() - e->disturbed_ms))
@@ -639,13 +639,13 @@ static void place_hear(struct place *p, const struct heard *h,
         pool_run_on_member(e, m, h->type, frame, json);
     else if (!h->is_answer)
         h->hear(e, frame, json);
-    else if (!place_keeps_answer(e, frame, json))
-        place_hear_answer(e, h, frame, json);
+    else if (!entry_keeps_answer(e, frame, json))
+        entry_hear_answer(e, h, frame, json);
 }
 
 /* Returns 1 if the process has a run of an encrypted task. Its messages may
  * then quote what is encrypted. */
-static int place_has_secret(const struct place *p)
+static int entry_has_secret(const struct entry *p)
 {
     const struct pool_run *e = p->run;
     while (e != NULL && !e->run->is_secret)
@@ -653,33 +653,33 @@ static int place_has_secret(const struct place *p)
     return e != NULL;
 }
 
-static void place_on_retire(struct place *p, const json_t *frame)
+static void entry_on_retire(struct entry *p, const json_t *frame)
 {
     const char *why = json_string_value(json_object_get(frame, "reason"));
-    place_retire(p, why != NULL && !place_has_secret(p) ? why
+    entry_retire(p, why != NULL && !entry_has_secret(p) ? why
                                                         : "it asks for that");
     if (json_is_true(json_object_get(frame, "broken")))
-        place_spoil(p, "something that runs share has broken",
-                    place_find_named(p, frame));
+        entry_spoil(p, "something that runs share has broken",
+                    entry_find_named(p, frame));
 }
 
-void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
+void entry_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json)
 {
-    struct place *p = (struct place *)r;
+    struct entry *p = (struct entry *)r;
     const struct heard *h = heard_find(type);
     if (h != NULL) {
-        place_hear(p, h, frame, json);
+        entry_hear(p, h, frame, json);
     } else if (strcmp(type, "hello") == 0) {
-        place_on_hello(p, frame, json);
+        entry_on_hello(p, frame, json);
     } else if (strcmp(type, "pong") == 0) {
         stall_on_pong(p, clock_mono_ms());
     } else if (strcmp(type, "loading") == 0) {
         stall_on_loading(p, clock_mono_ms());
     } else if (strcmp(type, "settled") == 0) {
-        place_settle(place_find_named(p, frame));
+        entry_settle(entry_find_named(p, frame));
     } else if (strcmp(type, "retire") == 0) {
-        place_on_retire(p, frame);
+        entry_on_retire(p, frame);
     } else if (strcmp(type, "exiting") == 0 && resident_is_attached(r)) {
         p->pool->pools->o.on_exiting(p->pool->pools->o.arg);
     } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {
