@@ -101,8 +101,8 @@ end
 local function retry(c, tries, holds, due)
     local r, step = c.r, c.step
     step.status, step.stop, step.deadline = 'RETRYING', math.max(c.now, step.start), due
-    step.extra = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
-        .. (holds > 0 and string.format('.%d', holds) or '')
+    step.extra = string.format(holds > 0 and '%s.%s.%d.%d' or '%s.%s.%d', r.fence, r.requeues or '0',
+                               tries, holds)
     journal.set_value(c.w, c.id, r, step, c.value)
     journal.save(c.w, c.id, step)
     if c.detail.own then
