@@ -102,8 +102,8 @@ def check(worker: Worker, trials: list[Trial]) -> None:
     n_unchecked = sum(t.coming.get("check") == "unchecked" for t in trials)
     if left or report["unchecked"] != n_unchecked:
         trials[0].fail(
-            f"wanted {n_unchecked} unchecked among the trials "
-            f"{[t.id for t in trials]}, but stint check says {report}"
+            f"among all trials, wanted {n_unchecked} unchecked and no further "
+            f"finding, but got {report['unchecked']} and {left}"
         )
 
 
@@ -118,6 +118,8 @@ def clear(player: Player, t: Trial) -> None:
         ]
         if found and t.stage.get("status", "QUEUED") not in OPEN:
             t.fail(f"the children {found} have outlived it")
+        if found:  # A task that runs cannot be deleted.
+            player.client.act("stop", {"group": group, "tag": t.id}, now=True)
         player.client.act("delete", {"group": group, "tag": t.id}, now=True)
 
 
