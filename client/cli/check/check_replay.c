@@ -332,8 +332,8 @@ void check_replay(struct check_child *c, stint *s, json_t *workflow,
             check_is(json_object_get(r.journal.by_name, r.journal.goal),
                      "status", "WAITING") &&
             !r.journal.is_reopened;
-        if (!patch_note(&r, last) && (fails_beside(&r, last) ||
-                                      !failure_note(&r, last, VERDICT_FAILS)))
+        if (!patch_note(&r, last) &&
+            (fails_beside(&r, last) || !failure_note(&r, last, VERDICT_FAILS)))
             end_judge(&r, last, is_at_rest);
         json_decref(last);
     }

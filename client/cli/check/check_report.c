@@ -10,19 +10,21 @@ enum { IDS_MAX = 5, GROUPS_MAX = 20 }; /* of one group, and of one function */
 static const struct {
     const char *name, *one, *many, *advice;
 } kinds[VERDICT_N] = {
-    [VERDICT_GOES_ON] = {"go_on", "goes on", "go on"},
+    [VERDICT_GOES_ON] = {"go_on", "goes on", "go on", NULL},
     [VERDICT_MAY_REQUEUE] = {"failed",
                              "has failed, and would repeat no completed step",
-                             "have failed, and would repeat no completed step"},
+                             "have failed, and would repeat no completed step",
+                             NULL},
     [VERDICT_LEAVES] = {"leaves", "of these leaves stored steps behind",
                         "of these leave stored steps behind",
                         "A later step with such a name would not run."},
-    [VERDICT_UNCHECKED] = {"unchecked", "is not checked", "are not checked"},
-    [VERDICT_FAILS] = {"fails", "would fail", "would fail"},
-    [VERDICT_ENDS] = {"ends", "would end", "would end"},
-    [VERDICT_RUNS_STEP] = {"runs_step", "would run", "would run"},
-    [VERDICT_WAITS] = {"waits", "would wait at", "would wait at"},
-    [VERDICT_LEAVES_LAST] = {"leaves_last", "would go on", "would go on"},
+    [VERDICT_UNCHECKED] = {"unchecked", "is not checked", "are not checked",
+                           NULL},
+    [VERDICT_FAILS] = {"fails", "would fail", "would fail", NULL},
+    [VERDICT_ENDS] = {"ends", "would end", "would end", NULL},
+    [VERDICT_RUNS_STEP] = {"runs_step", "would run", "would run", NULL},
+    [VERDICT_WAITS] = {"waits", "would wait at", "would wait at", NULL},
+    [VERDICT_LEAVES_LAST] = {"leaves_last", "would go on", "would go on", NULL},
     [VERDICT_LACKS_PATCH] =
         {"lacks_patch", "would wait for code that has the patch",
          "would wait for code that has the patch",
@@ -30,10 +32,10 @@ static const struct {
          "--now, and requeue it with --from-step and that name. It then takes "
          "the old way as well."},
     [VERDICT_ARGUMENTS] = {"arguments", "has arguments that do not fit",
-                           "have arguments that do not fit"},
+                           "have arguments that do not fit", NULL},
     [VERDICT_NO_FUNCTION] = {"no_function",
                              "needs this function, which the code lacks",
-                             "need this function, which the code lacks"},
+                             "need this function, which the code lacks", NULL},
     [VERDICT_FOREIGN_LIMIT] =
         {"foreign_limit", "is owed as an undo, and would never run",
          "are owed as undos, and would never run",
@@ -43,7 +45,7 @@ static const struct {
         {"other_group", "is in a group that is not checked",
          "are in a group that is not checked",
          "Redis knows none of the checked groups. Name this one with --group."},
-    [VERDICT_LOCKED] = {"locked", "cannot be read", "cannot be read"},
+    [VERDICT_LOCKED] = {"locked", "cannot be read", "cannot be read", NULL},
 };
 
 static const char rename_advice[] =
