@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"runtime"
@@ -217,6 +218,9 @@ func (c *Client) send(ctx context.Context, left []*entry, areIndependent bool) e
 		var a queueAnswer
 		words, n := queueWords(request, left[:min(most, len(left))])
 		err := c.call(ctx, "queue", key, &a, words...)
+		if e, _ := errors.AsType[*Error](err); e != nil && e.Code == "OOM" && strings.Contains(left[0].options, `"caller":`) {
+			err = c.call(ctx, "queue_children", key, &a, words...)
+		}
 		switch {
 		case err != nil:
 		case a.Refused != nil:

@@ -21,6 +21,7 @@ enum script_id {
     /* begin generated: verbs (schema/verbs/) */
     SCRIPT_ADD,
     SCRIPT_QUEUE,
+    SCRIPT_QUEUE_CHILDREN,
     SCRIPT_RESULT,
     SCRIPT_PIECE,
     SCRIPT_SHOW,

@@ -121,9 +121,9 @@ end
 -- base/fields.lua. A record has few of the fields, so this sorts those that it has, which is
 -- quicker than looking for all.
 function records.encode_pairs(r)
-    local n = 0
+    local n, index_by_name = 0, INDEX_BY_NAME -- A local is quicker in the loop.
     for name, value in next, r do
-        local index = INDEX_BY_NAME[name]
+        local index = index_by_name[name]
         if index and value then
             local at = n
             while at > 0 and present[at] > index do
@@ -134,7 +134,8 @@ function records.encode_pairs(r)
     end
     local text = ''
     for i = 1, n do
-        local key, value = STORED[present[i]], r[NAMES[present[i]]]
+        local index = present[i]
+        local key, value = STORED[index], r[NAMES[index]]
         text = text .. ' ' .. key .. '=' .. value
     end
     if #text > VALUE_MAX and (#(r.limits or '') > VALUE_MAX or #(r.unique or '') > VALUE_MAX
