@@ -45,6 +45,19 @@ static void many_children(void)
          NULL, NULL);
 }
 
+static void lacked_patches(void)
+{
+    make((struct some){"a", 1000,
+                       "QUEUED_5_t_-_NOW_0_0_awaits=1_steps=1_patch=0.5.5",
+                       ":queued", 100, 0});
+    eval("for i = 1, 1000 do"
+         "    redis.call('ZADD', '" G ":patchwaits', i, 'a' .. i)"
+         "    redis.call('HSET', '" G ":journal:a' .. i, '0', '0 patched:p',"
+         "        '=patched:p', '0 step COMPLETED 1 1 1 0') "
+         "end",
+         NULL, NULL);
+}
+
 static void large_children(void)
 {
     many_children();
@@ -610,6 +623,7 @@ static const struct one ones[] = {
     {"requeue_task", "the child of 1,000", .prepare = ended_child,
      .has = {"p", 1000, "-", ":queued", 100, 0},
      .args = {"k1", "0", "7", "all"}, .id = "main/p", .n = 1000},
+    {"patch_waits", "1,000", .prepare = lacked_patches},
     {"waiters", "1,000", .prepare = many_children, .args = {"a1", ""}},
     {"queue_task", "250, where ids are kept", .prepare = kept_ids,
      .args = {"0"}, .id = "a", .n = 250,
