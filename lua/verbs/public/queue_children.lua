@@ -14,7 +14,7 @@
 -- Refuses: INVALID, OOM
 -- end generated: call
 local full_redis = require 'features.values.full_redis'
-local place = require 'public.place'
+local routing = require 'public.routing'
 local queue = require 'verbs.public.queue'
 
 local FIRST_OPTIONS, WORDS = 2, 4
@@ -26,6 +26,6 @@ local function caller_in(options)
 end
 
 return function(KEYS, ARGV)
-    place.enter(KEYS, true)
+    routing.enter(KEYS, true)
     return full_redis.refusal(KEYS[1], ARGV, FIRST_OPTIONS, WORDS, caller_in) or queue(KEYS, ARGV)
 end
