@@ -83,7 +83,7 @@ class Lives:
         call('ZADD', BASE + ':workers', 2 * NOW_MS, WORKER)
         self.header = '0i'
         for function in self.functions if case.declared is not None else ():
-            self.verb('declare_functions', function, case.declared)
+            self.verb('declare_functions', 'w0 0', function, case.declared)
         if 'limit=' in case.rules:
             self.verb('set_limit', 'api', 'running', 5)
         if 'batch=' in case.rules:

@@ -443,7 +443,7 @@ function hooks.after_flush(w, now)
         events.write_events(w)
     end
     if w.n_stored then
-        indexes.after_queueing(w.base, w.n_stored, now)
+        indexes.after_queueing(w.base, w.n_stored)
     end
     local ended = w.ended_rounds
     if ended then -- The declarations read what this call has written.

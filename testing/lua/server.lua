@@ -58,6 +58,8 @@ end
 
 setfenv(library, globals)()
 
+local DECLARER = 'testing 0' -- The test's worker has only one edition.
+
 -- The functions of the test's worker with their rules, and the groups that have been told of them.
 local declared, is_told = {}, {}
 
@@ -96,14 +98,14 @@ function commands.FCALL(name, _, base, ...)
         has_limits[base] = true
         try('HSET', base .. ':known', '*', '') -- A limit without settings lets tasks through.
         for i = 1, #limits, 2 do
-            must(functions.stint_declare_limits({base}, {'1', digits(clock), limits[i], limits[i + 1]}))
+            must(functions.stint_declare_limits({base}, {'1', digits(clock), DECLARER, limits[i], limits[i + 1]}))
         end
     end
     if not is_told[base] and (name == 'stint_assign' or name == 'stint_queue_task'
                               or name == 'stint_declare') and string.find(base, ':') then
         is_told[base] = true
         for i = 1, #declared, 2 do
-            must(functions.stint_declare_functions({base}, {'1', '0', declared[i], declared[i + 1]}))
+            must(functions.stint_declare_functions({base}, {'1', '0', DECLARER, declared[i], declared[i + 1]}))
         end
     end
     if not bases[base] and string.find(base, ':') then

@@ -107,13 +107,13 @@ end
 
 -- step: the step that emits the value, or ''. is_new: '1' if no replay emits it again.
 function commands.EMIT(name, value, step, is_new)
-    local run, place = held[name], step ~= '' and '=' .. step or ''
+    local run, origin = held[name], step ~= '' and '=' .. step or ''
     run.n_emitted = (run.n_emitted or 0) + 1
     if step == '' and is_new ~= '1' then
         run.n_outside = (run.n_outside or 0) + 1
-        place = digits(run.n_outside)
+        origin = digits(run.n_outside)
     end
-    call('emit', run.base, run.id, run.record.ticket, digits(run.n_emitted), place, value)
+    call('emit', run.base, run.id, run.record.ticket, digits(run.n_emitted), origin, value)
 end
 
 local STEP_VERBS = {complete = 'complete_step', fail = 'fail_step', sleep = 'sleep_step',
@@ -164,15 +164,15 @@ function commands.STEP(name, op, step, detail, ...)
     return call(STEP_VERBS[op], run.base, run.id, run.record.ticket, step, detail, ...)
 end
 
-function commands.PUT_PIECE(name, place, digest, k, n, size, piece)
+function commands.PUT_PIECE(name, step, digest, k, n, size, piece)
     local run = held[name]
-    call('put_piece', run.base, run.id, run.record.ticket, place, digest, k, n, size, '0', run.fn, piece)
+    call('put_piece', run.base, run.id, run.record.ticket, step, digest, k, n, size, '0', run.fn, piece)
 end
 
 -- parent: as for PARENT, which must have found it, or '' for the run's own task.
-function commands.GET_PIECE(name, parent, place, digest, k)
+function commands.GET_PIECE(name, parent, step, digest, k)
     local owner = parent == '' and held[name] or held[name].parents[parent]
-    return call('get_piece', owner.base, owner.id, place, digest, k)
+    return call('get_piece', owner.base, owner.id, step, digest, k)
 end
 
 function commands.PROGRESS(name, payload)

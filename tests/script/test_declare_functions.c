@@ -11,7 +11,7 @@ static const char *queue(const char *header, const char *id, const char *rules)
 
 static void declare(const char *rules)
 {
-    EXPECT("", "declare_functions", "f", rules);
+    EXPECT("", "declare_functions", "w0 0", "f", rules);
 }
 
 /* Gives the task to w1, which may take a call to put it before its limits. */
@@ -180,14 +180,15 @@ TEST(test_each_name_of_a_position_is_remembered)
 {
     REDIS("1", "HSET {stint:main}:parameters f user,password"); /* of 0.4.0 */
     EXPECT("user,password user,password", "parameters", "f");
-    ASK("declare_functions", "f", "names=user,realm,password");
+    ASK("declare_functions", "w0 0", "f", "names=user,realm,password");
     EXPECT("user,realm,password user,password realm,password", "parameters",
            "f");
-    ASSERT_NO_WRITE(ASK("declare_functions", "f", "names=user,realm,password"));
-    ASK("declare_functions", "f", "names=user");
+    ASSERT_NO_WRITE(
+        ASK("declare_functions", "w0 0", "f", "names=user,realm,password"));
+    ASK("declare_functions", "w0 0", "f", "names=user");
     EXPECT("user user,password realm *,password *", "parameters", "f");
     for (int i = 0; i < 30; i++)
-        ASK("declare_functions", "f", rules_text("names=n%099d", i));
+        ASK("declare_functions", "w0 0", "f", rules_text("names=n%099d", i));
     assert_non_null(strstr(ASK("parameters", "f"), " *,password realm *,"));
     assert_in_range(strlen(ASK("parameters", "f")), 1500, 1700);
 }
@@ -197,9 +198,9 @@ TEST(test_wrong_rules_are_refused)
     static const char *const wrong[] = {"repeats=0", "retry=x", "hold=5",
                                         "limit=a+b", "retry"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
-        ASSERT_NO_WRITE(
-            EXPECT_START("-INVALID", "declare_functions", "f", wrong[i]));
-    EXPECT_START("-INVALID", "declare_functions", "f");
+        ASSERT_NO_WRITE(EXPECT_START("-INVALID", "declare_functions", "w0 0",
+                                     "f", wrong[i]));
+    EXPECT_START("-INVALID", "declare_functions", "w0 0", "f");
 }
 
 RULES_MAIN()

@@ -6,11 +6,12 @@
 
 TEST(test_an_operator_s_settings_last_until_the_declaration_changes)
 {
-    ASK("declare_limits", "llm", "rate 100 per 60000");
+    ASK("declare_limits", "w0 0", "llm", "group main rate 100 per 60000");
     STORED("rate=100 per=60000");
     ASK("set_limit", "llm", "rate", "5", "running", "2", "paused", "1");
-    ASSERT_NO_WRITE(ASK("declare_limits", "llm", "per 60000 rate 100"));
-    ASK("declare_limits", "llm", "rate 200 per 60000");
+    ASSERT_NO_WRITE(
+        ASK("declare_limits", "w0 0", "llm", "group main per 60000 rate 100"));
+    ASK("declare_limits", "w0 0", "llm", "group main rate 200 per 60000");
     STORED("rate=200 per=60000 paused=1");
 }
 
@@ -20,7 +21,8 @@ static void declare(const char *name, const char *settings, const char *rules)
     char declarer[16];
     snprintf(declarer, sizeof(declarer), "%s %s", name, name);
     ASK("heartbeat", name, "30000", "0");
-    ASK("declare_limits", declarer, "llm", settings);
+    ASK("declare_limits", declarer, "llm",
+        rules_text("group main %s", settings));
     ASK("declare_functions", declarer, "f", rules);
 }
 
@@ -51,8 +53,6 @@ TEST(test_the_newest_of_the_live_declarations_is_in_force)
     OPTIONS("retry=2");
     ASK("heartbeat", "a", "0", "0");
     declare_old(); /* A restart makes nothing newer. */
-    ASK("declare_limits", "llm", "running 7"); /* a worker of 0.4.0 */
-    ASK("declare_functions", "f", "retry=7");
     STORED("running=2");
     OPTIONS("retry=2");
     assert_false(must_declare("a"));
@@ -63,7 +63,7 @@ TEST(test_a_rollback_counts_when_the_last_newer_worker_has_gone)
     declare_old();
     declare_new();
     ASK("heartbeat", "c", "30000", "0");
-    ASK("declare_limits", "c b", "llm", "running 2");
+    ASK("declare_limits", "c b", "llm", "group main running 2");
     ASK("heartbeat", "b", "0", "0");
     assert_false(must_declare("a"));
     ASK("recover", "100", "0", "c", "");
@@ -104,28 +104,30 @@ TEST(test_an_operator_s_setting_outlasts_known_declarations)
 
 TEST(test_a_new_declaration_lets_waiting_tasks_start)
 {
-    ASK("declare_limits", "llm", "running zero");
+    ASK("declare_limits", "w0 0", "llm", "group main running zero");
     rules_queue("a", "limit=llm/k");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
-    ASK("declare_limits", "llm", "running 1");
+    ASK("declare_limits", "w0 0", "llm", "group main running 1");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
 }
 
 TEST(test_a_wrong_declaration_changes_nothing)
 {
-    static const char *const wrong[] = {"rate 5", "running x", "speed 1",
-                                        "running"};
+    static const char *const wrong[] = {"group * rate 5", "group * running x",
+                                        "group * speed 1", "group * running",
+                                        "running 1"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
-        ASSERT_NO_WRITE(assert_non_null(
-            strstr(ASK("declare_limits", "ok", "running 1", "llm", wrong[i]),
-                   "INVALID")));
+        ASSERT_NO_WRITE(
+            assert_non_null(strstr(ASK("declare_limits", "w0 0", "ok",
+                                       "group main running 1", "llm", wrong[i]),
+                                   "INVALID")));
 }
 
 TEST(test_a_task_costs_what_its_function_says)
 {
-    ASK("declare_limits", "llm", "rate 1000 per 60000");
+    ASK("declare_limits", "w0 0", "llm", "group main rate 1000 per 60000");
     ASK("queue_task", "0i", "early", "f", "+0", "", "", "{}");
-    ASK("declare_functions", "f", "cost=llm:400 limit=llm");
+    ASK("declare_functions", "w0 0", "f", "cost=llm:400 limit=llm");
     ASK("queue_task", "0i", "late", "f", "+0", "", "", "{}");
     ASK("queue_task", "0i", "own", "f", "+0", "", "cost=llm:7", "{}");
     for (int i = 0; i < 4; i++)

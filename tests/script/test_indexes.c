@@ -131,7 +131,7 @@ TEST(test_a_task_is_under_the_keys_that_it_inherits)
 {
     ASK("set_limit", "api", "running", "5");
     EXPECT("", "queue_task", "0i", "early", "f", "+0", "", "", "{}");
-    ASK("declare_functions", "f", "limit=api/x");
+    ASK("declare_functions", "w0 0", "f", "limit=api/x");
     EXPECT("", "queue_task", "0i", "late", "f", "+0", "", "", "{}");
     assert_string_equal(entries(), "late @api/x");
     rules_assign("w1", 2, 0, "f");

@@ -28,13 +28,13 @@ TEST(test_the_first_group_that_asks_is_the_home)
     ASSERT_NO_WRITE(EXPECT("", "fleet_list", "home", "other"));
     ASSERT_NO_WRITE(EXPECT_START("-INVALID", "fleet_limit_home", "x", "a,b"));
     ASSERT_NO_WRITE(EXPECT_START("-INVALID", "limit_home", "x", "a,,b"));
-    ASSERT_NO_WRITE(
-        EXPECT_START("-INVALID", "declare_limits", "x", "group a/b running 1"));
+    ASSERT_NO_WRITE(EXPECT_START("-INVALID", "declare_limits", "w0 0", "x",
+                                 "group a/b running 1"));
 }
 
 TEST(test_a_task_claims_a_limit_and_a_declaration_does_not)
 {
-    ASK("declare_limits", "llm", "group * running 1");
+    ASK("declare_limits", "w0 0", "llm", "group * running 1");
     assert_false(must_ask());
     rules_queue("a", "limit=llm/acme");
     rules_queue("b", "limit=llm/acme");
@@ -46,16 +46,16 @@ TEST(test_a_task_claims_a_limit_and_a_declaration_does_not)
     EXPECT("llm main OK", "limit_home", "llm", "main");
     assert_false(must_ask());
     TAKES("a");
-    ASSERT_NO_WRITE(ASK("declare_limits", "llm", "group * running 1"));
+    ASSERT_NO_WRITE(ASK("declare_limits", "w0 0", "llm", "group * running 1"));
     REDIS("running=1 weight=2", "HGET {stint:main}:limits llm");
-    ASK("declare_limits", "llm", "group * running 2");
+    ASK("declare_limits", "w0 0", "llm", "group * running 2");
     TAKES("b");
     EXPECT("0", "limits", "homes");
 }
 
 TEST(test_a_task_of_another_group_waits_until_the_code_names_its_group)
 {
-    ASK("declare_limits", "llm", "group * running 1");
+    ASK("declare_limits", "w0 0", "llm", "group * running 1");
     EXPECT("0", "limits", "homes", "other");
     EXPECT("0 llm  1", "limits", "homes", "llm");
     rules_queue("a", "limit=llm");
@@ -64,23 +64,23 @@ TEST(test_a_task_of_another_group_waits_until_the_code_names_its_group)
     EXPECT("0 llm chat 1", "limits", "homes", "llm");
     ASK("set_limit", "llm", "paused", "1");
     ASK("set_limit", "llm", "paused", "0");
-    ASK("declare_limits", "llm", "group * running 2");
+    ASK("declare_limits", "w0 0", "llm", "group * running 2");
     TAKES("");
     assert_false(must_ask());
     EXPECT("0 llm chat 1", "limits", "homes");
     EXPECT("0 llm running=2 0 0 1 0", "limits", "0");
-    ASK("declare_limits", "llm", "group chat,main running 2");
+    ASK("declare_limits", "w0 0", "llm", "group chat,main running 2");
     TAKES("a");
     EXPECT("0", "limits", "homes");
 }
 
 TEST(test_named_groups_need_no_claim)
 {
-    ASK("declare_limits", "llm", "group main running 9");
+    ASK("declare_limits", "w0 0", "llm", "group main running 9");
     rules_queue("a", "limit=llm");
     TAKES("a");
     assert_false(must_ask());
-    ASK("declare_limits", "llm", "group mainly,chat running 9");
+    ASK("declare_limits", "w0 0", "llm", "group mainly,chat running 9");
     rules_queue("b", "limit=llm");
     TAKES("");
     EXPECT("llm mainly,chat", "limit_home");
@@ -90,11 +90,11 @@ TEST(test_named_groups_need_no_claim)
     EXPECT("0 llm mainly,chat 0", "limits", "homes", "llm");
 }
 
-TEST(test_a_group_keeps_a_limit_of_the_previous_release)
+TEST(test_a_group_keeps_a_limit_that_0_4_0_has_stored)
 {
-    ASK("declare_limits", "llm", "running 1");
+    REDIS("1", "HSET {stint:main}:declared_limits llm running=1");
     ASK("set_limit", "llm", "running", "5");
-    ASK("declare_limits", "llm", "group * running 1");
+    ASK("declare_limits", "w0 0", "llm", "group * running 1");
     assert_false(must_ask());
     rules_queue("a", "limit=llm");
     rules_queue("b", "limit=llm");
@@ -102,19 +102,10 @@ TEST(test_a_group_keeps_a_limit_of_the_previous_release)
     assert_true(must_ask());
     EXPECT("llm chat OK", "limit_home", "llm", "chat");
     EXPECT("0 llm chat 0", "limits", "homes");
-    ASSERT_NO_WRITE(ASK("declare_limits", "llm", "group * running 1"));
+    ASSERT_NO_WRITE(ASK("declare_limits", "w0 0", "llm", "group * running 1"));
     rules_queue("c", "limit=llm");
     TAKES("c");
     assert_false(must_ask());
-}
-
-TEST(test_a_worker_of_the_previous_release_opens_its_group)
-{
-    ASK("declare_limits", "llm", "group * running 1");
-    rules_queue("a", "limit=llm");
-    TAKES("");
-    ASK("declare_limits", "llm", "running 1");
-    TAKES("a");
 }
 
 TEST(test_a_held_key_is_listed)

@@ -153,8 +153,8 @@ TEST(test_a_stop_at_once_ends_the_wait_for_the_function)
 
 TEST(test_an_undo_with_a_limit_of_another_group_is_named_when_it_is_owed)
 {
-    ASK("declare_functions", "g", "limit=bank/eu");
-    ASK("declare_limits", "bank", "group * running 1");
+    ASK("declare_functions", "w0 0", "g", "limit=bank/eu");
+    ASK("declare_limits", "w0 0", "bank", "group * running 1");
     flow_start("");
     STEP_OK("store_part", "x#owed", "function=g", "{\"sealed\":\"1.AAAA\"}");
     EXPECT(NONE, "undos"); /* The limit has no home yet, and gets none. */

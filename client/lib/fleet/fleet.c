@@ -169,7 +169,8 @@ struct worker_row {
 
 /* Fills the row, which the caller closes with worker_close. Returns -1 without
  * memory. */
-static int worker_read(struct worker_row *row, const struct worker_location *from,
+static int worker_read(struct worker_row *row,
+                       const struct worker_location *from,
                        struct stint_err *err)
 {
     size_t len;

@@ -85,7 +85,7 @@ class Fields(unittest.TestCase):
         # Until a worker has declared the function, a record says to inherit.
         self.server.redis.execute_command(
             "FCALL", "stint_declare_functions", 1, "{stint:main}", 1, 0,
-            "f", "")
+            "w0 0", "f", "")
         self.client.queue_task("f", id="own")
         self.client.queue_task("f", start_time="+1h")
         self.client.queue_tasks([{"function": "f", "start_time": "+%dh" % n}

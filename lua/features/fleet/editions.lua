@@ -23,13 +23,10 @@ local SWEPT_MAX = 50   -- workers
 
 local editions = {}
 
--- Takes the optional first argument "WORKER EDITION" out of the arguments of a declaring verb.
--- Returns the caller, whose fields are nil if it has not named itself. Returns nil if it is malformed.
+-- Takes the first argument "WORKER EDITION" out of the arguments of a declaring verb, so that pairs are
+-- left. Returns the caller, or nil if the arguments are malformed.
 function editions.take_caller(argv)
-    if #argv % 2 == 0 then
-        return {}
-    end
-    local worker, edition = match(table.remove(argv, 3), '^(.+) (%x+)$')
+    local worker, edition = match(#argv % 2 == 1 and table.remove(argv, 3) or '', '^(.+) (%x+)$')
     return worker and #edition <= 40 and {worker = worker, edition = edition} or nil
 end
 
@@ -78,7 +75,7 @@ end
 -- Notes the caller's edition, and sets caller.rivals to the other ones. This writes at once.
 function editions.join(base, caller)
     local key, own = base .. keys.DECLARERS, caller.edition
-    if own and match(redis.call('HGET', key, caller.worker) or '', '^%x+') ~= own then
+    if match(redis.call('HGET', key, caller.worker) or '', '^%x+') ~= own then
         editions.forget(base, caller.worker)
         sweep(base)
         count_workers(base, own, 1)
@@ -102,8 +99,7 @@ function editions.must_declare(base, worker)
     return false
 end
 
--- Sets `wins` and `is_new` in those of `changes` that come into force. A caller without an edition
--- wins only where no live worker declares the item.
+-- Sets `wins` and `is_new` in those of `changes` that come into force.
 local function judge_changes(w, caller, changes)
     local items = {}
     for i, one in ipairs(changes) do
@@ -118,8 +114,7 @@ local function judge_changes(w, caller, changes)
         for i, theirs in ipairs(reads.fetch(w.base .. keys.EDITION_OF .. rival, items)) do
             local one = changes[i]
             if theirs and theirs ~= one.identity then
-                one.wins = one.wins and caller.edition ~= nil
-                    and (one.is_new or seen.is_newer(one.identity, theirs, one.list))
+                one.wins = one.wins and (one.is_new or seen.is_newer(one.identity, theirs, one.list))
             end
         end
     end
@@ -135,15 +130,15 @@ end
 --   wins    true if the caller must put the declaration into force, in place of another one
 --   is_new  true if Redis has not seen the declaration before
 function editions.judge(w, caller, declarations)
-    local key, items, changes = caller.edition and w.base .. keys.EDITION_OF .. caller.edition, {}, {}
+    local key, items, changes = w.base .. keys.EDITION_OF .. caller.edition, {}, {}
     for i, one in ipairs(declarations) do
         items[i] = one.item
     end
-    local noted = key and reads.fetch(key, items) or {}
+    local noted = reads.fetch(key, items)
     for i, one in ipairs(declarations) do
         one.identity = seen.identity_of(one.text)
         one.is_repeated = noted[i] == one.identity
-        if key and not one.is_repeated then
+        if not one.is_repeated then
             put(w, 'HSET', key, one.item, one.identity)
         end
         changes[#changes + 1] = one.text ~= one.in_force and one or nil

@@ -49,7 +49,7 @@ function limit_homes.name(w, name, homes)
 end
 
 -- Sets `away` and `kept` in `values`, the entry of a limit that a worker declares. `homes` is what the
--- declaration in force says: a list, FIRST, or nil for a worker of 0.4.0. `before` is the same for the
+-- declaration in force says: a list, FIRST, or nil if it sets nothing. `before` is the same for the
 -- last declaration, or false if there was none.
 function limit_homes.assign(w, name, values, homes, before)
     local is_named = homes and homes ~= limit_homes.FIRST

@@ -14,7 +14,7 @@
 -- FLAGS: allow-oom
 -- Arguments: [<unused>] [<was_cut_off:0|1>]
 --   ARGV[3] unused       The verb ignores it. It keeps the next argument where the reapers of
---                        0.4.0 pass it.
+--                        0.5.0 pass it.
 --   ARGV[4] was_cut_off  With 1, the search for schedules that the index lacks begins anew unless
 --                        it has ended. Pass it if Redis may have restarted.
 -- Reply: <now_us> <written> [<more> [<owing>]]
@@ -71,7 +71,7 @@ return function(KEYS, ARGV)
     local is_indexing = old_schedules.index_some(base, {
         is_busy = sample or is_counting,
         was_cut_off = ARGV[4] == '1',
-    }) or indexes.advance(base, now)
+    }) or indexes.advance(base)
     local ids, has_more_failed = owing.advance(base, now)
     local has_more = is_counting or is_indexing or has_more_failed
     return {num(now_us), num(n), has_more and '1' or ids[1] and '0' or nil, ids[1] and table.concat(ids, ' ')}

@@ -4,17 +4,15 @@
 --
 -- begin generated: call
 -- FLAGS: allow-oom
--- Arguments: [<function> <rules>]...
---        or: <declarer> [<function> <rules>]...
+-- Arguments: <declarer> [<function> <rules>]...
+--   ARGV[3] declarer  `WORKER EDITION`. EDITION has up to 40 hexadecimal digits, which are equal
+--                     for workers that declare the same. Of what live workers declare, the newest
+--                     is in force.
 --   ARGV[4] function  The name of a task's function.
 --   ARGV[5] rules     The function's retries, retention, limits and uniqueness, as the rules of
 --                     `queue_task`. An empty `unique=` stands for the key that is made of a
 --                     task's arguments. A last rule `names=A,B` names the function's positional
 --                     parameters. A call has up to 256 functions.
---   ARGV[3] declarer  `WORKER EDITION`. EDITION has up to 40 hexadecimal digits, which are equal
---                     for workers that declare the same. Of what live workers declare, the newest
---                     is in force. Without this argument, the call changes only what no live
---                     worker declares.
 -- Reply: <now_us>
 -- Refuses: INVALID
 -- end generated: call
@@ -45,7 +43,7 @@ return function(KEYS, ARGV)
     local key, names_key = base .. keys.FUNCTIONS, base .. keys.PARAMETERS
     local caller, names, all_rules, parameters = editions.take_caller(ARGV), {}, {}, {}
     if not caller or #ARGV > 2 + 2 * CALL_MAX then
-        return redis.error_reply('INVALID pass up to ' .. num(CALL_MAX) .. ' functions and rules')
+        return redis.error_reply('INVALID pass the declarer, and up to ' .. num(CALL_MAX) .. ' functions')
     end
     for i = 3, #ARGV, 2 do
         local rules, own = string.match(ARGV[i + 1], '^(.-) ?names=(%S+)$')

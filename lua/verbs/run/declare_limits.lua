@@ -7,15 +7,14 @@
 --
 -- begin generated: call
 -- FLAGS: allow-oom
--- Arguments: [<limit> <settings>]...
---        or: <declarer> [<limit> <settings>]...
+-- Arguments: <declarer> [<limit> <settings>]...
+--   ARGV[3] declarer  As for `declare_functions`.
 --   ARGV[4] limit     `NAME` or `NAME/KEY`. A call has up to 20. After `*`, limits without
 --                     settings restrict nothing, as in the testing mode.
 --   ARGV[5] settings  Settings and their values as `set_limit` takes them, with blanks between
---                     them. `group` may come first, with the groups to which the limit belongs
---                     and commas between them, or with `*` for the first group in which a task
---                     needs it.
---   ARGV[3] declarer  As for `declare_functions`.
+--                     them. `group` comes first, with the groups to which the limit belongs and
+--                     commas between them, or with `*` for the first group in which a task needs
+--                     it.
 -- Reply: <now_us>
 -- Refuses: INVALID
 -- end generated: call
@@ -66,7 +65,7 @@ end
 -- wait for that. Returns true if it has changed something.
 local function declare_copy(w, name, values, homes, is_new)
     local plain_name = limits.plain_name(name)
-    if name == plain_name and (is_new or homes and homes ~= limit_homes.FIRST) then
+    if name == plain_name and (is_new or homes ~= limit_homes.FIRST) then
         limit_homes.assign(w, name, values, homes, false)
     end
     if is_new and name == plain_name then
@@ -77,8 +76,8 @@ local function declare_copy(w, name, values, homes, is_new)
     return is_new
 end
 
--- The declaration in force is the caller's, too. But a worker of 0.4.0 has its limits in every group,
--- and a newer one finds out whether that is so here. Returns true if it has changed something.
+-- The declaration in force is the caller's, too. But 0.4.0 has stored its limits in every group, so
+-- this finds out whether that is so here. Returns true if it has changed something.
 local function declare_again(w, name, stored, homes, in_force)
     local before = limits.write_values(stored)
     if before ~= '' then
@@ -94,7 +93,7 @@ end
 -- Returns true if it has changed something.
 local function declare(w, caller, name, values, homes)
     local base, text, plain_name = w.base, limits.write_values(values), limits.plain_name(name)
-    if homes and homes ~= limit_homes.FIRST then
+    if homes ~= limit_homes.FIRST then
         text = string.format('%s group=%s', text, homes)
     end
     local has_original = customers.has_original(base, name)
@@ -128,19 +127,19 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, base)
     local caller, names, all_values, all_homes = editions.take_caller(ARGV), {}, {}, {}
     if not caller or #ARGV > 2 + 2 * CALL_MAX then
-        return redis.error_reply('INVALID pass up to ' .. num(CALL_MAX) .. ' limits and settings')
+        return redis.error_reply('INVALID pass the declarer, and up to ' .. num(CALL_MAX) .. ' limits')
     end
     for i = 3, #ARGV, 2 do
         local name, words = texts.limit_stored(ARGV[i]), {}
         local homes, rest = string.match(ARGV[i + 1], '^group (%S+)(.*)$')
-        for word in string.gmatch(rest or ARGV[i + 1], '%S+') do
+        for word in string.gmatch(rest or '', '%S+') do
             words[#words + 1] = word
         end
         local values, refusal = limit_settings.apply({}, words)
         if not (name or ARGV[i] == '*') or not values then
             return refusal or redis.error_reply('INVALID a limit is NAME or NAME/KEY')
-        elseif homes and homes ~= limit_homes.FIRST and not limit_homes.is_valid(homes) then
-            return redis.error_reply('INVALID group must be * or names with commas between them')
+        elseif not homes or homes ~= limit_homes.FIRST and not limit_homes.is_valid(homes) then
+            return redis.error_reply('INVALID begin with group, and * or names with commas between them')
         end
         all_homes[#names + 1] = homes
         names[#names + 1], all_values[#names + 1] = name or '*', values

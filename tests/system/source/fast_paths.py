@@ -141,7 +141,7 @@ class Trial:
                 + (" 1" + self.permits if has_batch else ""))
 
     def declare(self):
-        self.call("declare_functions", "f", self.dice.choice(ON_FUNCTION))
+        self.call("declare_functions", "w0 0", "f", self.dice.choice(ON_FUNCTION))
 
     def queue(self):
         pick, words = self.dice.choice, []
@@ -312,7 +312,7 @@ class Trial:
     def inherited_and_awaited(self):
         """Tasks have each rule from their function, and a client may wait."""
         for rules in ON_FUNCTION:
-            self.call("declare_functions", "f", rules)
+            self.call("declare_functions", "w0 0", "f", rules)
             for watch in "", "watch=11":
                 for _ in range(2):  # The lower id gives the second a turn.
                     self.ids.append("i%04d" % (9999 - len(self.ids)))
