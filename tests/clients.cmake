@@ -40,7 +40,8 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
 # system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
   ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry
-  test_step_closures test_outbox test_celery_addons test_celery_airflow test_agents)
+  test_step_closures test_outbox test_celery_addons test_celery_airflow test_agents
+  test_agents_conformance test_agents_differential test_agents_guide)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()
@@ -81,6 +82,12 @@ python_test(test_agents ${of_agents} ai-sdk-new)
 python_test(agents-old ${of_agents} ai-sdk-old MODULES test_agents)
 python_test(test_agents_many ${of_agents} ai-sdk-new ENV MANY=1
   MODULES test_agents.Python.test_a_crowd test_agents.Node.test_a_crowd)
+python_test(test_agents_differential ${of_agents} python-testing anthropic-new)
+python_test(test_agents_guide ${of_agents} python-testing python-linters)
+stint_add_test(python/test_agents_conformance
+  WITH pydantic-ai-new pydantic-ai-needs python-testing
+  ENV ${python_env} PYTHONDONTWRITEBYTECODE= DIR ${PROJECT_SOURCE_DIR}/client/python/tests
+  COMMAND ${python} -m pytest -p no:cacheprovider test_agents_conformance.py)
 # Workflows with 10,000 steps, and with 10,000 children.
 python_test(test_workflow_worker_many ENV MANY=1
   MODULES test_workflow_worker.Workflows.test_many_steps_and_children)

@@ -50,6 +50,7 @@ set(long_tests
   python/redis-py-new "node/.*_drivers-new"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_(.*_5.3|airflow)" python/django_6.0 python/agents-old
+  python/test_agents_guide
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
   fuzzing
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
@@ -80,7 +81,8 @@ set(threads_tests "unit/test_(confine|thread)" "library/test_(async|async_thread
 
 # tests/run --long runs these again with the newest versions of what they download.
 set(newest_tests ".*-new(/.*)?" "hosted/.*" "install/(build|test_pip|test_npm|test_tools)"
-  "system/test_(brevity|nestjs|node_libraries|python_apps|recipes)" python/test_agents)
+  "system/test_(brevity|nestjs|node_libraries|python_apps|recipes)"
+  "python/test_agents(_conformance|_differential)?")
 
 # ---- Other servers -----------------------------------------------------------------
 

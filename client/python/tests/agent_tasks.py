@@ -17,7 +17,7 @@ model = OpenAIChatModel("m", provider=OpenAIProvider(openai_client=AsyncOpenAI(
     base_url=os.environ["PROVIDER"], api_key="none", max_retries=0)))
 agent = Agent(model, name="agent", deps_type=dict, capabilities=[
     StintDurability(limits=lambda ctx: ctx.deps["limits"],
-                    costs={"llm": 100})])
+                    costs={"llm": 100}, stream=True)])
 
 
 @agent.tool
@@ -71,6 +71,17 @@ async def solve(plan):
         return await asyncio.gather(*(ask({**plan, "id": id})
                                       for id in plan["pair"]))
     return await ask(plan)
+
+
+@stint.task
+async def solve_loaded(plan):
+    """In a replay, the branches come to the agent in the other order."""
+    async def branch(id):
+        is_replay = "workflow" in stint.current_run().task
+        await asyncio.sleep(0.1 if (id == "one") == is_replay else 0.001)
+        return await ask({**plan, "id": id})
+
+    return await asyncio.gather(branch("one"), branch("two"))
 
 
 @stint.task

@@ -210,6 +210,16 @@ class Python(Cases, WithWorker):
         self.assertRaisesRegex(stint.TaskFailed, "step agent.crash.*a bug",
                                self.solve("bug", tools=["crash"]).get, 600)
 
+    def test_a_replay_finds_each_run_by_its_prompt(self):
+        job = self.solve("loaded", function="solve_loaded", faults={1: [500]})
+        self.assertEqual(job.get(600), ["%s says 1. saw-0 saw-1" % id
+                                        for id in ("one", "two")])
+        self.assertEqual({step["name"].partition(".")[0]: step["result"][
+            "parts"][0]["content"] for step in self.client.task_steps(job.id)
+            if step["name"].endswith(".model#2")}, {
+                "agent": "one says 1. saw-0 saw-1",
+                "agent:2": "two says 1. saw-0 saw-1"})
+
     def test_run_sync_and_run_stream(self):
         self.check(self.solve("sync", function="solve_sync", faults={1: [500]}))
         self.assertEqual(self.provider.turns("sync"), [0, 1, 1])

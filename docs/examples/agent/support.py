@@ -6,7 +6,7 @@ approves. Run it, and open http://127.0.0.1:8000/:
     stint worker --python support &
     python3 web.py
 
-It needs no API key. For a real model, set MODEL, such as openai:gpt-5."""
+It needs no API key. For a real model, set MODEL, such as openai:gpt-6.2-sol."""
 import asyncio
 import os
 
@@ -35,7 +35,7 @@ agent = Agent(
     os.environ.get("MODEL") or FunctionModel(stream_function=pretend),
     name="support", deps_type=str, capabilities=[StintDurability(
         limits=lambda ctx: ["llm", f"customer/{ctx.deps}"],
-        costs={"llm": 2000, "customer": 2000})])
+        costs={"llm": 2000, "customer": 2000}, stream=True)])
 
 
 def pay_back(order: int) -> str:

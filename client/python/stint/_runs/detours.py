@@ -46,6 +46,18 @@ def _is_of_tasks(future: Any) -> bool:
             for fn, _ in getattr(future, "_callbacks", None) or ())
 
 
+def is_away(task: asyncio.Task[Any]) -> bool:
+    """Tells whether the task makes a detour just now."""
+    future, place = getattr(task, "_fut_waiter", None), _place(task)
+    return bool(future and place and place[0] not in _LOCKS
+                and place[1] not in _JOINS and not _is_of_tasks(future))
+
+
+def is_locked_out(task: asyncio.Task[Any]) -> bool:
+    """Tells whether the task waits for a lock or a semaphore."""
+    return _place(task) == ("asyncio.locks", "acquire")
+
+
 def _look(task: asyncio.Task[Any]) -> None:
     if task.done() or task in made or (place := _place(task)) is None:
         return

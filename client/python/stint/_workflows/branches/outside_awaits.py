@@ -11,6 +11,7 @@ import asyncio
 import gc
 import time
 import weakref
+from collections.abc import Container
 from types import FrameType
 from typing import Any
 
@@ -111,6 +112,16 @@ class Branches:
         tasks = self._tasks(main)
         return next((one for one in tasks - self.waiting
                      if _is_outside(one, tasks)), None)
+
+    def tasks(self) -> set[asyncio.Task[Any]]:
+        return self._tasks(self._main())
+
+    def outside_beside(self, ignored: Container[asyncio.Task[Any]]
+                       ) -> list[asyncio.Task[Any]]:
+        """Returns the tasks that will go on by themselves in this run."""
+        tasks = self.tasks()
+        return [one for one in tasks - self.waiting
+                if one not in ignored and _is_outside(one, tasks)]
 
     def may_go_on(self, n_steps: int) -> bool:
         """Tells if the pause has to wait. So many steps have begun so far."""

@@ -15,6 +15,7 @@ from ..children.mocked_tasks import task_replaced_by
 
 _RETRY_OPTIONS = ("retry_failed", "retry_delay", "retry_backoff",
                   "retry_max_delay")
+_DELAY = "_stint_delay"
 
 
 class Rules(NamedTuple):
@@ -75,6 +76,12 @@ def raised_option(run: Run, rules: Rules, is_timeout: bool) -> str:
     return ""
 
 
+def delayed(error: Exception, seconds: float) -> Exception:
+    """Sets the delay before the retry of an error, if its step has one left."""
+    setattr(error, _DELAY, seconds)
+    return error
+
+
 def detail_of(run: Run, rules: Rules, error: Exception) -> str:
     """Returns the detail of a failure. A Retry chooses the delay."""
     if isinstance(error, Retry):
@@ -82,4 +89,6 @@ def detail_of(run: Run, rules: Rules, error: Exception) -> str:
         return (" holds" if error.limit else "") + _detail(
             ASKED_RETRIES_MAX if has_none else rules.retries,
             _ms(min(error.after, TEN_YEARS_S)), 1, 0)
+    if _DELAY in vars(error):
+        return _detail(rules.retries, _ms(vars(error)[_DELAY]), 1, 0)
     return rules.detail

@@ -88,7 +88,9 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                   vars: Mapping[str, Any], manner: Manner, name: str,
-                  rules: Rules | None = None, is_blob: bool = False) -> Any:
+                  rules: Rules | None = None, is_blob: bool = False,
+                  notes: Mapping[str, Any] | None = None) -> Any:
+    """`notes` are stored beside the step's result or error."""
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     threaded = threaded_by(fn, args) if args or type(fn) is partial else None
@@ -103,7 +105,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             raise _retry_of(flow, name, step)
         if rules.limits and rules.spent is None:
             return await with_slots(flow, manner, name, rules, partial(
-                do_step, flow, fn, args, vars, manner, name, is_blob=is_blob))
+                do_step, flow, fn, args, vars, manner, name, is_blob=is_blob,
+                notes=notes))
         if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
                          manner.loop):
             await next_turn()
@@ -143,13 +146,14 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 "to a thread: run.step(name, asyncio.to_thread, fn, ...).")
         outlasted = (lost_races.age_ms(flow.run) if waiters
                      and lost_races.has_one_left(task, waiters) else 0)
+        if outlasted:
+            notes = {**(notes or {}), "outlasted": outlasted}
         if cause is not None:
             _check_options(flow, name, vars, cause)
-            step = await _fail(flow, manner, name, str(ms), cause, rules,
-                               outlasted)
+            step = await _fail(flow, manner, name, str(ms), cause, rules, notes)
         else:
-            if outlasted:
-                found = {**found, "outlasted": outlasted}
+            if notes:
+                found = {**found, **notes}
             if is_blob:
                 found = {**found, "blob": True}
             if flow.run._reason and journal.may_have_cut():
@@ -162,7 +166,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             except TooLarge as why:  # Another try would repeat its work.
                 cause = outcome.final(why.error)
                 answer = {"step": await _fail(flow, manner, name, str(ms),
-                                              cause, rules, outlasted)}
+                                              cause, rules, notes)}
             if "stored" in answer:
                 return blobs.in_memory(name, text, value) if is_blob else value
             step = journal.step_of(name, answer)
@@ -271,12 +275,12 @@ async def _await_rest(flow: Workflow, name: str, rules: Rules,
 
 
 async def _fail(flow: Workflow, manner: Manner, name: str, took: str,
-                e: Exception, rules: Rules, outlasted: int) -> Step:
+                e: Exception, rules: Rules, notes: Mapping[str, Any] | None
+                ) -> Step:
     flow.journal.check()  # the cancel may have caused the error
     frame = _frame_of(flow, name, rules, e)
     value = {"error": frame["error"], "error_class": frame["error_class"],
-             "cause": stored_error.stored(e),
-             **({"outlasted": outlasted} if outlasted else {})}
+             "cause": stored_error.stored(e), **(notes or {})}
     step = await flow.journal.ask(
         manner, "fail", name,
         took + (" never" if frame.get("retry") == "never"
