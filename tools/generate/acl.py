@@ -34,7 +34,8 @@ def users(source: Source) -> str:
     schema = source.toml('users')
     sets = schema['commands']
     # lua/base/memory.lua does without INFO if the user may not send it.
-    check_lua(source, {'TIME', 'INFO', *' '.join(sets['data'].values()).split()})
+    check_lua(source,
+              {'TIME', 'INFO', *' '.join(sets['data'].values()).split()})
     return ''.join(' '.join([
         f'user {name} on #{"0" * 64} resetkeys resetchannels -@all',
         *(rule for wanted in ['connect', *user['commands']]

@@ -20,7 +20,7 @@ from pydantic_ai import capabilities, durable_exec, exceptions, messages
 
 from ._integrations import agent_errors, agent_text
 from ._integrations.agent_runs import AgentRuns, Task, fitted
-from ._integrations.agent_steps import Backend, Codec, Place, own_run, place
+from ._integrations.agent_steps import Backend, Codec, Scope, scope
 from ._queueing.options import defaults_read, each_read
 from ._runs import outcome
 from ._runs.run import Again, Cancelled, current_run
@@ -96,8 +96,8 @@ class StintDurability(
         return Backend(self)
 
     async def durable_sleep(self, seconds: float) -> None:
-        here = place.get() or Place(self.name)
-        await own_run().aio.sleep(fitted(here.name + ".sleep"), seconds)
+        here = scope.get() or Scope(self.name)
+        await current_run().aio.sleep(fitted(here.name + ".sleep"), seconds)
 
     def for_agent(self, agent: Any) -> Any:
         return capabilities.CombinedCapability(
@@ -113,14 +113,14 @@ class StintDurability(
         work = partial(super().wrap_run, ctx, handler=handler)
         if not self.in_durable_context:
             return await work()
-        outer = place.get()
+        outer = scope.get()
         branch = (_branch.get() or asyncio.current_task)()
         assert branch is not None
-        note = await (await AgentRuns.of(own_run())).start(
+        note = await (await AgentRuns.of(current_run())).start(
             "%s.%s" % (outer.name, self.name) if outer else self.name,
             _digest_of(ctx), branch,
-            lambda task: task.get_context().get(place) is outer)
-        return await _within(Place(note.name, note), work)
+            lambda task: task.get_context().get(scope) is outer)
+        return await _within(Scope(note.name, note), work)
 
     async def wrap_model_request(self, ctx: Any, **rest: Any) -> Any:
         if (step := inside.get()) and self._rules(ctx).limits:
@@ -134,7 +134,7 @@ class StintDurability(
     async def wrap_tool_execute(self, ctx: Any, *, call: Any,
                                 **rest: Any) -> Any:
         work = partial(super().wrap_tool_execute, ctx, call=call, **rest)
-        if (outer := place.get()) is None:
+        if (outer := scope.get()) is None:
             return await work()
         return await _within(outer._replace(name="%s.%s:%d:%s" % (
             outer.name, call.tool_name, ctx.run_step, call.tool_call_id)), work)
@@ -159,9 +159,9 @@ def _digest_of(ctx: Any) -> str:
         _identity([earlier, ctx.prompt])).encode()).hexdigest()[:16]
 
 
-async def _within(here: Place, work: Callable[[], Awaitable[Any]]) -> Any:
-    token = place.set(here)
+async def _within(here: Scope, work: Callable[[], Awaitable[Any]]) -> Any:
+    token = scope.set(here)
     try:
         return await work()
     finally:
-        place.reset(token)
+        scope.reset(token)

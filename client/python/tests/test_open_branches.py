@@ -3,11 +3,12 @@
 client/node/test/open_branches.test.mjs has the same cases."""
 import asyncio
 import contextlib
+import contextvars
 import inspect
 import unittest
 from asyncio import ensure_future
 
-from stint import Cancelled, StepFailed
+from stint import Cancelled, StepFailed, current_run
 from workflow_case import Case, done, double, fail, note
 
 
@@ -35,6 +36,18 @@ async def beside(run, branch, cancels=False):
     await run.sleep("day", 60)
     if cancels:
         task.cancel()
+
+
+class Pausing(Case):
+    def test_a_branch_that_outlasts_a_pause_keeps_its_run(self):
+        branches = []
+
+        async def naps(run):
+            branches.append((run, contextvars.copy_context()))
+            await run.sleep("nap", 60)
+            return [its.run(current_run) is own for own, its in branches]
+
+        self.assertEqual(self.queue(naps).get(), [True, True])
 
 
 class StartingOver(Case):

@@ -141,7 +141,8 @@ class Trial:
                 + (" 1" + self.permits if has_batch else ""))
 
     def declare(self):
-        self.call("declare_functions", "w0 0", "f", self.dice.choice(ON_FUNCTION))
+        self.call("declare_functions", "w0 0", "f",
+                  self.dice.choice(ON_FUNCTION))
 
     def queue(self):
         pick, words = self.dice.choice, []

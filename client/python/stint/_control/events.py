@@ -21,7 +21,8 @@ _CURSOR = re.compile(r"(\d{1,19})(?:-(\d{1,19})\.(\d{1,10})(?:@([\w.~-]+))?)?",
                      re.ASCII)
 
 Event = dict[str, Any]
-Position = tuple[int, int, str, int]  # an entry's ms and number, part, index in it
+# An entry's ms and number, its part, and the event's index in it.
+Position = tuple[int, int, str, int]
 
 
 def _entry(part: str, entry: str, verb: str,
@@ -60,7 +61,8 @@ class Events:
         m = _CURSOR.fullmatch(str(link.now_ms()) if after == "$" else after)
         if not m:
             raise Error("this is not a valid cursor of events", "INVALID")
-        self._at: Position = int(m[1]), int(m[2] or -1), m[4] or "", int(m[3] or 0)
+        self._at: Position = (int(m[1]), int(m[2] or -1), m[4] or "",
+                              int(m[3] or 0))
 
     def _wants(self, e: Event) -> bool:
         if e["status"].startswith("BREAKER_"):
@@ -68,7 +70,8 @@ class Events:
         return self._id in (None, _task_of(e)) and (
             not self._ended or (e["status"] in ENDED and "@" not in e["id"]))
 
-    def _stream(self, part: str, end: Position) -> Iterator[tuple[Position, Event]]:
+    def _stream(self, part: str, end: Position
+                ) -> Iterator[tuple[Position, Event]]:
         start = str(self._at[0])
         while True:
             _, _, last, *rows = self._link.call("events", part, start, 250,

@@ -37,8 +37,8 @@ class Origin:
 
     def repeats(self, other: Origin) -> bool:
         """Is it the same definition, in a module that is loaded again?"""
-        return (all(self._location) and self._location == other._location and any(
-            a is not b for a, b in zip(self._load, other._load)))
+        return (all(self._location) and self._location == other._location
+                and any(a is not b for a, b in zip(self._load, other._load)))
 
 
 class Handler:

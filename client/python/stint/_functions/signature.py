@@ -138,8 +138,8 @@ class Signature:
 
     def _each(self, args: Sequence[Any], vars: Mapping[str, Any],
               convert: _Convert) -> Arguments:
-        """Converts the arguments of a call that fits, and keeps their positions.
-        Raises WrongCall."""
+        """Converts the arguments of a call that fits, and keeps their
+        positions. Raises WrongCall."""
         every = list(self._own.parameters.values())
         positions = [p for p in every if p.kind <= Parameter.VAR_POSITIONAL]
         named = {p.name: p for p in every if p.kind in (
@@ -230,7 +230,7 @@ class Signature:
         if bound is None:
             return args, vars
         every = self._own.parameters
-        # Only the last of the arguments that need their position can be left out.
+        # Only the last of the arguments that need a position can be left out.
         needed = list(every)[:len(args)]
         while needed and self._is_sure and self._is_default(
                 every[needed[-1]], bound.arguments[needed[-1]]):

@@ -13,7 +13,7 @@ from pydantic_ai import durable_exec
 
 from .._base.errors import StepFailed
 from .._runs import outcome
-from .._runs.run import Run, current_run, owner
+from .._runs.run import current_run
 from .._workflows.steps.retries import NONE, Rules
 from .._workflows.steps.work import do_step
 from . import agent_errors, agent_text
@@ -23,20 +23,13 @@ if TYPE_CHECKING:
     from ..pydantic_ai import StintDurability
 
 
-class Place(NamedTuple):
+class Scope(NamedTuple):
     """One run of an agent, or one call of a tool within it."""
     name: str  # begins the names of its steps
     note: Note | None = None
 
 
-place: ContextVar[Place | None] = ContextVar("stint.agent", default=None)
-
-
-def own_run() -> Run:
-    """A branch may outlast the pause of its run. `current_run` is then the next
-    run of this process, whose steps the branch must not touch."""
-    run = owner()
-    return run if run and run._flow and run._flow._pause else current_run()
+scope: ContextVar[Scope | None] = ContextVar("stint.agent", default=None)
 
 
 @cache
@@ -80,10 +73,10 @@ class _Operation:
             return None
         if not durability.in_durable_context:
             return await self.operation.handler(params)
-        here = place.get() or Place(durability.name)
+        here = scope.get() or Scope(durability.name)
         rules = (durability._rules(params.run_context) if self._is_model
                  else NONE)
-        flow = own_run()._steps._flow
+        flow = current_run()._steps._flow
         try:
             return self._loaded(await flow.begin(
                 "step", fitted(self._name(here.name)),

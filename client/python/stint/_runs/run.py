@@ -611,7 +611,11 @@ def owner() -> Run | None:
 
 def _running() -> Run | None:
     run = owner()
-    return run if run is not None and not run._is_over else _current or run
+    if run is not None and not run._is_over:
+        return run
+    # A branch that outlasts a pause must not touch the steps of the next run.
+    is_branch = run and run._flow and run._flow._pause and own.get()
+    return run if is_branch else _current or run
 
 
 def current_run() -> Run:

@@ -16,7 +16,8 @@ from .._base.generated import LARGE_FRAME_BYTES_MAX
 from .._base.json import loads
 
 _HEAD = struct.Struct(">I")
-_SLICE = 1 << 20  # A longer text is encoded in slices, which saves a copy of it.
+# A longer text is encoded in slices, which saves a copy of it.
+_SLICE = 1 << 20
 # A workflow waits for such a frame at each step, and JSON is slower to read.
 _STORED = re.compile(rb'{"type":"stepped","run":"([\w.:@-]+)",'
                      rb'"n":([1-9]\d{0,15}),"stored":true}')
@@ -84,9 +85,9 @@ class Frames:
                 end = 4 + size
                 if len(rest) < end:
                     break
-                data = rest[4:end]
+                body = rest[4:end]
                 del rest[:end]
-                found.append(decode(data))
+                found.append(decode(body))
         except BrokenFrame as why:
             why.before = found
             raise

@@ -334,7 +334,8 @@ class Journal:
             # A cancelled run still stores its children, but does not wait.
             answer = self._line.ask_step(
                 run, "".join((f'{self._head}{n},{members},"value":', *value,
-                              "}")) if value else f"{self._head}{n},{members}}}",
+                              "}"))
+                if value else f"{self._head}{n},{members}}}",
                 n, loop, is_urgent, len(self.seen) == 1)
             if answer is None and not (run._reason or run._is_over):
                 answer = box.get() if blocks else await box

@@ -23,7 +23,8 @@ class _Position(NamedTuple):
     highest: int = -1
 
 
-_position: ContextVar[_Position | None] = ContextVar("stint.place", default=None)
+_position: ContextVar[_Position | None] = ContextVar(
+    "stint.position", default=None)
 
 
 class StepRounds:
