@@ -11,7 +11,7 @@ extern "C" {
 #endif
 
 #define STINT_VERSION_MAJOR 0
-#define STINT_VERSION_MINOR 5
+#define STINT_VERSION_MINOR 6
 #define STINT_VERSION_PATCH 0
 
 #define STINT_API     __attribute__((visibility("default")))
@@ -90,7 +90,7 @@ struct stint_errors {
 /* Returns a constant string that explains an error code. It is never NULL. */
 STINT_API const char *stint_code_text(enum stint_code code);
 
-/* Returns the version of the library as a constant string, such as "0.5.0". */
+/* Returns the version of the library as a constant string, such as "0.6.0". */
 STINT_API const char *stint_version(void);
 
 #ifdef __cplusplus

@@ -24,7 +24,7 @@ from ._testing.testing import Testing, testing
 from ._worker.in_application import Worker
 from ._workflows.steps.blobs import Blob
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "NotFound", "Options", "Refused", "Retry", "Run", "StateError",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",

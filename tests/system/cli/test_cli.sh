@@ -7,7 +7,7 @@ exits "no command" 2 "$STINT"
 exits "--help" 0 "$STINT" --help
 contains "help lists the commands" queue-task "$out"
 exits "--version" 0 "$STINT" --version
-contains "the version" 0.5.0 "$out"
+contains "the version" 0.6.0 "$out"
 exits "queue-task --help" 0 "$STINT" queue-task --help
 contains "help of a command" --start-time "$out"
 for command in why graph requeue-task enable-task disable-task delete-task \
@@ -84,7 +84,7 @@ contains "names the function" hello "$out"
 # Words that people try, and options before the command.
 for words in version -v -V; do
     exits "$words" 0 "$STINT" "$words"
-    contains "the version" 0.5.0 "$out"
+    contains "the version" 0.6.0 "$out"
 done
 exits "queue" 0 "$STINT" queue hello --id tried
 url=$("$STINT" embedded url)
