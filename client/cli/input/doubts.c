@@ -48,6 +48,7 @@ void doubts_see_row(struct doubts *d, const struct entries *in)
     if (in->form != ENTRIES_CSV)
         return;
     const char *cell = in->csv.text;
+    d->has_second_cell |= in->csv.cells > 1;
     uint64_t numbers = 0, words = 0;
     bool is_first_word = true; /* Empty cells may stand before "Total". */
     for (size_t i = 0; i < in->csv.cells && i < 64;
@@ -94,8 +95,25 @@ static void options_see(struct doubts *d, json_t *options, size_t tasks)
     }
 }
 
+/* Returns true if an export may as well be a list of names. The first of these
+ * may have a comma, and so look like the header of two columns. */
+static bool may_be_list(const struct doubts *d, const struct entries *in)
+{
+    const char *suffix = strrchr(d->name, '.');
+    if (suffix && (!strcasecmp(suffix, ".csv") || !strcasecmp(suffix, ".tsv")))
+        return false;
+    return in->head.is_export &&
+           (in->head.n == 1 || (d->rows > 0 && !d->has_second_cell));
+}
+
 void doubts_see_file(struct doubts *d, const struct entries *in, size_t tasks)
 {
+    if (may_be_list(d, in))
+        doubt_add(
+            d, 0,
+            "the rows have one column, so the first one would name it and "
+            "be no task; to queue a task for each line, use --lines "
+            "instead of --file");
     if (in->doubt)
         doubt_add(d, 0, "%s", in->doubt);
     if (*in->cell_doubt)
@@ -114,5 +132,5 @@ int doubts_judge(const struct doubts *d, bool is_dry_run)
         return EXIT_DONE;
     message("%s: %s; if the file is meant like this, pass --yes", d->name,
             is_dry_run ? "Stint would refuse the file" : "nothing was queued");
-    return is_dry_run ? EXIT_DONE : EXIT_USAGE;
+    return EXIT_USAGE;
 }

@@ -11,8 +11,9 @@
 struct doubts {
     const char *name; /* of the file, for messages */
     bool yes;
-    size_t n;    /* how many doubts there are */
-    size_t rows; /* of an export in CSV, so far */
+    bool has_second_cell; /* Some row below the first has one. */
+    size_t n;             /* how many doubts there are */
+    size_t rows;          /* of an export in CSV, so far */
     size_t first_line;
     /* These have a bit for each of the first 64 columns. */
     uint64_t first_numbers, first_words; /* what the first row has there */
@@ -23,8 +24,7 @@ struct doubts {
 void doubts_see_row(struct doubts *d, const struct entries *in);
 /* Looks at the whole file, after its last entry. It has so many tasks. */
 void doubts_see_file(struct doubts *d, const struct entries *in, size_t tasks);
-/* Returns the exit status, which is EXIT_USAGE if the file is refused. A dry run
- * goes on, so that the user sees how the file is read. */
+/* Returns the exit status, which is EXIT_USAGE if the file is refused. */
 int doubts_judge(const struct doubts *d, bool is_dry_run);
 
 #endif

@@ -294,10 +294,62 @@ static ssize_t csv_begin(struct entries *e, int c)
     return len;
 }
 
+/* ---- Lists --------------------------------------------------------------------- */
+
+static ssize_t item_refuse(struct entries *e, const char *why)
+{
+    snprintf(e->errors.at[0].field, sizeof e->errors.at[0].field, "args");
+    snprintf(e->errors.at[0].text, sizeof e->errors.at[0].text, "%s", why);
+    e->errors.n = 1;
+    return 0;
+}
+
+/* Replaces the item in e->text by a task that has it as its only argument. */
+static ssize_t item_convert(struct entries *e)
+{
+    if (memchr(e->text, '\0', e->len))
+        return item_refuse(e, "has a NUL byte; for find -print0, add --null");
+    json_t *task = json_pack("{s:[s%]}", "args", e->text, e->len);
+    char *text = json_dumps(task, JSON_COMPACT);
+    json_decref(task);
+    if (!text)
+        return item_refuse(e, "is not UTF-8");
+    free(e->text);
+    e->text = text;
+    e->len = e->room = strlen(text);
+    return (ssize_t)e->len;
+}
+
+/* Reads the next item that is not empty. A line of blanks counts as empty. */
+static ssize_t list_entry(struct entries *e)
+{
+    bool has_nuls = e->list == LIST_NULS, is_empty = true;
+    int c = 0;
+    e->in.is_raw = has_nuls;
+    while (is_empty && c >= 0) {
+        e->len = 0;
+        e->number = ++e->count;
+        while ((c = source_next(&e->in)) >= 0 && c != (has_nuls ? 0 : '\n')) {
+            text_add(e, (char)c);
+            is_empty = is_empty && !has_nuls && is_blank(c);
+            if (e->len > ENTRY_BYTES_MAX)
+                return fail_long(e);
+        }
+    }
+    if (is_empty)
+        return -1;
+    if (c < 0 && memchr(e->text, '\n', e->len))
+        e->doubt = "no NUL ends the last item, and it has a line end; for a "
+                   "list of lines, leave out --null";
+    return item_convert(e);
+}
+
 /* ---------------------------------------------------------------------------- */
 
 static ssize_t entry_read(struct entries *e)
 {
+    if (e->list)
+        return list_entry(e);
     if (e->form == ENTRIES_END)
         return -1;
     if (e->form == ENTRIES_CSV)

@@ -5,6 +5,7 @@
  *     JSON objects: one a line, or each over several lines
  *     an array of such objects
  *     rows of CSV, see csv_task.h
+ *     a list, whose items are the arguments of one task each
  *
  * A broken entry ends with its line, so that the tasks after it are checked,
  * too. */
@@ -17,11 +18,15 @@
 #include "csv_task.h"
 #include "source.h"
 
+/* What ends each item of a list. The user must say that a file is one. */
+enum list_form { LIST_NONE, LIST_LINES, LIST_NULS };
+
 struct entries {
     struct source in;
     /* Set these before the first entry. See entry_options.h. */
     json_t *options; /* borrowed, or NULL */
     bool is_export;  /* Each row or object is the vars of a task. */
+    enum list_form list;
     enum {
         ENTRIES_NEW,
         ENTRIES_JSON,
@@ -35,7 +40,7 @@ struct entries {
     size_t number, column;
     struct csv csv;
     struct csv_head head;
-    /* A warning about the first row of an export, or NULL. */
+    /* A warning about the first row of an export or about a list, or NULL. */
     const char *doubt;
     /* A warning about the first doubtful cell, or "", and its line. */
     char cell_doubt[STINT_ERROR_LEN];

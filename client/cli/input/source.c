@@ -36,6 +36,7 @@ int source_open(struct source *s, const char *path, bool twice)
 
 static bool source_fill(struct source *s)
 {
+    s->file.is_begun |= s->is_raw; /* Then no byte order mark is looked for. */
     ssize_t n = s->fault[0] ? -1
                             : text_file_read(&s->file, s->bytes, SOURCE_BYTES,
                                              s->fault);
@@ -62,6 +63,8 @@ int source_next(struct source *s)
             return -1;
         }
         char c = s->bytes[s->at++];
+        if (s->is_raw)
+            return (unsigned char)c;
         bool is_rest = c == '\n' && s->after_cr;
         s->after_cr = c == '\r';
         if (is_rest)

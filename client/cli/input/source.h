@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads a text file or a pipe byte by byte, twice if needed. Every kind of line
- * end is returned as a line feed. */
+ * end is returned as a line feed, unless the source is raw. */
 #ifndef STINT_CLI_SOURCE_H
 #define STINT_CLI_SOURCE_H
 
@@ -17,6 +17,7 @@ struct source {
     /* An entry may have `most` bytes (0: any), and as many that are left out,
      * such as blanks. n_taken counts both; the reader sets it back. */
     size_t most, n_taken;
+    bool is_raw;               /* Set this first to get each byte as it is. */
     bool after_cr;             /* a line feed here belongs to it */
     char fault[TEXT_FILE_WHY]; /* why there are no more bytes; "": the end */
 };

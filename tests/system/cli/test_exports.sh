@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# queue-task with exports, options for all rows and the times of spreadsheets; and
+# queue-task with exports, lists, options for all rows and the times of spreadsheets; and
 # the warnings about unknown functions, unused groups and an empty URL.
 . "$(dirname "$0")/../lib.sh"
 cd "$tmp" || fail "no directory"
 
-echo '{"groups": ["main", "mails"], "tasks": {"say": {"exec": ["echo", "{vars.Name}"]}}}' >worker.json
+echo '{"groups": ["main", "mails"], "tasks": {"say": {"exec": ["echo", "{vars.Name}"]},
+    "echo": {"exec": ["echo", "{args}"]}}}' >worker.json
 worker w
 exits "the worker is there" 0 "$STINT" queue-task say --group mails --vars '{"Name":1}' --wait
 
@@ -23,7 +24,7 @@ first=${out%%$'\n'*}
 exits "its first task runs" 0 "$STINT" wait "$first"
 contains "with its cell" "Ann; Co" "$("$STINT" task-status "$first" --output | grep ^output)"
 printf 'email\nb;c@d\n' >one.csv
-exits "one column" 0 "$STINT" queue-task say --file one.csv --dry-run
+exits "one column" 2 "$STINT" queue-task say --file one.csv --dry-run
 contains "keeps its semicolons" 'b;c@d' "$out"
 printf ',Name\n0,Ann\n' >pandas.csv
 exits "an index of pandas" 0 "$STINT" queue-task say --file pandas.csv --dry-run
@@ -38,32 +39,32 @@ printf 'Label,Key,Label,Label\na,J-1,,b\n,J-2\n' >jira.csv
 exits "columns of one name" 0 "$STINT" queue-task say --file jira.csv --dry-run
 equal "make a list" '{"vars":{"Label":["a","b"],"Key":"J-1"},"function":"say"}
 {"vars":{"Label":[],"Key":"J-2"},"function":"say"}' "$out"
-names_cause() { # WHAT, the file, the exit status, a part of the message
+names_cause() { # WHAT, the file, a part of the message
     printf '%b' "$2" >cause.csv
-    exits "$1" "$3" "$STINT" queue-task say --file cause.csv --dry-run
-    contains "is named" "$4" "$errout"
+    exits "$1" 2 "$STINT" queue-task say --file cause.csv --dry-run
+    contains "is named" "$3" "$errout"
 }
-names_cause "addresses without a header" 'ann@example.org\nbob@example.org\n' 0 "looks like data"
-names_cause "numbers without a header" 'Ann,4711\nBob,4712\n' 0 "looks like data"
-names_cause "UUIDs without a header" '0b9e6a52-7f3c-4d1e-9a55-c0ffee123456\n' 0 "looks like data"
-names_cause "the header of a file of tasks" 'id,args.0\na,1\n' 0 "also those named args."
-names_cause "a column with an option's name" 'email,limits\na,api/acme\n' 0 "named like an option"
-exits "braces in an option" 0 "$STINT" queue-task say --file cause.csv --limit 'api/{email}' --dry-run
+names_cause "addresses without a header" 'ann@example.org\nbob@example.org\n' "looks like data"
+names_cause "numbers without a header" 'Ann,4711\nBob,4712\n' "looks like data"
+names_cause "UUIDs without a header" '0b9e6a52-7f3c-4d1e-9a55-c0ffee123456\n' "looks like data"
+names_cause "the header of a file of tasks" 'id,args.0\na,1\n' "also those named args."
+names_cause "a column with an option's name" 'email,limits\na,api/acme\n' "named like an option"
+exits "braces in an option" 2 "$STINT" queue-task say --file cause.csv --limit 'api/{email}' --dry-run
 contains "are named" 'limits: all tasks get ["api/{email}"] as it is written' "$errout"
-task_is() { # WHAT, the cell limits, the cell start_time, a part of the task
+task_is() { # WHAT, the cell limits, the cell start_time, a part of the task, the exit status
     printf 'function,limits,start_time\nsay,"%s",%s\n' "$2" "$3" >row.csv
-    exits "$1" 0 "$STINT" queue-task --file row.csv --dry-run
+    exits "$1" "${5:-0}" "$STINT" queue-task --file row.csv --dry-run
     contains "is read" "$4" "$out"
 }
 task_is "a key with blanks" 'db api/Müller & Söhne, mail/a' now '["db","api/Müller & Söhne","mail/a"]'
 equal "without a doubt" "" "$(grep -e --yes <<<"$errout")"
-task_is "a name behind a key" 'api/Acme Corp' now '["api/Acme","Corp"]'
+task_is "a name behind a key" 'api/Acme Corp' now '["api/Acme","Corp"]' 2
 contains "is named" 'row.csv:2: Corp is read as a limit of its own' "$errout"
 contains "with the remedy" 'name the column limit' "$errout"
 printf 'function,start_time\nsay,46450.39583\n' >row.csv
 exits "a spreadsheet's number for a date" 2 "$STINT" queue-task --file row.csv
 contains "is named" "seconds since 1970" "$errout"
-task_is "a blank between two keys" 'api/Novo A/S' now '["api/Novo","A/S"]'
+task_is "a blank between two keys" 'api/Novo A/S' now '["api/Novo","A/S"]' 2
 contains "is named, too" 'A/S is read as a limit of its own' "$errout"
 printf 'function,limit,limit\nsay,"api/Smith, Bank of New York",db\nsay,api/Novo A/S,\n' >row.csv
 exits "columns with one limit each" 0 "$STINT" queue-task --file row.csv --dry-run
@@ -73,26 +74,26 @@ printf 'cus_Nffr\ncus_Zq3a\n' >row.csv
 contains "a terminal is told of the first row" "the vars, beginning with cus_Nffr" \
     "$(python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
         "$STINT" queue-task say --file row.csv --dry-run </dev/null)"
-names_cause "a whole task in an export" '{"args": [1]}\n' 0 "all members become vars"
+names_cause "a whole task in an export" '{"args": [1]}\n' "all members become vars"
 exits "a comma behind a key" 0 "$STINT" queue-task say --limit 'api/acme, db' --dry-run
 contains "is named" 'is read as ["api/acme, db"]' "$errout"
-names_cause "a title" 'Customers\nName,Town\nAnn,Rome\n' 2 "is a title"
-names_cause "a title above semicolons" 'Customers\nName;Town\nAnn;Rome\n' 0 "is a title"
-names_cause "a decimal comma between commas" 'Name,Sum\nAnn,1,50\n' 2 "decimal comma"
-names_cause "a decimal comma in a number" 'Name;Sum:json\nAnn;1,50\n' 2 "decimal point"
+names_cause "a title" 'Customers\nName,Town\nAnn,Rome\n' "is a title"
+names_cause "a title above semicolons" 'Customers\nName;Town\nAnn;Rome\n' "is a title"
+names_cause "a decimal comma between commas" 'Name,Sum\nAnn,1,50\n' "decimal comma"
+names_cause "a decimal comma in a number" 'Name;Sum:json\nAnn;1,50\n' "decimal point"
 exits "one id for all rows" 2 "$STINT" queue-task say --file customers.csv --id x
 exits "a wrong option for all rows" 2 "$STINT" queue-task say --file customers.csv --vars '[1]'
 printf 'Name,sum\nAnn,1\nTotal,1\n' >sum.csv
-exits "an export with a sum" 0 "$STINT" queue-task say --file sum.csv --dry-run
+exits "an export with a sum" 2 "$STINT" queue-task say --file sum.csv --dry-run
 contains "is warned of" 'sum.csv:3: the row "Total"' "$errout"
 printf 'Amount (EUR, net);Name\n1,50;Ann\n' >mixed.csv
-exits "two kinds of separators" 0 "$STINT" queue-task say --file mixed.csv --dry-run
+exits "two kinds of separators" 2 "$STINT" queue-task say --file mixed.csv --dry-run
 contains "are warned of" "separators of two kinds" "$errout"
 sed -i '1i sep=;' mixed.csv
 exits "the file chooses one" 0 "$STINT" queue-task say --file mixed.csv --dry-run
 equal "which counts" '{"vars":{"Amount (EUR, net)":"1,50","Name":"Ann"},"function":"say"}' "$out"
 printf 'function,args.0\nsay,a\n' >tasks-as-export.csv
-exits "a file of tasks with a FUNCTION" 0 "$STINT" queue-task say --file tasks-as-export.csv --dry-run
+exits "a file of tasks with a FUNCTION" 2 "$STINT" queue-task say --file tasks-as-export.csv --dry-run
 contains "is warned of" "all columns become vars" "$errout"
 
 printf '%s\n' '{"function":"say","args":[0.10],"priority":1}' '{ "function" : "say" }' >own.jsonl
@@ -102,6 +103,51 @@ equal "a task's own option wins" '{"function":"say","args":[0.10],"priority":1,"
 exits "a dry run of one task" 0 "$STINT" queue-task say --id dry --dry-run
 equal "prints it" '{"function":"say","id":"dry"}' "$out"
 exits "and does not queue it" 1 "$STINT" task-status dry
+exits "a dry run with an id that is taken" 2 "$STINT" queue-task say --id "$first" --dry-run
+contains "says so" "already there" "$errout"
+
+# ---- Lists -----------------------------------------------------------------
+
+reads=(sh -c 'exec "$@" <"$0"') # FILE, a command that gets it as its input
+for names in 'r/a\nr/b\n' 'r/a\n' 'r/a,1\nr/b\n' 'r/a\nr/b,1\n'; do
+    printf '%b' "$names" >names.txt
+    for file in names.txt -; do
+        exits "$names in $file is no table" 2 "${reads[@]}" names.txt "$STINT" queue-task say --file $file --group doubted
+        contains "and the remedy is named" "use --lines" "$errout"
+    done
+done
+printf 'Name\nAnn\n' | tee column.txt column.CSV >column.tsv
+for table in column.CSV column.tsv "column.txt --yes"; do
+    # shellcheck disable=SC2086
+    exits "$table is a table" 0 "$STINT" queue-task say --dry-run --file $table
+    equal "with one column" '{"vars":{"Name":"Ann"},"function":"say"}' "$out"
+done
+printf '\xef\xbb\xbfa,b\r\n\r\n \t\n {"é"} \n007' >names.txt
+exits "a list" 0 "${reads[@]}" names.txt "$STINT" queue-task say --lines - --priority 1 --dry-run
+equal "has a task for each line" '{"args":["a,b"],"function":"say","priority":1}
+{"args":[" {\"é\"} "],"function":"say","priority":1}
+{"args":["007"],"function":"say","priority":1}' "$out"
+printf 'a\r\nb\0\0 \0' >nuls.txt
+exits "a list with NULs" 0 "${reads[@]}" nuls.txt "$STINT" queue-task say --lines - --null --dry-run
+equal "keeps each other byte" '{"args":["a\r\nb"],"function":"say"}
+{"args":[" "],"function":"say"}' "$out"
+printf 'a\n\n\xe9\n' >latin.txt
+while IFS='|' read -r words cause; do
+    # shellcheck disable=SC2086
+    exits "$words" 2 "$STINT" queue-task $words --group doubted
+    contains "is refused" "$cause" "$errout"
+done <<'END'
+say --lines nuls.txt|add --null
+say --lines names.txt --null|leave out --null
+say --lines latin.txt|latin.txt:3: args: is not UTF-8
+say --lines names.txt --args [1]|--lines goes with none
+say --file nuls.txt --null|--null goes with --lines
+--lines names.txt|needs a FUNCTION
+END
+seq 120 | "$STINT" queue-task echo --lines - --tag list | xargs "$STINT" wait || fail "the tasks of a list"
+exits "a list of outputs" 0 "$STINT" list --tag list --json --output
+equal "has them all" "$(seq 120)" "$(grep -oP '"output":"\K\d+' <<<"$out" | sort -n)"
+exits "only in JSON" 2 "$STINT" list --output
 
 # ---- Times -----------------------------------------------------------------
 

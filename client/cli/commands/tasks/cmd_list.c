@@ -21,6 +21,8 @@ const char cmd_list_usage[] =
     "                    --json into a last line {\"cursor\": ...}, where\n"
     "                    null means the end.\n"
     "  --cursor C        Begin at this cursor.\n"
+    "  --output          With --json: add each task's result and output, as\n"
+    "                    task-status --output does.\n"
     "\n"
     "A line has the id, status, function and group of a task, the time of\n"
     "its next or else its last run, its label, and the last line of its\n"
@@ -33,15 +35,35 @@ enum { ROWS_AT_ONCE = 100, PAGE = 100 };
 
 struct showing {
     bool json;
+    stint *reader;        /* with --output, and otherwise NULL */
+    struct stint_err err; /* why an output could not be read */
     size_t n;
     size_t left; /* how many more tasks the limit allows */
     struct table table;
 };
 
+/* A search does not bring outputs, so this reads the task again. It leaves out a
+ * task that has been deleted meanwhile. */
+static int output_show(struct showing *l, const struct stint_status *found)
+{
+    struct stint_err err = {0};
+    struct stint_status *t = stint_task_status(
+        l->reader, found->group_name, found->id, STINT_WITH_OUTPUT, &err);
+    if (t)
+        json_print(
+            task_json(t, &(struct task_json){.flags = STINT_WITH_OUTPUT}));
+    else if (err.code != STINT_NOT_FOUND)
+        l->err = err;
+    stint_status_free(t);
+    return l->err.code || ferror(stdout);
+}
+
 static int row_show(const struct stint_status *t, void *arg)
 {
     struct showing *l = arg;
     l->left--;
+    if (l->reader)
+        return output_show(l, t);
     if (l->json) {
         json_print(task_json(t, &(struct task_json){.flags = TASK_JSON_ERROR}));
         return ferror(stdout);
@@ -83,14 +105,16 @@ static void cursor_print(const struct common *common, const char *cursor)
 /* Reads page by page, so that each call is bounded. If groups of a cluster are
  * away, one message at the end says so. */
 static int list_show(struct common *common, struct stint_search_options *o,
-                     bool one_page, bool is_cut)
+                     bool one_page, bool is_cut, bool with_output)
 {
     static const size_t widths[] = {36, 9, 16, 8, 0, 0};
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);
     if (!s)
         return status;
-    struct showing show = {.json = common->json, .left = o->limit};
+    struct showing show = {.json = common->json,
+                           .reader = with_output ? s : NULL,
+                           .left = o->limit};
     struct stint_err missing = {0};
     char *cursor = NULL, *next = NULL;
     int failed;
@@ -104,7 +128,10 @@ static int list_show(struct common *common, struct stint_search_options *o,
             missing = err;
         free(cursor);
         o->cursor = cursor = next;
-    } while (cursor && !one_page && show.left && !ferror(stdout));
+    } while (cursor && !one_page && show.left && !show.err.code &&
+             !ferror(stdout));
+    if (show.err.code)
+        missing = show.err;
     table_print(&show.table);
     table_free(&show.table);
     if (missing.code && !ferror(stdout))
@@ -123,13 +150,14 @@ int cmd_list_run(const struct command *c, int argc, char **argv)
     struct common common = {0};
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     int64_t limit = INT64_MIN; /* not given */
-    int page = 0;
-    struct option_row rows[FILTER_ROWS + 3] = {
+    int page = 0, output = 0;
+    struct option_row rows[FILTER_ROWS + 4] = {
         {"limit", OPTION_COUNT, &limit},
         {"page", OPTION_FLAG, &page},
         {"cursor", OPTION_TEXT, &o.cursor},
+        {"output", OPTION_FLAG, &output},
     };
-    int status = options_parse(c, rows, 3 + filter_rows(rows + 3, &o), &common,
+    int status = options_parse(c, rows, 4 + filter_rows(rows + 4, &o), &common,
                                argc, argv);
     if (status < 0 && common.words.n)
         status = usage_fail(c, "unexpected word %s", common.words.at[0]);
@@ -141,12 +169,14 @@ int cmd_list_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "--limit: must be 0 or more");
     if (status < 0 && page && limit == 0)
         status = usage_fail(c, "--page needs a --limit other than 0");
+    if (status < 0 && output && !common.json)
+        status = usage_fail(c, "--output needs --json");
     if (status < 0 && filter_find_empty(&o))
         status = usage_fail(c, "--%s has no value, and would match every task",
                             filter_find_empty(&o));
     o.limit = limit ? (size_t)limit : SIZE_MAX;
     if (status < 0)
-        status = list_show(&common, &o, page, is_cut);
+        status = list_show(&common, &o, page, is_cut, output);
     words_free(&common.words);
     return status;
 }

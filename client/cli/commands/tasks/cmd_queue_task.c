@@ -23,6 +23,7 @@
 const char cmd_queue_task_usage[] =
     "usage: stint queue-task FUNCTION [options]\n"
     "       stint queue-task [FUNCTION] --file FILE [options]\n"
+    "       stint queue-task FUNCTION --lines FILE [--null] [options]\n"
     "       stint queue-task --from-archive FILE "
     "[options]\n" TASK_OPTIONS_HELP "\nHow to queue:\n"
     "  --function NAME       Another way to give the FUNCTION.\n"
@@ -35,6 +36,12 @@ const char cmd_queue_task_usage[] =
     "                        all tasks that do not set them. All tasks\n"
     "                        are checked first, and may depend on tasks\n"
     "                        of later lines.\n"
+    "  --lines FILE          Queue a task for each line of this file, with "
+    "the\n"
+    "                        line as its only argument; - is stdin. Empty\n"
+    "                        lines are skipped.\n"
+    "  --null                With --lines: a NUL byte ends each item, as in\n"
+    "                        the output of find -print0.\n"
     "  --from-archive FILE   Queue a new task for each line of an archive in\n"
     "                        this file; - is stdin. The task gets the line's\n"
     "                        function, arguments, group, limits, tags and\n"
@@ -42,7 +49,9 @@ const char cmd_queue_task_usage[] =
     "                        of a workflow, has the handle of a blob, or\n"
     "                        lacks values.\n"
     "  --dry-run             Check the tasks and print them as JSON, but\n"
-    "                        queue nothing.\n"
+    "                        queue nothing. The exit status is that of the\n"
+    "                        real call, but parents, batches, unique keys,\n"
+    "                        limits and durability are not looked up.\n"
     "  --yes                 Queue a file of which Stint has doubts, such as\n"
     "                        one without a header, or with a row of totals.\n"
     "  --replace             Create the task of that id, or change it if it "
@@ -67,8 +76,8 @@ struct queue_options {
     struct stint_task_options task;
     const char *numbers[FIELDS_N]; /* indexed like option_table */
     struct words lists[FIELDS_N];
-    const char *file, *archived;
-    int waits, replaces, dry_run, yes;
+    const char *file, *lines, *archived;
+    int has_nuls, waits, replaces, dry_run, yes;
     char times[2][TIME_TEXT_LEN]; /* see times_rewrite */
 };
 
@@ -386,6 +395,30 @@ static int task_refused(const struct common *common,
     return errors->n ? EXIT_USAGE : error_print(err);
 }
 
+/* Returns the exit status of a dry run, as far as Redis can tell beforehand. */
+static int task_foresee(const struct common *common,
+                        const struct queue_options *q, const stint_task *task)
+{
+    int status = EXIT_DONE;
+    /* A declaration or a duplicate may have the id of a stored task. */
+    if (!q->task.id || q->replaces || q->task.on_duplicate)
+        return status;
+    stint *s = common_open(common, &status);
+    if (!s)
+        return status;
+    struct stint_err err = {0};
+    struct stint_errors errors = {0};
+    const char *id = stint_task_id(task);
+    unsigned char exists = 0;
+    int rc = stint_ids_exist(s, stint_task_group(task), &id, 1, &exists, &err);
+    stint_close(s);
+    if (rc && common->spool && error_status(err.code) == EXIT_REDIS)
+        return EXIT_DONE;
+    if (!rc && exists)
+        field_fail(&errors, "id", "already there");
+    return rc || exists ? task_refused(common, &errors, &err) : EXIT_DONE;
+}
+
 /* With waits_in, the name of the task's group, it also waits for the task. */
 static int task_queue(const struct common *common, const stint_task *task,
                       const char *durability, const char *waits_in)
@@ -466,9 +499,11 @@ static int task_run(const struct common *common, struct queue_options *q)
         return task_refused(common, &errors, &err);
     }
     const char *group = q->task.group_name ? q->task.group_name : "main";
-    int status = q->dry_run ? task_show(q)
+    int status = q->dry_run ? task_foresee(common, q, task)
                             : task_queue(common, task, durability,
                                          q->waits ? group : NULL);
+    if (q->dry_run && !status)
+        status = task_show(q);
     stint_task_free(task);
     return status;
 }
@@ -482,7 +517,10 @@ static int file_run(const struct common *common, struct queue_options *q)
     struct stint_err err = {.code = STINT_INVALID};
     struct queue_file f = {.path = q->file,
                            .batch = q->task.batch,
-                           .is_export = q->task.function != NULL,
+                           .is_export = q->task.function && !q->lines,
+                           .list = q->has_nuls ? LIST_NULS
+                                   : q->lines  ? LIST_LINES
+                                               : LIST_NONE,
                            .replaces = q->replaces,
                            .dry_run = q->dry_run,
                            .yes = q->yes};
@@ -538,6 +576,8 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         {"spool", OPTION_TEXT, &common.spool},
         {"spool-max", OPTION_COUNT, &common.spool_max},
         {"file", OPTION_TEXT, &q.file},
+        {"lines", OPTION_TEXT, &q.lines},
+        {"null", OPTION_FLAG, &q.has_nuls},
         {"from-archive", OPTION_TEXT, &q.archived},
     };
     struct option_row rows[FIELDS_N + sizeof own / sizeof *own];
@@ -548,6 +588,9 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)
         rows[n++] = own[i];
     int status = options_parse(c, rows, n, &common, argc, argv);
+    if (status < 0 && q.has_nuls && !q.lines)
+        status =
+            usage_fail(c, "--null goes with --lines FILE, where - is stdin");
     if (status < 0 && common.words.n > 1)
         status = usage_fail(c, "unexpected word %s", common.words.at[1]);
     if (common.words.n)
@@ -556,8 +599,14 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         (q.file || q.task.function || q.task.id || q.waits || q.replaces))
         status = usage_fail(c, "--from-archive goes with none of FUNCTION, "
                                "--file, --id, --wait and --replace");
-    if (q.archived)
-        q.file = q.archived;
+    if (status < 0 && q.lines && !q.task.function)
+        status = usage_fail(c, "--lines needs a FUNCTION");
+    if (status < 0 && q.lines &&
+        (q.file || q.task.args || q.task.id || q.waits || q.replaces))
+        status = usage_fail(c, "--lines goes with none of --file, --args, "
+                               "--id, --wait and --replace");
+    if (q.archived || q.lines)
+        q.file = q.archived ? q.archived : q.lines;
     if (status < 0 && q.waits && (q.file || common.spool))
         status = usage_fail(c, "--wait goes with neither --file nor --spool");
     if (status < 0 && q.file && q.task.id)

@@ -551,7 +551,7 @@ static int file_queue(struct bulk *b)
 }
 
 /* Pass 2 of --dry-run: prints each task as a line of JSON. */
-static int file_show(struct bulk *b)
+static int file_show(struct bulk *b, bool is_refused)
 {
     ssize_t len;
     int status;
@@ -563,6 +563,8 @@ static int file_show(struct bulk *b)
     if (status)
         return status;
     fflush(stdout);
+    if (is_refused)
+        return EXIT_USAGE;
     message("%s: this was a dry run: %zu task%s would be queued%s%s", b->name,
             b->lines, b->lines == 1 ? "" : "s",
             b->batch ? " in the batch " : "", b->batch ? b->batch : "");
@@ -584,6 +586,7 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     }
     b.in.options = f->options;
     b.in.is_export = f->is_export;
+    b.in.list = f->list;
     b.functions = json_new_object();
     b.asked = memory_new(ASKED_AT_ONCE, sizeof *b.asked);
     b.doubts = (struct doubts){.name = b.name, .yes = f->yes};
@@ -592,6 +595,8 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     free(b.asked);
     b.seen = NULL;
     doubts_see_file(&b.doubts, &b.in, b.lines);
+    /* In spite of doubts, a dry run shows how the file is read. */
+    bool shows = !status && f->dry_run;
     if (!status)
         status = doubts_judge(&b.doubts, f->dry_run);
     if (!status && !b.doubts.n && b.in.head.is_export && isatty(STDERR_FILENO))
@@ -600,9 +605,9 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     if (csv_head_has_index(&b.in.head))
         message("%s: warning: the first column has no name, so it is left out",
                 b.name);
-    if (!status && b.lines) {
+    if ((!status || shows) && b.lines) {
         entries_rewind(&b.in);
-        status = f->dry_run ? file_show(&b) : file_queue(&b);
+        status = shows ? file_show(&b, status != EXIT_DONE) : file_queue(&b);
     } else if (!status)
         message("%s: warning: the file has no tasks", b.name);
     if (!status && b.s && !b.spooled)

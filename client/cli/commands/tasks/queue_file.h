@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* stint queue-task --file. */
+/* stint queue-task --file and --lines. */
 #ifndef STINT_CLI_QUEUE_FILE_H
 #define STINT_CLI_QUEUE_FILE_H
 
 #include "cli.h"
+#include "input/entries.h"
 
 struct queue_file {
     const char *path;  /* "-" is stdin */
@@ -12,6 +13,7 @@ struct queue_file {
     json_t *options;   /* for all tasks: see input/entry_options.h */
     bool is_export;    /* the file has only the vars */
     bool replaces;     /* all tasks are declarations */
+    enum list_form list;
     bool dry_run;
     bool yes; /* Queue the tasks in spite of doubts. */
 };
