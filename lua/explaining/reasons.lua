@@ -159,6 +159,16 @@ local function explain_patch(e)
     end
 end
 
+local function explain_room(e)
+    local lacks_room, fn, mib = facts.lacks_room(e.t)
+    if lacks_room then
+        say(e, 'waits_for_room')
+    end
+    if lacks_room and fn then
+        say(e, 'memory_is_held', {fn = fn, mib = mib})
+    end
+end
+
 local function explain_holds(e, group)
     if e.r.disabled then
         say(e, 'disabled')
@@ -172,6 +182,8 @@ local function explain_holds(e, group)
         say(e, 'undo_needs_function', {fn = e.r.undo_lacks})
     elseif e.r.next > e.t.now and patch_waits.is_waiting(e.r) then
         explain_patch(e)
+    elseif e.r.first_due then
+        say(e, 'waits_for_memory', {fn = e.fn, mib = facts.footprint_mib(e.t, e.fn)})
     elseif e.r.next > e.t.now then
         explain_due_time(e)
     elseif e.step and e.r.awaits == steps.SIGNAL and not (e.r.has_branches or e.r.retry_at or e.r.own_limits)
@@ -182,6 +194,7 @@ local function explain_holds(e, group)
         say(e, 'paused', {past = e.t.now - tonumber(group.paused_since)})
     end
     explain_breaker(e)
+    explain_room(e)
 end
 
 -- ---- What a due task waits for -----------------------------------------------------------
@@ -348,6 +361,7 @@ local function explain_running(e)
     else
         say(e, 'running', {worker = r.worker, past = past, since = r.start})
     end
+    explain_room(e)
     if r.run_waits == 'turn' then
         say(e, 'run_waits_turn')
     elseif r.run_waits then

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* New workflows wait while memory is short and their function holds over half
  * of it. With a maxmemory of one byte, the values can be small. */
-#include "rules.h"
+#include "why.h"
 
 #define DIGEST       "1111111111111111111111111111111111111111"
 #define HEAVY        "{stint:main}:heavy"
@@ -95,6 +95,21 @@ TEST(test_a_prefetched_workflow_waits_too)
     assert_string_equal(rules_status("b"), "QUEUED");
     ASK("stop_task", "b");
     assert_string_equal(rules_field("b", "putoff"), "");
+}
+
+TEST(test_why_names_memory_and_the_function)
+{
+    rules_bring("parent", "RUNNING", "");
+    heavy_make();
+    EXPECT_START("OK", "open_call", "parent", rules_ticket("parent"), "c", "",
+                 "{}");
+    rules_queue("b", "");
+    FULL();
+    ASSIGNS("");
+    assert_non_null(strstr(why_in("b", "11400", ""),
+                           "short of memory, and the unfinished tasks of f"));
+    assert_non_null(strstr(why_in("parent", "11400", ""),
+                           "for its children. The tasks of f hold 1 MiB"));
 }
 
 RULES_MAIN()
