@@ -88,6 +88,8 @@ endforeach()
 # The soak at its full size: ten times as many bytes as a Redis of 64 MB holds.
 system_test(system/test_memory_soak_many test_memory_soak
   ENV SOAK_MB=64 SOAK_TIMES=10 SOAK_RESULT_BYTES=4096)
+system_test(system/test_memory_backlogs_many test_memory_backlogs
+  ENV SOAK_MB=32 SOAK_TIMES=4 SOAK_BACKLOGS=all)
 
 # The procedures of docs/guides/outgrowing.md under a heavier and longer load.
 foreach(name test_outgrow test_move_redis)
