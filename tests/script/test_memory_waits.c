@@ -108,8 +108,9 @@ TEST(test_why_names_memory_and_the_function)
     ASSIGNS("");
     assert_non_null(strstr(why_in("b", "11400", ""),
                            "short of memory, and the unfinished tasks of f"));
-    assert_non_null(strstr(why_in("parent", "11400", ""),
-                           "for its children. The tasks of f hold 1 MiB"));
+    const char *text = why_in("parent", "11400", "");
+    assert_non_null(strstr(text, "waits for room for its children"));
+    assert_non_null(strstr(text, "The tasks of f hold 1 MiB"));
 }
 
 RULES_MAIN()
