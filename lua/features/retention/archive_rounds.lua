@@ -12,7 +12,7 @@ local payloads = require 'base.payloads'
 local put = require('base.writer').put
 local outcomes = require 'task.outcomes'
 local archive = require 'features.retention.archive'
-local large = require 'features.retention.large'
+local large = require 'features.values.large'
 
 local find, format, gsub, match = string.find, string.format, string.gsub, string.match
 

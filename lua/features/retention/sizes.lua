@@ -7,7 +7,7 @@ local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local outcomes = require 'task.outcomes'
-local large = require 'features.retention.large'
+local large = require 'features.values.large'
 local signals = require 'features.workflows.signals'
 local streams = require 'features.observing.streams'
 

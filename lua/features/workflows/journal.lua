@@ -31,7 +31,7 @@ local num = require('base.numbers').num
 local reads = require 'base.reads'
 local put = require('base.writer').put
 local callers = require 'features.workflows.callers'
-local large = require 'features.retention.large'
+local large = require 'features.values.large'
 
 local format, match = string.format, string.match
 

@@ -32,7 +32,7 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local cut_off = require 'features.ending.cut_off'
 local hooks = require 'features.hooks'
-local large = require 'features.retention.large'
+local large = require 'features.values.large'
 local measures = require 'features.observing.measures'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub

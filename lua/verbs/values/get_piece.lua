@@ -1,4 +1,4 @@
--- get_piece: returns a piece of a large value (features/retention/large.lua).
+-- get_piece: returns a piece of a large value (features/values/large.lua).
 --
 -- begin generated: call
 -- FLAGS: no-writes
@@ -19,7 +19,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local records = require 'base.records'
 local journal = require 'features.workflows.journal'
-local large = require 'features.retention.large'
+local large = require 'features.values.large'
 
 -- Returns the step's stored value, if that is the reference with this digest. A requeue may have
 -- discarded the step, and left its pieces.

@@ -1,5 +1,5 @@
 -- put_piece: stores a piece of a large result, or of a step's large value
--- (features/retention/large.lua).
+-- (features/values/large.lua).
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -28,7 +28,7 @@ local writer = require 'base.writer'
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
 local journal = require 'features.workflows.journal'
-local large = require 'features.retention.large'
+local large = require 'features.values.large'
 local step_verbs = require 'features.workflows.step_verbs'
 local steps = require 'features.workflows.steps'
 
