@@ -12,25 +12,25 @@ doc_clients
 cp "$here"/redis/backlog_tasks.* .
 
 backlogs() { # SERVER BACKLOGS [OPTION of Redis]...
-    local python node
+    local first second
     start_redis "$tmp/$1/socket" --maxmemory "${mb}mb" "${@:3}"
     export STINT_URL=unix://$tmp/$1/socket
     # The heartbeat is the default one, as it decides how often the reaper looks.
     "$STINT" worker --python backlog_tasks --concurrency 4 >"python-$1.log" 2>&1 </dev/null &
-    python=$!
+    first=$!
     "$STINT" worker --node backlog_tasks.mjs --concurrency 4 --processes 1 >"node-$1.log" 2>&1 </dev/null &
-    node=$!
-    pids+=("$python" "$node")
+    second=$!
+    pids+=("$first" "$second")
     exits "$1: Python works" 0 "$STINT" queue-task write --args '[1]' --wait
     exits "$1: Node.js works" 0 "$STINT" queue-task node.ingest --args '[false]' --wait
     # shellcheck disable=SC2086
     "$PYTHON" backlog_tasks.py $((mb << 20)) 4 "${SOAK_TIMES:-2}" $2 || fail "$1: a backlog"
     ok "$1: all drain"
     fsck_clean
-    kill "$python" "$node"
-    wait "$python" "$node"
-    forget "$python"
-    forget "$node"
+    kill "$first" "$second"
+    wait "$first" "$second"
+    forget "$first"
+    forget "$second"
 }
 
 backlogs functions "${SOAK_BACKLOGS:-blobs ingest-wait results-wait nested cache node-wait}"
