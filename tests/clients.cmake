@@ -108,7 +108,8 @@ set(of_testing event_order generated_defaults last_attempt mocked_tasks races re
   step_errors step_names step_retries step_rounds step_rules step_values
   sessions step_warnings streams
   testing testing_replay undo workflow_recipes workflows)
-stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace)
+stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace
+  agents_differential agents_guide)
 foreach(name IN LISTS names)
   node_test(${name} ${name})
 endforeach()
@@ -122,5 +123,7 @@ foreach(age old new)
   foreach(name client cluster)
     node_test(${name}_drivers-${age} ${name} WITH node-redis-${age} ioredis-${age})
   endforeach()
+  node_test(agents_differential-${age} agents_differential WITH ai-sdk-${age} node-testing)
+  node_test(agents_guide-${age} agents_guide WITH ai-sdk-${age} node-testing typescript)
 endforeach()
 node_test(workflow_worker_many workflow_worker ENV MANY=1)

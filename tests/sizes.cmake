@@ -50,7 +50,7 @@ set(long_tests
   python/redis-py-new "node/.*_drivers-new"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_(.*_5.3|airflow)" python/django_6.0 python/agents-old
-  python/test_agents_guide
+  python/test_agents_guide node/agents_guide-old
   "install/(.*_all|tutorial_.*|test_bare_root|test_image)" "drivers/.*" hiredis-new/build
   fuzzing
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"

@@ -10,7 +10,8 @@ export interface DurableOptions<Model, Tools> {
     tools?: Tools;
     /** The tools that are no steps. They can wait and call children, and each replay runs them again. */
     workflowTools?: (keyof Tools & string)[];
-    /** Each call of the model waits for these limits. A 429 holds the first. */
+    /** Each call of the model waits for these limits. A 429 holds the first. Within a step, such as
+     * a tool that is not among `workflowTools`, an agent with limits fails. */
     limits?: string[] | ((run: Run) => string[]);
     /** The estimated tokens of a call, for each limit that counts tokens. The real usage corrects them. */
     costs?: Record<string, number>;
@@ -21,6 +22,6 @@ export interface DurableOptions<Model, Tools> {
 
 /** Wraps a model and tools of the Vercel AI SDK. Within a task, each of their calls is a step, and
  * the model's text goes to the task's stream. Spread the result into the options of `streamText`,
- * `generateText` or an agent. */
+ * `generateText` or an agent. It also sets `experimental_onStart`, by which it learns of `chunkMs`. */
 export function durable<Model extends object, Tools extends object = {}>(
     options: DurableOptions<Model, Tools>): {model: Model; tools: Tools};

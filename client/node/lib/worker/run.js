@@ -382,13 +382,10 @@ class Run {
             (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
     }
 
-    /** For this package: ends a workflow's run as if its handler had thrown the error.
-     * @param {Run} run @param {unknown} error @returns {Promise<never>} */
-    static fail(run, error) {
-        if (!(#steps in run) || !run.#steps) // a plain call
-            throw error;
-        run.#steps.flow.handlerEnded({error});
-        return new Promise(() => {});
+    /** For this package: returns the run's workflow, or undefined in a direct call.
+     * @param {Run} run */
+    static flowOf(run) {
+        return #steps in run ? run.#stepsGet().flow : undefined;
     }
 
     /** For this package: takes the place of the handler in a run that undoes. The run ends without

@@ -188,13 +188,13 @@ class Workflow {
     // ---- What all kinds of steps share --------------------------------------
 
     /** Checks a name, and returns it with its count.
-     * @param {string} name */
-    counted(name) {
+     * @param {string} name @param {number} [count] if the order does not decide it */
+    counted(name, count) {
         const wrong = !this.names.counts.has(name) && nameError(name);
         if (wrong)
             throw refusal(this.run, wrong);
         this.#outsideCheck(name);
-        return this.names.count(name, this.#working, this.#hasBranches);
+        return count ? this.names.choose(name, count) : this.names.count(name, this.#working, this.#hasBranches);
     }
 
     get hasRetries() {
@@ -264,11 +264,11 @@ class Workflow {
     /** Does a step.
      * @param {string} kind @param {string} given its name
      * @param {Work} work @param {Wait} [wait] if it waits for a signal
-     * @returns {Promise<unknown>} */
-    begin(kind, given, work, wait) {
+     * @param {number} [count] see `counted` @returns {Promise<unknown>} */
+    begin(kind, given, work, wait, count) {
         let name, key; // They differ if a wait keeps an old name.
         const promise = new StepPromise((resolve, reject) => {
-            name = key = this.counted(given);
+            name = key = this.counted(given, count);
             this.#actingNote();
             if (this.#startsOver && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
@@ -280,7 +280,7 @@ class Workflow {
                 return this.#pause.lateNote();
             this.#overlaps.actionNote(name);
             const passed = this.names.turn?.wait;
-            const place = passed || !this.#hasBranches ? this.#rounds?.place : undefined;
+            const place = passed || !this.#hasBranches ? this.#rounds?.position : undefined;
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
@@ -795,8 +795,8 @@ class Workflow {
                 }
                 [text, beside] = isBlob ? [written[0], {...written[1], blob: true}] : written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
-                completing = this.journal.complete(name, tookMs(), text, outlasted || filled
-                    ? {...beside, outlasted: outlasted || undefined, filled} : beside);
+                completing = this.journal.complete(name, tookMs(), text, outlasted || filled || rules.notes
+                    ? {...beside, ...rules.notes, outlasted: outlasted || undefined, filled} : beside);
             };
             const take = (value) => schema === undefined ? complete(plainText(run, name, value))
                 : typedText(run, schema, name, value).then(complete);
@@ -885,11 +885,11 @@ class Workflow {
         const its = this.#tryOf(name, rules) ?? {number: 0, isLast: this.run.isLastAttempt};
         const {error, error_class, retry, limit} = failureFrame(err, whyNoTry(
             its.number, its.isLast, rules.retries !== undefined || 'retry_failed' in this.run.task));
-        const value = {error, error_class, cause: causeStored(err), ...outlasted && {outlasted}};
+        const value = {error, error_class, cause: causeStored(err), ...rules.notes, ...outlasted && {outlasted}};
         const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
         const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';
         const detail = isLast ? ' never'
-            : this.journal.restartClock ? (limit ? ' holds' : '') + detailOf(this.run.task, rules, retry) : '';
+            : this.journal.restartClock ? (limit ? ' holds' : '') + detailOf(this.run.task, rules, retry, err) : '';
         const step = await this.journal.ask('fail', name, took + detail, jsonWrite(value));
         if (step.status === 'RETRYING')
             throw this.#retryOf(name, step, {error: err});

@@ -69,6 +69,13 @@ class StepNames {
         return name;
     }
 
+    /** Does what `count` does, for a caller that finds its stored step by itself.
+     * @param {string} given @param {number} count */
+    choose(given, count) {
+        this.counts.set(given, Math.max(this.counts.get(given) ?? 0, count));
+        return counted(given, count);
+    }
+
     /** Refuses a new step that is `racing`. A workflow that has stored such a step goes on, because
      * new names would repeat its work.
      * @param {string} name @param {boolean} isStored */

@@ -20,10 +20,14 @@ const RULE_OPTIONS = ['timeout', 'retry_on', 'limits', 'costs', ...RETRY_OPTIONS
  * @property {Function[]} [retryOn]
  * @property {string[]} [limits]
  * @property {Record<string, number>} [costs]
+ * @property {object} [notes] are stored beside the step's result or error
  * @property {Map<string, number>} [spent] once the step has its slots */
 
 /** @type {Rules} */
 const NO_RULES = {detail: ' retry=,,,'};
+
+/** @type {WeakMap<object, number>} */
+const delays = new WeakMap();
 
 /** @param {unknown} seconds */
 function msOf(seconds) {
@@ -60,10 +64,19 @@ function rulesRead(name, options) {
     return {detail, timeoutMs: msOf(own.timeout), retries, retryOn, limits, costs: own.costs};
 }
 
+/** Sets the delay before the retry of an error, if its step has one left.
+ * @param {Error} err @param {number} seconds */
+function delayed(err, seconds) {
+    delays.set(err, seconds);
+    return err;
+}
+
 /** Returns the detail of a failure. A Retry chooses the delay.
  * @param {Record<string, any>} task @param {Rules} rules
- * @param {number | 'now' | undefined} advice `retry` of the frame "failed" */
-function detailOf(task, rules, advice) {
+ * @param {number | 'now' | undefined} advice `retry` of the frame "failed" @param {any} err */
+function detailOf(task, rules, advice, err) {
+    if (delays.has(err))
+        return ` retry=${rules.retries ?? ''},${msOf(delays.get(err))},1,0`;
     const retries = rules.retries ?? ('retry_failed' in task ? '' : ASKED_RETRIES_MAX);
     return advice === undefined ? rules.detail : ` retry=${retries},${
         advice === 'now' ? 0 : msOf(Math.min(advice, TEN_YEARS_S))},1,0`;
@@ -89,4 +102,4 @@ function plainCallCheck(name, defaults) {
             'retries and limits. Pass these as options of the step, or use run.call.');
 }
 
-module.exports = {NO_RULES, RULE_OPTIONS, detailOf, plainCallCheck, raisedOption, rulesRead, secondsOf};
+module.exports = {NO_RULES, RULE_OPTIONS, delayed, detailOf, plainCallCheck, raisedOption, rulesRead, secondsOf};

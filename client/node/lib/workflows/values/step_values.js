@@ -25,7 +25,7 @@ const {Defaults} = require('./stored_defaults.js');
  * task return it. `defaults`: see schema_defaults.js. `errors`: see returned_errors.js.
  * `unstored`: see held_objects.js. `blob`: the step is a run.blob.
  * @typedef {{blob?: true, tagged?: true, lost?: string, refused?: true, defaults?: unknown, unstored?: true,
- *     errors?: import('./returned_errors.js').Placed[]}} Beside */
+ *     errors?: import('./returned_errors.js').Located[]}} Beside */
 
 const TAG = '$stint';
 // By its type, how to write and to read what Stint's JSON lacks: NaN, a NUL or half a pair of
