@@ -318,6 +318,11 @@ each('a failure in the second call can be caught', (own, _, way) => withStint(
         return 'caught';
     }, async (job) => assert.equal(await job.result(), 'caught')));
 
+test('a chat starts over after a refused message', () => withStint(first({status: 400}), async (run) => {
+    const answer = await Promise.resolve(WAYS.stream({...durable({model}), prompt: 'hello'})).catch(() => undefined);
+    return answer ?? run.startOver();
+}, async (job) => assert.equal(await job.result(), 'hello')));
+
 for (const [company, own] of Object.entries(MODELS)) {
     const retried = (fault, options) => withStint(
         first(fault), () => WAYS.stream({...durable({model: own}), prompt: 'whole', ...options()}),
