@@ -35,7 +35,7 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
   test_large_values test_patches test_refactoring test_remote test_streams test_replay_progress test_replay_warnings test_step_errors
   test_step_names test_step_retries test_step_rounds test_step_rules
   test_step_values test_steps_at_once test_testing test_testing_replay
-  test_sessions test_undo
+  test_language test_sessions test_spans test_undo
   test_valid_programs test_wait_names test_warn test_workflow_recipes test_workflows)
 # system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
@@ -106,7 +106,7 @@ endfunction()
 set(of_testing event_order generated_defaults last_attempt mocked_tasks races replay
   inheritance large_values limits open_branches patches
   step_errors step_names step_retries step_rounds step_rules step_values
-  sessions step_warnings streams
+  sessions spans step_warnings streams
   testing testing_replay undo workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace
   agents_differential agents_guide)

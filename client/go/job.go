@@ -164,7 +164,7 @@ func readResult[R any](id string, text json.RawMessage) (result R, err error) {
 	return result, err
 }
 
-var credentialMask = regexp.MustCompile(`"((?i)apiKey|password|secret|secretAccessKey|privateKey|authorization)":"\(not stored\)"`)
+var credentialMask = regexp.MustCompile(`"((?i)apiKey|authToken|password|secret|secretAccessKey|privateKey|authorization)":"\(not stored\)"`)
 
 // An Entry is a value of a task's stream, or news about the stream.
 type Entry[V any] struct {

@@ -199,6 +199,8 @@ func TestMarkedResult(t *testing.T) {
 	equal(t, must(readResult[struct{ N int }]("id", text)).N, 1)
 	_, err := readResult[struct{ Client struct{ APIKey string } }]("id", text)
 	is(t, err, ErrInvalid)
+	_, err = readResult[struct{ AuthToken string }]("id", json.RawMessage(`{"authToken":"(not stored)"}`))
+	is(t, err, ErrInvalid)
 }
 
 func TestOptions(t *testing.T) {

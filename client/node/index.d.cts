@@ -57,7 +57,7 @@ export interface Run {
     /** Asks for another step. When the handler returns, the task continues `after` that
      * many seconds, with `state` as its saved state. With `signal`, it continues as soon
      * as it gets a signal, and `after` is the deadline. */
-    again(options?: {after?: number; state?: unknown; signal?: boolean}): void;
+    again(options?: {after?: Span; state?: unknown; signal?: boolean}): void;
     /** Calls the function, and resolves to its value once Redis has it. Later runs get that
      * value without a call. The value comes back from JSON, also the first time; pass a
      * schema as `result` to get a Date, for example. If the function throws, times out or
@@ -83,23 +83,23 @@ export interface Run {
     patched(name: string, options: {before: string}): Promise<boolean>;
     /** Lets the workflow go on after so many seconds, after a span such as `'90s'` or `'2h'`,
      * or at that time. Meanwhile it occupies no worker. */
-    sleep(name: string, until: number | string | Date): Promise<void>;
+    sleep(name: string, until: Time): Promise<void>;
     /** Waits for a signal with this name, and resolves to its data, or to null after
      * `timeout`, which is seconds, a span or a time. Meanwhile the workflow occupies no worker.
      * The step is named after the signal, unless you pass `step`. */
     waitFor<Data = any>(name: string,
-        options?: {timeout?: number | string | Date; step?: string}): Promise<Data | null>;
+        options?: {timeout?: Time; step?: string}): Promise<Data | null>;
     /** Waits for the first signal with one of these names, and resolves to its name and its
      * data, or to null after `timeout` seconds. The step is named after the signals, unless you
      * pass `step`. */
     waitAny<Name extends string, Data = any>(names: readonly Name[],
-        options?: {timeout?: number | string | Date; step?: string}
+        options?: {timeout?: Time; step?: string}
     ): Promise<{name: Name; data: Data} | null>;
     waitAny<Data>(names: readonly string[],
-        options?: {timeout?: number | string | Date; step?: string}
+        options?: {timeout?: Time; step?: string}
     ): Promise<{name: string; data: Data} | null>;
     waitAny<Name extends string>(...names: Name[]
-        | [...Name[], {timeout?: number | string | Date; step?: string}]
+        | [...Name[], {timeout?: Time; step?: string}]
     ): Promise<{name: Name; data: any} | null>;
     /** Ends the run, so the promise never settles. The workflow begins again under the same
      * id, with these arguments, and without steps or a saved state. It keeps its `vars`, and
@@ -116,9 +116,9 @@ export interface Run {
      * order of the items. When the signal `until` or the `timeout` comes, it stops the children,
      * waits for them, and throws ChildFailed with the results so far. */
     map<Item, Result>(name: string, task: {delay: (item: Item) => Promise<Job<Result>>},
-        items: Iterable<Item>, options?: {until?: string; timeout?: number | string | Date}): Promise<Result[]>;
+        items: Iterable<Item>, options?: {until?: string; timeout?: Time}): Promise<Result[]>;
     map(name: string, task: string | TaskOptions & {function: string},
-        items: Iterable<unknown>, options?: {until?: string; timeout?: number | string | Date}): Promise<any[]>;
+        items: Iterable<unknown>, options?: {until?: string; timeout?: Time}): Promise<any[]>;
     /** Stores the task that undoes the next step with this name. If the workflow is stopped,
      * expires, or ends with StepFailed, NoRetry or an error that has one of them as its `cause`, its
      * undos run, the newest first. Each is a step with the timeout and the retries of its task. */
@@ -162,11 +162,8 @@ export class Blob<T = unknown> {
 
 /** What a step can have of its own. They mean the same as for a task, and the workflow's
  * options are their defaults. */
-export interface StepOptions extends Pick<TaskOptions, 'retry_failed' | 'retry_backoff' | 'limits' | 'costs'> {
-    /** This and the two delays are seconds, or a span such as `90s` or `2h`. */
-    timeout?: TaskOptions['timeout'] | string;
-    retry_delay?: TaskOptions['retry_delay'] | string;
-    retry_max_delay?: TaskOptions['retry_max_delay'] | string;
+export interface StepOptions extends Pick<TaskOptions, 'timeout' | 'retry_failed' | 'retry_delay'
+    | 'retry_backoff' | 'retry_max_delay' | 'limits' | 'costs'> {
     /** Only errors of these classes, or for which these functions return true, are retried. */
     retry_on?: Retried | readonly Retried[];
 }
@@ -253,11 +250,11 @@ export interface Job<Result = any> {
     /** Waits until the task has ended, and returns its result. Throws TaskFailed unless
      * it has completed. After `timeout` seconds it throws the code TIMEOUT, and the task
      * goes on. */
-    result(options?: {timeout?: number; signal?: AbortSignal}): Promise<Result>;
+    result(options?: {timeout?: Span; signal?: AbortSignal}): Promise<Result>;
     /** Yields the entries of the task's stream, once and in order, until the task has ended. Then
      * it throws TaskFailed unless the task has completed. `after` is the id of the last entry that you have. After `timeout` seconds it throws the
      * code TIMEOUT, and the task goes on. */
-    follow<Value = any>(options?: {after?: number | string; timeout?: number; signal?: AbortSignal}):
+    follow<Value = any>(options?: {after?: number | string; timeout?: Span; signal?: AbortSignal}):
         AsyncGenerator<Entry<Value>, void>;
     /** Stops the task as Client.stopTask does. */
     stop(): Promise<boolean>;
@@ -326,7 +323,7 @@ export type Retried = (abstract new (...args: any[]) => Error) | ((err: any) => 
 
 /** One call gets up to `tasks` tasks, for which the worker waits up to `wait` seconds.
  * With true, worker.json has these numbers. */
-export type Collect = true | {tasks: number; wait?: number};
+export type Collect = true | {tasks: number; wait?: Span};
 
 /** The defaults of a function's tasks, and the settings of the function. An entry with
  * the function's name in worker.json overrides max_rss, max_tasks and grace. */
@@ -342,7 +339,7 @@ export interface FunctionOptions extends TaskOptions {
     /** The process is replaced after this many runs. */
     max_tasks?: number;
     /** The seconds from cancelling a run to killing its process. */
-    grace?: number;
+    grace?: Span;
 }
 
 /** Defines the function `name`, which `handler` does, and returns an object that queues
@@ -405,7 +402,7 @@ export interface Outbox {
  * module of the tasks, once for each database. One of the workers that load it relays the table
  * every `period` seconds, by default 1. `doctor` and the metrics show the outbox under `group`,
  * by default main. */
-export function outbox(db: Database, options?: {group?: string; period?: number}): Outbox;
+export function outbox(db: Database, options?: {group?: string; period?: Span}): Outbox;
 
 /** Returns the table of the outbox for a schema of Drizzle. Pass the module drizzle-orm/pg-core,
  * mysql-core or sqlite-core, and export the result like your own tables. */
@@ -440,7 +437,7 @@ export function useSentry(sentry: {withIsolationScope(callback: any): unknown}):
 
 // ---- Workers ----------------------------------------------------------------
 
-/** The options of `stint worker`. Times are in seconds. */
+/** The options of `stint worker`. */
 export interface WorkerOptions {
     /** How many tasks run at once. Default: 1. */
     concurrency?: number;
@@ -455,11 +452,11 @@ export interface WorkerOptions {
     /** How many more tasks it takes in advance. Default: 0. */
     prefetch?: number;
     /** The time between heartbeats. */
-    heartbeat?: number;
+    heartbeat?: Span;
     /** How long a cancelled run has to end. */
-    grace?: number;
+    grace?: Span;
     /** How long its runs may go on when the worker ends. */
-    shutdown?: number;
+    shutdown?: Span;
     /** The version of the code that the worker runs. Default: STINT_RELEASE. */
     release?: string;
     /** The format of its log. */
@@ -559,9 +556,10 @@ export function logFields(): {stint_task_id?: string, stint_attempt?: number};
 
 /** Throw this to fail the run, and to start the next retry `after` that many seconds. A task
  * that has retry_failed gets no more retries than that allows. Any other task is retried up to
- * 20 times in a row. `after` may also be the value of the header Retry-After, in either form. */
+ * 20 times in a row. `after` may also be another span, a time, or the value of the header
+ * Retry-After in either form. */
 export class Retry extends Error {
-    constructor(options?: {after?: number | string | null; limit?: string; reason?: string; cause?: unknown});
+    constructor(options?: {after?: Span | Instant | null; limit?: string; reason?: string; cause?: unknown});
     readonly after: number;
     /** No task of this limit starts for `after` seconds, and the run costs no attempt. */
     readonly limit: string | undefined;
@@ -581,9 +579,16 @@ export class Cancelled extends Error {
 
 // ---- Queueing ---------------------------------------------------------------
 
-/** A time: 'now', a distance such as '+45s' or '-2h', a date in RFC 3339, a Date, or the
- * seconds since the epoch. */
-export type Time = string | number | Date;
+/** A span of time: seconds, a string with a unit such as '5h', or a Temporal.Duration without
+ * months and years. */
+export type Span = number | string | {readonly [Symbol.toStringTag]: 'Temporal.Duration'};
+
+/** A Date, a Temporal.Instant or a Temporal.ZonedDateTime. */
+export type Instant = Date | {readonly epochMilliseconds: number};
+
+/** A time: 'now', a distance such as '+45s' or '-2h', a Temporal.Duration from now, a date in
+ * RFC 3339, an Instant, or the seconds since the epoch. */
+export type Time = Span | Instant;
 
 type Camel<S> = S extends `${infer A}_${infer B}` ? `${A}${Capitalize<Camel<B>>}` : S;
 type Snake<S> = S extends `${infer A}${infer B}`
@@ -616,13 +621,13 @@ export interface TaskOptions extends OfGroup {
     stop_time?: Time;
     /** How many seconds a run may take before its worker ends it. Default: the timeout of
      * the function, or 60. */
-    timeout?: number;
+    timeout?: Span;
     /** How many successful runs the task has. With 0, it repeats without end. Default: 1,
      * or 0 with a cronline. */
     repeats?: number;
     /** How many seconds pass from the start of one run to the start of the next. Default:
      * 60. */
-    period?: number;
+    period?: Span;
     /** Runs start a whole number of periods after `start_time`, even if an earlier run
      * was late. */
     prevent_drift?: boolean;
@@ -631,13 +636,13 @@ export interface TaskOptions extends OfGroup {
     retry_failed?: number;
     /** How many seconds pass from the end of a failed run to its first retry. Default:
      * the period. */
-    retry_delay?: number;
+    retry_delay?: Span;
     /** Each further retry waits this many times as long as the one before it. Default:
      * 1. */
     retry_backoff?: number;
     /** The longest delay, in seconds, to which `retry_backoff` lets retries grow.
      * Default: 3600. */
-    retry_max_delay?: number;
+    retry_max_delay?: Span;
     /** The task starts before the other due tasks of the same priority. */
     immediate?: boolean;
     /** Due tasks with a higher priority start first. It ranges from -100 to 100. Default:
@@ -647,7 +652,7 @@ export interface TaskOptions extends OfGroup {
     disabled?: boolean;
     /** How many seconds the task is kept after it has ended, unless it has failed: see
      * `failed_ttl`. Default: 86400. */
-    result_ttl?: number;
+    result_ttl?: Span;
     /** Stint keeps no result, error or output of the task, and no history of its earlier
      * runs. */
     discard_results?: boolean;
@@ -671,7 +676,7 @@ export interface TaskOptions extends OfGroup {
     broadcast?: boolean;
     /** The worker publishes the output of a running task every so many seconds. With 0,
      * it does so only when the run ends. Default: 0. */
-    sync_output?: number;
+    sync_output?: Span;
     /** How safely Redis must have stored the task before queueing returns. 1 means in
      * memory, and on disk within a second if Redis has an append-only file. 2 means on
      * disk, 3 also on a replica, and `replicas=N` on N replicas. Default: 1. */
@@ -700,7 +705,7 @@ export interface TaskOptions extends OfGroup {
     unique?: Id | boolean;
     /** How many seconds the task owns its unique key, whether it has ended or not.
      * Default: until the task has ended. */
-    unique_for?: number;
+    unique_for?: Span;
     /** What happens if another task owns the unique key. `keep` returns the id of that
      * task, `refuse` fails, and `replace` gives that task the new arguments, options and
      * times. Default: `keep`. */
@@ -715,7 +720,7 @@ export interface TaskOptions extends OfGroup {
     context?: Record<string, unknown>;
     /** How many seconds the task is kept after it has failed. Without this option, it is
      * kept for 14 days, or for its `result_ttl` if that is longer. Default: 1209600. */
-    failed_ttl?: number;
+    failed_ttl?: Span;
     /** What the task costs at the rates of its limits, such as the tokens of a request.
      * Default: 1 at each limit. */
     costs?: Record<string, number>;
@@ -1148,13 +1153,14 @@ export interface LimitValues {
     waiting: number | 'none' | null;
     weight: number | 'none' | null;
 }
+type LimitSettings = Partial<Omit<LimitValues, 'per'>> & {per?: Span | null};
 
 /** Declares a limit beside the tasks. What an operator sets afterwards stays, until a declaration
  * comes that Redis has not seen before. The limit belongs to `group`, or else to the first group in
  * which a task needs it. Tasks of other groups wait. With an array, each of these groups gets the whole
  * quota. */
 export function limit(
-    name: string, settings?: Partial<LimitValues> & {group?: string | readonly string[]}): void;
+    name: string, settings?: LimitSettings & {group?: string | readonly string[]}): void;
 
 /** Returns your own id with five more characters, which put it into the part of `key`. In a group
  * with parts, a task with limits needs such an id, or none. `key` is the key of its limits, such as
@@ -1273,7 +1279,7 @@ export type Action = 'stop' | 'stop-run' | 'requeue' | 'resume' | 'delete' | 'en
  * STATE if the task's status forbids the change. */
 export class Client {
     constructor(connection?: RedisConnection | string,
-                options?: {namespace?: string; timeout?: number; unref?: boolean});
+                options?: {namespace?: string; timeout?: Span; unref?: boolean});
     /** Queues one task, and returns its id. Throws Refused, which names every wrong
      * option. */
     queueTask(fn: string, args?: unknown[],
@@ -1283,7 +1289,7 @@ export class Client {
      * After `timeout` seconds it throws the code TIMEOUT with the task's `id`, and the
      * task goes on. */
     queueAndWait(fn: string, args?: unknown[], options?: Spelled<TaskOptions>,
-                 waiting?: {timeout?: number}): Promise<TaskStatus>;
+                 waiting?: {timeout?: Span}): Promise<TaskStatus>;
     /** Queues any number of tasks, and returns their ids in the same order. It checks all
      * of them before it queues the first. */
     queueTasks(tasks: Iterable<Spelled<Task>>, options?: Spelled<QueueHooks>): Promise<string[]>;
@@ -1299,17 +1305,17 @@ export class Client {
      * After `timeout` seconds it throws the code TIMEOUT. A task that is deleted meanwhile
      * has 'GONE'. */
     wait(ids: Id | Iterable<Id>, options?: OfGroup & {
-        timeout?: number; signal?: AbortSignal;
+        timeout?: Span; signal?: AbortSignal;
     }): Promise<Ending[]>;
     /** Waits as wait() does, and returns the results in the same order, as plain JSON. It reads
      * thousands of them in a few round trips. For the first task without a result, it throws
      * what Job.result() throws. It does not wait for the tasks that come after a missing id. */
     results<R = unknown>(ids: Iterable<Id> & object, options?: OfGroup & {
-        timeout?: number; signal?: AbortSignal;
+        timeout?: Span; signal?: AbortSignal;
     }): Promise<R[]>;
     /** Yields the entries of a task's stream as Job.follow() does. */
     follow(id: Id, options?: OfGroup & {
-        after?: number | string; timeout?: number; signal?: AbortSignal;
+        after?: number | string; timeout?: Span; signal?: AbortSignal;
     }): AsyncGenerator<Entry, void>;
     /** Returns the tasks that fit the filter: all, or up to `limit`. */
     list(options?: Spelled<Filter> & {limit?: number}): Promise<TaskStatus[]>;
@@ -1413,7 +1419,7 @@ export class Client {
     /** Sets the limit NAME or NAME/KEY. Settings that you leave out stay as they are. No task
      * starts in the next `hold` seconds. */
     setLimit(limit: string,
-             options: OfGroup & Partial<LimitValues> & {hold?: number}): Promise<void>;
+             options: OfGroup & LimitSettings & {hold?: Span}): Promise<void>;
     /** Removes all settings of the limit, which then lets all tasks through. */
     deleteLimit(limit: string, options?: OfGroup): Promise<void>;
     /** Lets no task start that names the limit. Runs that are under way go on. The pause of
@@ -1453,7 +1459,7 @@ export class Client {
     schedules(options?: OfGroup & {trouble?: boolean}): Promise<Schedule[]>;
     /** Makes the breaker of a function open after this many `failures` with the same
      * error within `window` seconds. With 0 failures, breakers never open. */
-    setBreaker(failures: number, window?: number, options?: OfGroup): Promise<void>;
+    setBreaker(failures: number, window?: Span, options?: OfGroup): Promise<void>;
     /** Closes the breaker of a function, which then releases its tasks at a growing
      * rate. */
     closeBreaker(name: string, options?: OfGroup): Promise<void>;
@@ -1552,10 +1558,10 @@ export interface Testing {
     run(): Promise<number>;
     /** Moves the clock by a number of seconds, by a span such as `'4d'`, or to a time, and runs
      * each task when it is due. Returns the number of runs. */
-    advance(to: number | Date | string): Promise<number>;
+    advance(to: Time): Promise<number>;
     /** Moves the clock and runs nothing. A task may call it to time out. In a step, it then
      * throws. */
-    skip(to: number | Date | string): void;
+    skip(to: Time): void;
     /** Ends the test: calls the stop hooks, and then gives all clients their Redis back. */
     close(): Promise<void>;
 }
@@ -1563,4 +1569,4 @@ export interface Testing {
 /** Gives all clients a queue in memory instead of Redis, until close() or the
  * next testing(). `now` sets its clock. With `eager`, queueing runs what is due. With `replay`,
  * a workflow runs again from its start after each of its first 100 steps. */
-export function testing(options?: {now?: Date | string, eager?: boolean, replay?: boolean}): Promise<Testing>;
+export function testing(options?: {now?: Instant | string, eager?: boolean, replay?: boolean}): Promise<Testing>;

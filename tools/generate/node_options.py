@@ -84,6 +84,10 @@ def type_of(option: Option) -> str:
         option.type.typescript
 
 
+def stored_type_of(option: Option) -> str:
+    return 'number' if type_of(option) == 'Span' else type_of(option)
+
+
 def task_options(source: Source) -> str:
     return ''.join(
         member('@deprecated Use `group`.' if o.name == 'group_name'
@@ -100,7 +104,7 @@ def status_members(fields: list[status.Field]) -> str:
 
 def task_status(source: Source) -> str:
     return status_members(status.load(source)) + ''.join(
-        member(options.summary(o), f'{o.name}: {type_of(o)}'
+        member(options.summary(o), f'{o.name}: {stored_type_of(o)}'
                + ' | null' * (o.default is None))
         for o in options.load(source) if o.is_shown)
 

@@ -33,8 +33,9 @@ from uuid import UUID
 
 
 class Options(TypedDict, total=False):
-    """The options of `stint queue-task`. Durations are seconds or a timedelta.
-    As a time, a timedelta means "from now". None means not given."""
+    """The options of `stint queue-task`. Durations are seconds, a timedelta or
+    a string such as "5h". As a time, a timedelta means "from now". None means
+    not given."""
 
     group: str | None
     """The same as `group_name`."""

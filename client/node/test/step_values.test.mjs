@@ -242,7 +242,7 @@ class Client {
 
 class Page {
     client = new Client();
-    options = {auth: {password: 'SECRET'}, headers: {Authorization: 'SECRET'}};
+    options = {authToken: 'SECRET', auth: {password: 'SECRET'}, headers: {Authorization: 'SECRET'}};
     data = [{id: 1, password: 'hash', tags: {secret: 'a'}}];
 }
 
@@ -270,6 +270,7 @@ scenario('an instance keeps its own fields, whatever their names are', async () 
 /** @param {any} page what is stored of a Page */
 function pageCheck(page) {
     assert.throws(() => page.options.headers.Authorization, /was not stored/);
+    assert.throws(() => page.options.authToken, /was not stored/);
     for (const use of [(v) => v.client.apiKey, (v) => v.options.auth.password, (v) => ({...v.client}),
                        JSON.stringify, structuredClone])
         assert.throws(() => use(page), /(apiKey|password) of the .* was not stored/);

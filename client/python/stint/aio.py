@@ -7,6 +7,7 @@ from collections.abc import (AsyncIterator, Callable, Coroutine, Iterator,
                              Mapping, Sequence)
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
+from ._base.time import Span, in_seconds
 from ._client.aio_calls import _twins, call, queue
 from ._client.client import Client as _Sync, Duplicate, _task_options
 from ._connection import open as _open
@@ -45,12 +46,12 @@ class Client:
     redis.asyncio.Redis. A call that you cancel may have succeeded."""
 
     def __init__(self, redis: Any = None, *, namespace: str | None = None,
-                 timeout: float = 10, library: str | None = None) -> None:
+                 timeout: Span = 10, library: str | None = None) -> None:
         if hasattr(redis, "__aenter__"):
             pool = getattr(redis, "connection_pool", None)
             if pool is None or hasattr(pool, "get_master_address"):
                 raise TypeError("pass the URL of a cluster or of sentinels")
-            deadline = FiberDeadline(timeout)
+            deadline = FiberDeadline(in_seconds(timeout))
             redis = _open.Opened(Wire(pool, deadline), False, False, None, "",
                                  None, deadline)
         self._sync = _Sync(redis, namespace=namespace, timeout=timeout,

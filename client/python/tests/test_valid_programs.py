@@ -48,12 +48,14 @@ class Valid(unittest.TestCase):
                          [{"\ufffd": ["a\ufffdb", "\ufffd", "\U0001f600"]}])
 
     def test_a_mark_of_node_raises_for_a_client_and_a_dependent(self):
-        job = of_node.delay([{"apiKey": "(not stored)", "a": "(not stored)"}])
+        job = of_node.delay([dict.fromkeys(("apiKey", "authToken", "a"),
+                                           "(not stored)")])
         [client] = job.get()
         self.assertEqual(client["a"], "(not stored)")
         self.assertRaisesRegex(stint.Error, "apiKey", client.get, "apiKey")
         lost = of_node.delay({"$stint": ["lost", "is a Map"]})
         for parent, keys, why in ((job, (0, "apiKey"), "was not stored"),
+                                  (job, (0, "authToken"), "was not stored"),
                                   (lost, (), "it is a Map")):
             after = reads.options(depends_on=[parent.id])
             self.assertEqual(after.delay(parent.id, "status").get(),

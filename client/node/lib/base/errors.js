@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Errors of handlers and of the client.
 'use strict';
+const {memory} = require('./active_test.js');
+const {dateRead, inSeconds, instantMs} = require('./time.js');
 
 // When to try again. Unlike a class, all copies of the package share this key.
 const ADVICE = Symbol.for('stint.retry');
@@ -15,20 +17,29 @@ function retryAfterRead(text) {
     return isDate ? Math.max(0, Date.parse(text.replace(/:\d\d \d{4}$/, '$& GMT')) - Date.now()) / 1000 : NaN;
 }
 
-// Fails the run and sets when the next try starts: `after` so many seconds, or
+/** Returns the seconds for a span, a time or the header Retry-After.
+ * @param {any} given */
+function afterRead(given) {
+    const after = inSeconds(typeof given === 'string' ? given.trim() : given);
+    const atMs = typeof after === 'string' ? dateRead(after, true) : instantMs(after);
+    if (atMs === null)
+        return typeof after === 'string' ? retryAfterRead(after) : typeof after === 'number' ? after : NaN;
+    return Math.max(0, atMs - (memory.active?.nowMs() ?? Date.now())) / 1000;
+}
+
+// Fails the run and sets when the next try starts: `after` a span, at a time, or
 // at once. It adds no tries.
 class Retry extends Error {
     name = 'Retry';
 
     constructor(options = {}) {
         const {after: given, limit, reason, cause} = options;
-        const after = typeof given === 'string' ? retryAfterRead(given.trim()) : given ?? 0;
+        const after = afterRead(given ?? 0);
         super(reason ?? (after > 0 ? `to be tried again in ${after} s`
                                    : 'to be tried again'), {cause});
-        if (typeof after !== 'number' || !(after >= 0) ||
-            after === Infinity)
-            throw new RangeError('Retry: after must be a number of ' +
-                                 'seconds >= 0, or the header Retry-After');
+        if (!(after >= 0) || after === Infinity)
+            throw new RangeError('Retry: after must be a number of seconds >= 0, ' +
+                                 'a span such as 5h, a time, or the header Retry-After');
         if (limit !== undefined && !(typeof limit === 'string' && /^[\w.-]+(\/.+)?$/s.test(limit)))
             throw new RangeError('Retry: limit must be NAME or NAME/KEY');
         this.after = after;

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Reads and writes times, by the rules of core/text/time_text.c.
 'use strict';
+const {isDate} = require('node:util').types;
 
 const TIME_MS_MAX = 253402300799999; // 9999-12-31T23:59:59.999Z
 const UNITS = {'': 1000, s: 1000, ms: 1, m: 60000, h: 3600000, d: 86400000,
                w: 604800000};
 const RELATIVE = /^([+-])(\d+)(?:\.(\d+))?([a-z]*)$/;
+const SPAN = /^\+?(\d+)(?:\.(\d+))?(s|ms|m|h|d|w)$/;
 const EPOCH = /^(\d+)(?:\.(\d+))?$/;
 const DATE = new RegExp(
     /^(?<year>\d{4})(?<between>[-/])(?<month>\d\d?)\k<between>(?<day>\d\d?)/.source +
@@ -19,6 +21,32 @@ function scale(whole, fraction, unitMs) {
     const unit = BigInt(unitMs);
     const ms = BigInt(whole) * unit + nanos * unit / 1000000000n;
     return ms <= BigInt(TIME_MS_MAX) ? Number(ms) : null;
+}
+
+/** Returns the ms of a Temporal.Duration, or null. A day has 24 hours. Months and years have no
+ * fixed length, so they are no span. The tag also knows the objects of a polyfill.
+ * @param {any} v */
+function durationMs(v) {
+    if (v?.[Symbol.toStringTag] !== 'Temporal.Duration' || v.years !== 0 || v.months !== 0)
+        return null;
+    return v.with({weeks: 0, days: v.days + 7 * v.weeks}).total('milliseconds');
+}
+
+/** Returns the seconds of a Temporal.Duration, or of a string such as '5h'. Any other value stays
+ * as it is, for the caller to check.
+ * @param {any} v */
+function inSeconds(v) {
+    const m = typeof v === 'string' ? SPAN.exec(v) : null;
+    const ms = m !== null ? scale(m[1], m[2], UNITS[m[3]]) : durationMs(v);
+    return ms === null ? v : ms / 1000;
+}
+
+/** Returns the ms since the epoch of a Date, a Temporal.Instant or a Temporal.ZonedDateTime, or null.
+ * @param {any} v @returns {number | null} */
+function instantMs(v) {
+    if (isDate(v))
+        return v.getTime();
+    return typeof v?.epochMilliseconds === 'number' ? v.epochMilliseconds : null;
 }
 
 function daysInMonth(year, month) {
@@ -82,4 +110,5 @@ function span(ms) {
         : h < 48 ? `${h} h ${m % 60} min` : `${d} d ${h % 24} h`;
 }
 
-module.exports = {TIME_MS_MAX, dateRead, daysInMonth, span, timeIsOut, timeRead, timeWrite};
+module.exports = {TIME_MS_MAX, dateRead, daysInMonth, durationMs, inSeconds, instantMs, span,
+                  timeIsOut, timeRead, timeWrite};

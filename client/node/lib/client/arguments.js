@@ -4,6 +4,7 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {idText, inSnakeCase, snakeName, unknownName} = require('../base/option_names.js');
+const {inSeconds} = require('../base/time.js');
 const {warnOfMilliseconds} = require('../base/warn.js');
 const {STATUSES} = require('../control/status.js');
 const {ALIASES, CALLS, FILTER} = require('./methods.js');
@@ -31,7 +32,10 @@ const READERS = {
     id: idText,
     ids: (v) => isList(v) ? Array.from(v, (id) => idText(id)) : idText(v),
     words,
-    seconds: (v, name) => warnOfMilliseconds(name, v),
+    seconds(v, name) {
+        warnOfMilliseconds(name, v);
+        return inSeconds(v);
+    },
     statuses(v, name) {
         const text = words(v, name).toUpperCase();
         return text === '' || text.split(',').every((word) => STATUSES.includes(word)) ? text

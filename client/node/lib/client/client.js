@@ -11,7 +11,7 @@ const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead, lostRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED, QUEUE_MADE,
        SENT_IDS} = require('../base/option_names.js');
-const {timeWrite} = require('../base/time.js');
+const {inSeconds, timeWrite} = require('../base/time.js');
 const {Connection} = require('../connection/driver.js');
 const {fleetPages, Groups} = require('../connection/routing.js');
 const {Caller, replyMs} = require('../connection/scripts.js');
@@ -143,7 +143,7 @@ class Client {
         const given = this.#given === undefined ? process.env.STINT_URL || undefined : this.#given;
         const options = this.#options;
         namesCheck(options, ['namespace', 'timeout', 'unref']);
-        const asked = options.namespace ?? undefined, timeout = options.timeout ?? 10;
+        const asked = options.namespace ?? undefined, timeout = inSeconds(options.timeout ?? 10);
         if (given === undefined && !memory.active)
             throw nowhere();
         if (asked !== undefined)

@@ -5,6 +5,7 @@ const {StintError, TaskFailed} = require('../base/errors.js');
 const {lostRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, idText, namesCheck} = require('../base/option_names.js');
 const {setTimeout} = require('../base/real_timers.js');
+const {inSeconds} = require('../base/time.js');
 const {memory} = require('../connection/testing_switch.js');
 const {withResult} = require('../control/large_values.js');
 const {valueRead} = require('../functions/typed_values.js');
@@ -77,7 +78,8 @@ class Job {
     async result(options = {}) {
         namesCheck(options, ['timeout', 'signal']);
         waitingWarn();
-        const {timeout = Infinity, signal} = options, startMs = performance.now();
+        const {timeout: given = Infinity, signal} = options, timeout = inSeconds(given);
+        const startMs = performance.now();
         const origin = this.#origin;
         let ended, left = timeout;
         this.#origin = undefined;
@@ -156,7 +158,8 @@ class RowJob {
 
     // Waits until the relay has sent the row. Returns the options with the rest of the timeout.
     async #awaitSent(options) {
-        const {timeout = Infinity, signal} = options, receipt = this.#receipt;
+        const {timeout: given = Infinity, signal} = options, timeout = inSeconds(given);
+        const receipt = this.#receipt;
         const untilMs = performance.now() + timeout * 1000;
         if (receipt === undefined)
             return options;

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: MIT
-// While a test of testing() is active, all clients call it instead of Redis. All copies of the
-// package share that, because jest.resetModules() loads another.
+// While a test of testing() is active, all clients call it instead of Redis.
 'use strict';
+const {memory} = require('../base/active_test.js');
 const {StintError} = require('../base/errors.js');
-
-/** @type {{active: import('../testing/testing.js').Worker | null}} */
-const memory = globalThis[Symbol.for('stint.memory.1')] ??= {active: null};
 
 // The connection of a client that is for tests only.
 const NOWHERE = {

@@ -215,18 +215,11 @@ function cronNextMs(c, zone, afterMs) {
 // the epoch, local times what clocks show, in the same unit.
 
 const HOUR_S = 3600;
-const STEP_S = HOUR_S / 2; // no zone has changed twice in so short a time
 const OFFSET_S_MAX = 16 * HOUR_S; // Manila had 15:56
 const JUMP_S_MAX = 26 * HOUR_S; // a day was doubled at the date line
-const formats = new Map();
 
-function formatOf(name) {
-    if (!formats.has(name))
-        formats.set(name, new Intl.DateTimeFormat('en-US', {
-            timeZone: name, hourCycle: 'h23', era: 'short', year: 'numeric',
-            month: 'numeric', day: 'numeric', hour: 'numeric',
-            minute: 'numeric', second: 'numeric'}));
-    return formats.get(name);
+function zoned(name, atS) {
+    return Temporal.Instant.fromEpochMilliseconds(atS * 1000).toZonedDateTimeISO(name);
 }
 
 // Will workers find a zone of that name? Their files are checked if this host
@@ -236,11 +229,10 @@ function zoneIsKnown(name) {
         return false;
     if (name === 'UTC' || name === 'Etc/UTC')
         return true;
-    if (/^[+-]/.test(name)) // Intl takes offsets
+    if (/^[+-]/.test(name)) // Temporal takes offsets
         return false;
     try {
-        const known = formatOf(name).resolvedOptions().timeZone;
-        if (known !== name && known.toLowerCase() === name.toLowerCase())
+        if (zoned(name, 0).timeZoneId !== name) // It takes any case.
             return false;
     } catch {
         return false;
@@ -251,36 +243,12 @@ function zoneIsKnown(name) {
                          {throwIfNoEntry: false})?.isFile());
 }
 
-function offsetAt(name, atS) {
-    if (name === 'UTC' || name === 'Etc/UTC')
-        return 0;
-    const p = {};
-    for (const {type, value} of formatOf(name).formatToParts(atS * 1000))
-        p[type] = type === 'era' ? value : Number(value);
-    const date = new Date(0);
-    date.setUTCFullYear(p.era === 'BC' ? 1 - p.year : p.year, p.month - 1,
-                        p.day);
-    return date.setUTCHours(p.hour, p.minute, p.second) / 1000 - atS;
-}
-
 // Returns the offsets between two instants: [{fromS, offsetS}…].
 function spans(name, fromS, toS) {
-    const found = [{fromS, offsetS: offsetAt(name, fromS)}];
-    for (let at = fromS; at < toS; at += STEP_S) {
-        const before = found.at(-1).offsetS;
-        let low = at, high = Math.min(at + STEP_S, toS);
-        const after = offsetAt(name, high);
-        if (after === before)
-            continue;
-        while (high - low > 1) {
-            const middle = Math.floor((low + high) / 2);
-            if (offsetAt(name, middle) === before)
-                low = middle;
-            else
-                high = middle;
-        }
-        found.push({fromS: high, offsetS: after});
-    }
+    const found = [];
+    for (let at = zoned(name, fromS); at !== null && at.epochMilliseconds <= toS * 1000;
+         at = at.getTimeZoneTransition('next'))
+        found.push({fromS: at.epochMilliseconds / 1000, offsetS: at.offsetNanoseconds / 1e9});
     return found;
 }
 

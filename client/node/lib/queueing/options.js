@@ -7,7 +7,8 @@ const {ARGS_BYTES_MAX, COST_MAX, DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMI
 const {GROUP, isKey, isLimit} = require('../base/ids.js');
 const {JsonError, TooLarge, jsonWrite, lossRefuse} = require('../base/json.js');
 const {idText, unknownName} = require('../base/option_names.js');
-const {dateRead, timeIsOut, timeRead, timeWrite} = require('../base/time.js');
+const {TIME_MS_MAX, dateRead, durationMs, inSeconds, instantMs, timeIsOut, timeRead, timeWrite} =
+    require('../base/time.js');
 const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
 const {CronError, cronParse, firstS, zoneIsKnown} = require('./cron.js');
 
@@ -66,7 +67,7 @@ function rounded(v, least, most, steps) {
 }
 
 function seconds(v, least, most) {
-    return rounded(v, least, most, 1000);
+    return rounded(inSeconds(v), least, most, 1000);
 }
 
 function count(v, least, most) {
@@ -80,8 +81,11 @@ function flag(v) {
 
 // ms since the epoch, or +ms or -ms from Redis's now.
 function time(v) {
-    const ms = timeParse(v instanceof Date ? v.getTime() / 1000 : v);
-    const isNumber = typeof v === 'string' ? /^[\d.]+$/.test(v) : !(v instanceof Date);
+    const atMs = instantMs(v), inMs = durationMs(v);
+    if (inMs !== null)
+        return Math.abs(inMs) > TIME_MS_MAX ? undefined : `${inMs < 0 ? '' : '+'}${Math.floor(inMs)}`;
+    const ms = timeParse(atMs === null ? v : atMs / 1000);
+    const isNumber = typeof v === 'string' ? /^[\d.]+$/.test(v) : atMs === null;
     if (isNumber && Number(ms) > 0) {
         if (SPELLS_DATE.test(ms))
             throw new Wrong(TIME_DIGITS);
@@ -130,9 +134,9 @@ function durability(v) {
     return text?.length === 1 ? Number(text) : text;
 }
 
-// Returns it as it was written.
-function timeout(v, least, most) {
-    const s = seconds(v, least, most);
+// Returns a number as it was written.
+function timeout(given, least, most) {
+    const v = inSeconds(given), s = seconds(v, least, most);
     return s === undefined || Number(v) === 0 ? undefined : v;
 }
 

@@ -13,8 +13,8 @@ const {travelled, valueRead, valueWrite} = require('../functions/typed_values.js
 const {markFinal} = require('./outcome.js');
 
 const UNSTORED = '(not stored)';
-const CREDENTIALS = new Set(['apiKey', 'password', 'secret', 'secretAccessKey', 'privateKey',
-                             'authorization', 'Authorization']);
+const CREDENTIALS = new Set(['apiKey', 'authToken', 'password', 'secret', 'secretAccessKey',
+                             'privateKey', 'authorization', 'Authorization']);
 const MEMBERS_MAX = 32 << 20; // jsonWrite refuses a value with more
 /** @type {WeakMap<object, string>} the errors of masks, with a text behind "it" */
 const refusals = new WeakMap();

@@ -3,6 +3,7 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {isGroup, isLimit} = require('../base/ids.js');
+const {inSeconds} = require('../base/time.js');
 const {limitWords, VALUES} = require('../control/limits.js');
 const {registry} = require('../functions/registry.js');
 
@@ -10,6 +11,8 @@ const {registry} = require('../functions/registry.js');
 function limit(name, {group, ...given} = {}) {
     const groups = group == null ? undefined : [group].flat();
     const settings = Object.fromEntries(Object.entries(given).filter(([, value]) => value != null));
+    if ('per' in settings)
+        settings.per = inSeconds(settings.per);
     if (!isLimit(name))
         throw new StintError('INVALID', 'a limit is NAME or NAME/KEY');
     if (Object.keys(given).some((key) => !VALUES.includes(key)))

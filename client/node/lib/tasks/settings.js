@@ -3,6 +3,7 @@
 // those of the worker, and the defaults of its tasks.
 'use strict';
 const {groupOf, inSnakeCase} = require('../base/option_names.js');
+const {inSeconds} = require('../base/time.js');
 const {nameMake} = require('../functions/registry.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {ofFunction} = require('../queueing/inheritance.js');
@@ -74,9 +75,10 @@ function definitionRead(file, given, second, third) {
     handlerCheck(name, handler);
     const {collect = false, concurrent = true, schema, result, retry_on: retried,
            ...defaults} = optionsJoin({}, options ?? {});
-    const settings = collect && typeof collect === 'object' ? {collect} : {};
+    const settings = collect && typeof collect === 'object'
+        ? {collect: 'wait' in collect ? {...collect, wait: inSeconds(collect.wait)} : collect} : {};
     for (const key of SETTINGS.filter((one) => one in defaults)) {
-        settings[key] = defaults[key];
+        settings[key] = key === 'grace' ? inSeconds(defaults[key]) : defaults[key];
         delete defaults[key];
     }
     Object.assign(settings, ofFunction(defaults));

@@ -8,7 +8,7 @@ const {MessageChannel} = require('node:worker_threads');
 const {StintError, waitTimeout} = require('../base/errors.js');
 const {jsonRead} = require('../base/json.js');
 const {namesCheck} = require('../base/option_names.js');
-const {timeRead} = require('../base/time.js');
+const {inSeconds, instantMs, timeRead} = require('../base/time.js');
 const {Client} = require('../client/client.js');
 const {setDefaultClient} = require('../client/default_client.js');
 const {memory} = require('../connection/testing_switch.js');
@@ -239,10 +239,14 @@ class Worker {
         this.#insertedMs.set(token, this.#call('CLOCK'));
     }
 
+    nowMs() {
+        return this.#call('CLOCK');
+    }
+
     /** Counts on the test's clock, which the database does not have.
      * @param {string} token */
     rowAgeMs(token) {
-        const nowMs = this.#call('CLOCK');
+        const nowMs = this.nowMs();
         return nowMs - (this.#insertedMs.get(token) ?? nowMs);
     }
 
@@ -279,11 +283,12 @@ class Worker {
     }
 }
 
-/** @param {number | Date | string} to @param {number} nowMs */
+/** @param {any} to a span or a time @param {number} nowMs */
 function msOf(to, nowMs) {
-    const time = typeof to === 'number' ? {ms: to * 1000, relative: true}
-        : timeRead(typeof to === 'string' ? to.replace(/^[\d.]+[a-z]+$/, '+$&')
-                                          : String(to?.toJSON?.()));
+    const seconds = inSeconds(to), atMs = instantMs(to);
+    const time = typeof seconds === 'number' ? {ms: seconds * 1000, relative: true}
+        : atMs !== null ? {ms: atMs, relative: false}
+        : timeRead(typeof to === 'string' ? to : String(to?.toJSON?.()));
     const ms = Math.round(time?.ms + (time?.relative ? nowMs : 0));
     if (!(ms >= nowMs && Number.isSafeInteger(ms)))
         throw new RangeError(

@@ -7,6 +7,7 @@ const {spawn} = require('node:child_process');
 const {StintError} = require('../base/errors.js');
 const {ownProgram} = require('../base/files.js');
 const {groupOf, inSnakeCase, namesCheck} = require('../base/option_names.js');
+const {inSeconds} = require('../base/time.js');
 const {Client} = require('../client/client.js');
 const {syncAgain} = require('../client/declared_schedules.js');
 const {embeddedUrl} = require('../client/default_client.js');
@@ -22,6 +23,7 @@ const {handledWatch, uncaughtJudge} = require('./uncaught.js');
 
 const FLAGS = ['concurrency', 'group', 'name', 'namespace', 'prefetch', 'heartbeat',
                'grace', 'shutdown', 'release', 'log', 'log_level'];
+const SPANS = ['heartbeat', 'grace', 'shutdown'];
 const TAIL_CHARS = 2000; // of the worker's log, for an error
 
 /** @type {Set<Child>} */
@@ -146,8 +148,10 @@ async function serveAttached(options, onReady) {
 /** See index.d.cts.
  * @param {Record<string, any>} given */
 async function startWorker(given = {}) {
-    const options = inSnakeCase(given);
-    namesCheck(options, [...FLAGS, 'program', 'url']);
+    namesCheck(inSnakeCase(given), [...FLAGS, 'program', 'url']);
+    const options = {...inSnakeCase(given)};
+    for (const name of SPANS)
+        options[name] = inSeconds(options[name]);
     if (process.env.STINT_CHILD_FD !== undefined || registry.served !== null)
         throw new StintError('INVALID', 'startWorker: a worker has started this ' +
             'process, and serves its tasks: call startWorker() in another module');

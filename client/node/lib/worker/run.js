@@ -7,6 +7,7 @@ const {Cancelled} = require('../base/errors.js');
 const {COST_MAX} = require('../base/generated.js');
 const {isLimit} = require('../base/ids.js');
 const {textClean} = require('../base/json.js');
+const {inSeconds} = require('../base/time.js');
 const {stateFrame, valueFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
@@ -254,7 +255,7 @@ class Run {
     // When the handler returns, the run is CONTINUED.
     again(options = {}) {
         this.#stepsCheck();
-        const {after, signal, state, ...rest} = Object(options);
+        const {after: given, signal, state, ...rest} = Object(options), after = inSeconds(given);
         if (typeof options !== 'object' || Object.keys(rest).length > 0)
             throw new TypeError('again: takes {after, signal, state}');
         if (typeof after === 'number' && !Number.isFinite(after))

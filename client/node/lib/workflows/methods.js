@@ -6,7 +6,7 @@ const {isGeneratorFunction} = require('node:util').types;
 
 const {MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {CALLEE, QUEUES, inSnakeCase, namesCheck} = require('../base/option_names.js');
-const {TIME_MS_MAX, dateRead} = require('../base/time.js');
+const {TIME_MS_MAX, dateRead, inSeconds, instantMs} = require('../base/time.js');
 const {warnOfMilliseconds} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
@@ -19,9 +19,10 @@ const {refusal} = require('./warn.js');
 const {nameError} = require('./workflow.js');
 
 /** Returns +MS. A span that is over already counts as none.
- * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
+ * @param {unknown} span seconds, a Temporal.Duration, or a text such as 90s or +2h
+ * @param {string} what */
 function spanWrite(span, what) {
-    const seconds = typeof span === 'string' ? secondsOf(span) : span;
+    const seconds = typeof span === 'string' ? secondsOf(span) : inSeconds(span);
     if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
         throw new RangeError(`${what} must be seconds or a text such as 90s, 5m, 2h or 7d, at ` +
                              `most ten years, or a Date, not ${String(span)}`);
@@ -29,12 +30,13 @@ function spanWrite(span, what) {
     return `+${Math.round(Math.max(0, seconds) * 1000)}`;
 }
 
-/** Returns when a sleep or a wait ends. A Date that was the value of a step comes as its text,
- * and the times of libraries have that text as their JSON.
+/** Returns when a sleep or a wait ends. A time that was the value of a step comes as its text,
+ * with the zone of a ZonedDateTime in brackets. The times of libraries have that text as their JSON.
  * @param {any} until @param {string} what */
 function endWrite(until, what) {
     const text = typeof until === 'string' ? until : until?.toJSON?.();
-    const ms = until?.getTime?.() ?? (typeof text === 'string' ? dateRead(text, true) : null);
+    const ms = until?.getTime?.() ?? instantMs(until) ??
+        (typeof text === 'string' ? dateRead(text.split('[', 1)[0], true) : null);
     if (ms === null)
         return spanWrite(until, what);
     if (!(ms >= 0 && ms <= TIME_MS_MAX))

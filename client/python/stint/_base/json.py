@@ -3,6 +3,7 @@
 integers of 64 bits, reals with as few digits as they need."""
 from __future__ import annotations
 
+import builtins
 import json
 import math
 import re
@@ -11,6 +12,10 @@ from json.encoder import encode_basestring
 from typing import Any
 
 from .generated import JSON_DEPTH_MAX
+
+#: frozendict is new in Python 3.15, and no subclass of dict.
+FROZEN: type[dict[Any, Any]] = getattr(builtins, "frozendict", dict)
+DICTS = dict, FROZEN
 
 # Python writes e+16, e-05 and \u001f; the C library e16, e-5 and \u001F.
 _EXPONENT = re.compile(r"(e(?:\+|-0)[0-9]+)(?![^,\]}])")
@@ -48,10 +53,10 @@ def _walk(values: Iterable[Any], room: int, texts: list[Any]) -> None:
                 raise Unfit("holds a number that is not finite")
         elif kind is bool or v is None:
             pass
-        elif (kind is dict or isinstance(v, dict)) and room:
+        elif (kind is dict or isinstance(v, DICTS)) and room:
             texts += v
             _walk(v.values(), room - 1, texts)
-        elif isinstance(v, (list, tuple, dict)):
+        elif isinstance(v, (list, tuple, *DICTS)):
             if room == 0:
                 raise Unfit("must not be nested deeper than %d"
                             % JSON_DEPTH_MAX)

@@ -16,7 +16,7 @@ from types import MemberDescriptorType, ModuleType
 from typing import Any
 from uuid import UUID
 
-from . import json as _json
+from . import json as _json, lazy_imports
 
 VALUES_BYTES_MAX = 16384  # the arguments and fields of all causes together
 MESSAGE_CHARS_MAX = 4096
@@ -28,7 +28,8 @@ UNSTORED = "<%s is not stored>"
 TAG = "$stint"  # the only key of an object that stands for another type
 COLLECTIONS = tuple, set, frozenset  # Their tags hold lists.
 _READERS: dict[str, Callable[[Any], Any]] = {
-    "pairs": dict, **{kind.__name__: kind for kind in COLLECTIONS}}
+    "pairs": dict, "frozendict": _json.FROZEN,
+    **{kind.__name__: kind for kind in COLLECTIONS}}
 # Exceptions of Python itself keep these outside their __dict__.
 _SLOTS = {"OSError": ("errno", "strerror", "filename"),
           "BaseExceptionGroup": ("exceptions",)}
@@ -141,7 +142,7 @@ def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
         items = [plain(one, depth - 1, is_answer) for one in value]
         return next(({TAG: [kind.__name__, items]} for kind in COLLECTIONS
                      if isinstance(value, kind)), items)
-    if isinstance(value, dict) and TAG not in value:
+    if isinstance(value, _json.DICTS) and TAG not in value:
         members = {key: UNSTORED % (key,)  # A handler may dump the dict.
                    if not is_answer and is_secret(key)
                    else plain(one, depth - 1, is_answer or _is_answer(key))
@@ -313,9 +314,7 @@ def of_task(error_class: str, error: str) -> dict[str, Any]:
             "message": error[found.end():] if found else error, "of_task": True}
 
 
-def named(path: str) -> Iterator[Any]:
-    """Yields what the path may name. It imports nothing, because the path comes
-    from Redis."""
+def _loaded(path: str) -> Iterator[Any]:
     words = path.split(".")
     for n in range(len(words) - 1, 0, -1):
         found: Any = sys.modules.get(".".join(words[:n]))
@@ -323,6 +322,17 @@ def named(path: str) -> Iterator[Any]:
             found = getattr(found, "__dict__", {}).get(word)
         if found is not None:
             yield found
+
+
+def named(path: str) -> list[Any]:
+    """Returns what the path may name. It comes from Redis, so this imports only
+    what the program has declared with `lazy import`."""
+    found = list(_loaded(path))
+    if not found:
+        for _ in lazy_imports.resolve_for(path):
+            if found := list(_loaded(path)):
+                break
+    return found
 
 
 def class_of(path: str, base: type) -> Any:

@@ -5,9 +5,13 @@ from __future__ import annotations
 import calendar
 import re
 from datetime import UTC, datetime, timedelta
+from typing import Any
 
 TIME_MS_MAX = 253402300799999  # 9999-12-31T23:59:59.999Z
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+
+#: Seconds, a timedelta, or a string with a unit, such as "5h".
+Span = float | timedelta | str
 
 _UNITS_MS = {
     "": 1000, "s": 1000, "ms": 1, "m": 60000, "h": 3600000, "d": 86400000,
@@ -15,6 +19,7 @@ _UNITS_MS = {
 }
 _DECIMAL = r"([0-9]+)(?:\.([0-9]+))?"
 _RELATIVE = re.compile(r"([+-])%s(|s|ms|m|h|d|w)" % _DECIMAL)
+_SPAN = re.compile(r"\+?%s(s|ms|m|h|d|w)" % _DECIMAL)
 _EPOCH = re.compile(_DECIMAL)
 _DATE = re.compile(
     r"(?P<year>\d{4})(?P<between>[-/])(?P<month>\d\d?)(?P=between)"
@@ -30,6 +35,17 @@ def _scale(whole: str, fraction: str | None, unit_ms: int) -> int | None:
     nano = int((fraction or "0")[:9].ljust(9, "0"))
     ms = int(whole) * unit_ms + nano * unit_ms // 1000000000
     return ms if ms <= TIME_MS_MAX else None
+
+
+def in_seconds(v: Any) -> Any:
+    """Returns the seconds of a timedelta, or of a string such as "5h". Any
+    other value stays as it is, for the caller to check."""
+    if isinstance(v, timedelta):
+        return (v.total_seconds() if v.microseconds
+                else v // timedelta(seconds=1))
+    m = _SPAN.fullmatch(v) if isinstance(v, str) else None
+    ms = _scale(m[1], m[2], _UNITS_MS[m[3]]) if m else None
+    return v if ms is None else ms / 1000 if ms % 1000 else ms // 1000
 
 
 def date_read(text: str, has_offset: bool) -> int | None:

@@ -7,11 +7,11 @@ import functools
 import math
 import numbers
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from datetime import timedelta
 from typing import Any, TypeVar
 
 from .._base.errors import Refused, unknown_name
 from .._base.ids import id_text
+from .._base.time import in_seconds
 from .._control.status import ENDED
 from .methods import ALIASES, CALLS, FILTER
 
@@ -74,8 +74,7 @@ def _flag(v: Any) -> Any:
 
 _READERS: dict[str, Callable[[Any], Any]] = {
     "id": id_text, "ids": _ids, "statuses": _statuses, "words": _words,
-    "seconds": lambda v: v.total_seconds() if isinstance(v, timedelta) else v,
-    "most": _most, "flag": _flag, "filter": _filter,
+    "seconds": in_seconds, "most": _most, "flag": _flag, "filter": _filter,
 }
 
 

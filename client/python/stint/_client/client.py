@@ -14,6 +14,7 @@ from .._base import check_mode
 from .._base.errors import Error, NotFound, Refused, TaskFailed, WaitTimeout
 from .._base.generated import CHUNK_TASKS_MAX
 from .._base.ids import GROUP, id_text, random_digits
+from .._base.time import Span, in_seconds
 from .._connection import call_order, testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed, text_of
@@ -154,9 +155,9 @@ class Client:
     Client if they may share its client of Redis."""
 
     def __init__(self, redis: Any = None, *, namespace: str | None = None,
-                 timeout: float = 10, library: str | None = None) -> None:
+                 timeout: Span = 10, library: str | None = None) -> None:
         keys_load()  # a wrong file is told now, not at the first task
-        self._link = Link(redis, namespace, timeout, library)
+        self._link = Link(redis, namespace, in_seconds(timeout), library)
 
     def close(self) -> None:
         """Closes the connection, unless you have passed it in."""
@@ -533,9 +534,9 @@ class Client:
     # ---- Limits -------------------------------------------------------------
 
     def set_limit(self, limit: str, *, running: Setting = None,
-                  rate: Setting = None, per: float | None = None,
+                  rate: Setting = None, per: Span | None = None,
                   burst: Setting = None, waiting: Setting = None,
-                  weight: Setting = None, hold: float | None = None,
+                  weight: Setting = None, hold: Span | None = None,
                   group: str = "main") -> None:
         """Sets the limit NAME or NAME/KEY, as `stint limit` does. At most
         `running` tasks run at once, and `waiting` wait. Those that start within
@@ -574,21 +575,21 @@ class Client:
     # ---- Waiting ------------------------------------------------------------
 
     def wait(self, ids: TaskId | Iterable[TaskId],
-             timeout: float | None = None, *,
+             timeout: Span | None = None, *,
              group: str | None = None) -> dict[str, str]:
         """Waits until all tasks have ended, and returns their statuses by id.
         After `timeout` seconds it raises WaitTimeout, with the ids that are
         left."""
         wanted = ([_id(one) for one in ids] if isinstance(ids, Iterable)
                   and not isinstance(ids, str) else [_id(ids)])
-        until, where, ended = self._find_all(wanted, timeout, group)
+        until, where, ended = self._find_all(wanted, in_seconds(timeout), group)
         for id in wanted:
             if id not in where:
                 raise _not_found(id)
         self._wait(Watch(self._link), wanted, where, ended, until)
         return {id: ended[id] for id in wanted}
 
-    def results(self, ids: Iterable[TaskId], timeout: float | None = None, *,
+    def results(self, ids: Iterable[TaskId], timeout: Span | None = None, *,
                 group: str | None = None) -> Reply:
         """Waits as `wait` does, and returns the results in the same order, as
         plain JSON. It reads thousands of them in a few round trips. For the
@@ -597,8 +598,9 @@ class Client:
         if isinstance(ids, str):
             raise TypeError("pass a list of ids")
         wanted, began = [_id(one) for one in ids], time.monotonic()
+        seconds = in_seconds(timeout)
         try:
-            until, where, ended = self._find_all(wanted, timeout, group)
+            until, where, ended = self._find_all(wanted, seconds, group)
             there = {id: where[id]
                      for id in takewhile(where.__contains__, wanted)}
             self._wait(Watch(self._link), [*there], where, ended, until)
@@ -614,7 +616,7 @@ class Client:
             task = text != "-" and _status.completed_read("", state, outcome)
             task = task or self._finished(
                 id, where[id],
-                timeout and max(0, began + timeout - time.monotonic()))
+                seconds and max(0, began + seconds - time.monotonic()))
             results.append(_status.result_of(self._link, id, task))
         return results
 
@@ -651,17 +653,17 @@ class Client:
         return until, where, ended
 
     def follow(self, id: TaskId, *, after: int | str | None = None,
-               timeout: float | None = None,
+               timeout: Span | None = None,
                group: str | None = None) -> Iterator[dict[str, Any]]:
         """Yields the entries of a task's stream as `Job.follow` does."""
-        id, link = _id(id), self._link
-        until = time.monotonic() + (float("inf") if timeout is None
-                                    else timeout)
+        id, link, seconds = _id(id), self._link, in_seconds(timeout)
+        until = time.monotonic() + (float("inf") if seconds is None
+                                    else seconds)
         follower: Follower = self._looking(group, lambda: Follower(
             link, self._locate(group, id), id, after or 0))
         if testing_switch.active:
             with contextlib.suppress(WaitTimeout):
-                testing_switch.active._wait(self, [id], group, timeout)
+                testing_switch.active._wait(self, [id], group, seconds)
             until = 0
         yield from follower.entries(until)
         if follower.status != "COMPLETED":
@@ -691,12 +693,13 @@ class Client:
 
     def queue_and_wait(self, /, function: str, args: Sequence[Any] = (),
                        vars: Mapping[str, Any] | None = None, *,
-                       wait: float | None = None,
+                       wait: Span | None = None,
                        **options: Any) -> dict[str, Any]:
         """Queues one task, and returns task_status(output=True) once it has
         ended in any way, with a result of any size. After `wait` seconds it
         raises WaitTimeout with the id, and the task goes on."""
-        until = time.monotonic() + (float("inf") if wait is None else wait)
+        wait_s: float | None = in_seconds(wait)
+        until = time.monotonic() + (float("inf") if wait_s is None else wait_s)
         watch = Watch(self._link)
         wanted = _task_options(function, args, vars, options)
         with tracing.sending([wanted]) as (traced,):
@@ -714,7 +717,7 @@ class Client:
                 return _status.status_full(t.id, part, reply, [], True, False)
         id = t.duplicate[1] if t.duplicate else t.id
         if testing_switch.active:
-            testing_switch.active._wait(self, [id], t.group, wait)
+            testing_switch.active._wait(self, [id], t.group, wait_s)
         ended = _ended(self._link.look(t.group, [id]))
         self._wait(watch, [id], {id: t.group}, ended, until)
         return _status.with_result(
@@ -722,13 +725,13 @@ class Client:
 
     # ---- Circuit breakers ---------------------------------------------------
 
-    def set_breaker(self, failures: int, window: float = 60, *,
+    def set_breaker(self, failures: int, window: Span = 60, *,
                     group: str = "main") -> None:
         """Makes the breaker of a function open after this many `failures` with
         the same error within `window` seconds. With 0 failures, breakers never
         open."""
         call_parts(self._link, "set_breaker", group, str(failures),
-                   "%.0f" % (window * 1000))
+                   "%.0f" % (in_seconds(window) * 1000))
         self._link.register(group)
         record(self._link, "breaker", f"/groups/{group}", failures=failures,
                window=window)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, cast
 from .._base.errors import Error, NotFound, WaitTimeout
 from .._base.ids import id_text
 from .._base.json import Unfit
+from .._base.time import Span, in_seconds
 from .._connection import aio_fiber, testing_switch
 from .._control.status import completed_read, result_of
 from .._control.wait import PAUSE_S, Watch
@@ -168,15 +169,15 @@ class Job(Generic[R]):
         """Returns what `stint task-status --json --output` prints."""
         return self._status(self._client)
 
-    def get(self, timeout: float | None = None) -> R:
+    def get(self, timeout: Span | None = None) -> R:
         """Waits until the task has ended, and returns its result. Raises
         TaskFailed unless it is COMPLETED, and NotFound if it is gone. After
         `timeout` seconds it raises WaitTimeout, and the task goes on. After
         `delay_in`, it first waits until the task is queued."""
-        return self._get(self._client, timeout)
+        return self._get(self._client, in_seconds(timeout))
 
     def follow(self, *, after: int | str | None = None,
-               timeout: float | None = None) -> Iterator[dict[str, Any]]:
+               timeout: Span | None = None) -> Iterator[dict[str, Any]]:
         """Yields the entries of the task's stream, once and in order, until the
         task has ended. Then it raises TaskFailed unless the task is COMPLETED.
         Each entry has an `id`, and one of these:
@@ -188,7 +189,7 @@ class Job(Generic[R]):
 
         To go on after an entry, pass its id as `after`. After `timeout` seconds
         it raises WaitTimeout, and the task goes on."""
-        return self._follow(self._client, after, timeout)
+        return self._follow(self._client, after, in_seconds(timeout))
 
     def stop(self) -> str:
         """Stops the task. Returns "STOPPED", or "STOPPING" if it has yet to
@@ -199,21 +200,21 @@ class Job(Generic[R]):
         """The same as `status`, for asyncio."""
         return await aio_calls.call(self._client, self._status)
 
-    async def aget(self, timeout: float | None = None) -> R:
+    async def aget(self, timeout: Span | None = None) -> R:
         """The same as `get`, for asyncio."""
-        began = time.monotonic()
+        began, seconds = time.monotonic(), in_seconds(timeout)
         async with aio_fiber.room():
-            left = timeout and max(0, began + timeout - time.monotonic())
+            left = seconds and max(0, began + seconds - time.monotonic())
             return await aio_calls.call(self._client,
                                         lambda c: self._get(c, left))
 
     async def afollow(self, *, after: int | str | None = None,
-                      timeout: float | None = None
+                      timeout: Span | None = None
                       ) -> AsyncIterator[dict[str, Any]]:
         """The same as `follow`, for `async for`."""
         client = self._client
         entries = await aio_calls.call(
-            client, lambda c: self._follow(c, after, timeout))
+            client, lambda c: self._follow(c, after, in_seconds(timeout)))
         while entry := await aio_calls.call(client,
                                             lambda _: next(entries, None)):
             yield entry

@@ -10,8 +10,8 @@ from .._base.errors import Error
 from .._base.stored_error import TAG
 
 MASK = "(not stored)"
-_CREDENTIALS = ("apiKey", "password", "secret", "secretAccessKey", "privateKey",
-                "authorization", "Authorization")
+_CREDENTIALS = ("apiKey", "authToken", "password", "secret", "secretAccessKey",
+                "privateKey", "authorization", "Authorization")
 
 
 class _Masked(dict[str, Any]):

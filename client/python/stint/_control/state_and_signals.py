@@ -33,7 +33,7 @@ def state_copy(state: Any) -> Any:
 def _without_halves(v: Any, room: int = JSON_DEPTH_MAX) -> Any:
     if isinstance(v, str):
         return v.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
-    if room and isinstance(v, dict):
+    if room and isinstance(v, _json.DICTS):
         return {_without_halves(key, 0): _without_halves(one, room - 1)
                 for key, one in v.items()}
     if room and isinstance(v, (list, tuple)):

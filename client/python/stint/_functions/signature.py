@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping, Sequence
 from inspect import Parameter
 from typing import Any
 
-from .._base import json as _json
+from .._base import json as _json, stored_error
 from .._base.errors import Refused
 from .._base.json import Unfit
 from .typed_values import Codec, hints_of
@@ -110,6 +110,18 @@ def _names_of(fn: Any) -> dict[str, Any]:
     return names
 
 
+def _class_of_method(fn: Any, signature: inspect.Signature) -> str | None:
+    """Returns the qualified name of the class if the function is a method that
+    lacks its `self` or `cls`. A class may also just group plain functions."""
+    owner = str(getattr(fn, "__qualname__", "")).rpartition(".")[0]
+    if (not owner or owner.endswith("<locals>")
+            or next(iter(signature.parameters), "") not in ("self", "cls")):
+        return None
+    forms = fn, *stored_error.named(stored_error.path_of(fn))
+    return None if any(isinstance(one, (staticmethod, types.MethodType))
+                       for one in forms) else owner
+
+
 def _sorted(value: Any) -> str:
     _json.check(value)
     return _json.canonical(value)
@@ -121,6 +133,7 @@ class Signature:
         self._own, self._is_sure = _read(fn)
         self._refuses = self._is_sure and _uses_types()
         self._name = getattr(fn, "__name__", "")
+        self._class = _class_of_method(fn, self._own)
         names = _names_of(fn)
         self._codecs = {name: _codec(p.annotation, names)
                         for name, p in self._own.parameters.items()}
@@ -181,10 +194,22 @@ class Signature:
             return False
         return True
 
+    def _refuse_method(self, args: Sequence[Any]) -> None:
+        """`mailer.send.delay` gets no `mailer`, so its first argument would
+        become `self`. The caller may pass an instance there on purpose."""
+        if not (args and any(kind.__qualname__ == self._class
+                             for kind in type(args[0]).__mro__)):
+            raise WrongCall({"function": "%s is a method of %s, and a task has "
+                             "no object to call it on. Put @task on a function "
+                             "that calls it, or on a static method"
+                             % (self._name, self._class)})
+
     def encode(self, args: Sequence[Any], vars: Mapping[str, Any],
                checks: bool = True) -> Arguments:
         """Returns the arguments as they travel. Raises WrongCall. Without
         `checks`, it may leave the refusal of what is no JSON to the caller."""
+        if self._class:
+            self._refuse_method(args)
         shape = len(args), *vars
         if shape in self._shapes and (
                 not checks or _are_json(*args, *vars.values())):

@@ -46,7 +46,7 @@ _SCALARS = (Any, _Unknown, object, None, type(None), bool, int, float, str,
             Ellipsis)
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
           abc.Iterable, typing.Union)
-_DICTS = (dict, abc.Mapping, abc.MutableMapping)
+_DICTS = (*_json.DICTS, abc.Mapping, abc.MutableMapping)
 _LEAVES = frozenset((str, int, float, bool, type(None)))
 _MANY = (list, set, frozenset)
 _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
@@ -124,6 +124,8 @@ def _members(v: Any) -> Any:
         return {f.name: getattr(v, f.name) for f in dataclasses.fields(v)}
     if isinstance(v, datetime.datetime):  # == fails in an hour that comes twice
         return v.isoformat()
+    if type(v) is _json.FROZEN:
+        return dict(v)
     return list(v) if isinstance(v, tuple) else v
 
 
@@ -153,7 +155,7 @@ def _are_same(these: Iterable[Any], those: Iterable[Any]) -> bool:
             continue
         x, y = _members(a), _members(b)
         if kind is not type(b) and (
-                isinstance(x, dict) != isinstance(a, dict)
+                isinstance(x, dict) != isinstance(a, _json.DICTS)
                 or isinstance(a, datetime.datetime)
                 != isinstance(b, datetime.datetime)):
             return False
@@ -455,8 +457,8 @@ def fitted(value: Any) -> Any:
     kind: Any = type(value)
     if kind in (list, tuple):
         return kind(map(fitted, value))
-    if kind is dict:
-        return {key: fitted(one) for key, one in value.items()}
+    if kind in _json.DICTS:
+        return kind({key: fitted(one) for key, one in value.items()})
     if hasattr(kind, "model_fields") and not hasattr(kind, "__mapper__"):
         hints = {key: one.annotation for key, one in kind.model_fields.items()}
     elif dataclasses.is_dataclass(kind):

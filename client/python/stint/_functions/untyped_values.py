@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from .._base.generated import JSON_DEPTH_MAX
-from .._base.json import Unfit
+from .._base.json import DICTS, Unfit
 from .signature import _are_json
 from .typed_values import _LEAVES, _codec_for
 
@@ -25,11 +25,11 @@ def json_of(value: Any, is_wanted: Callable[[Any], bool],
     """Returns the value with each wanted part as its class would write that as
     an annotation, but with all fields. A part that its JSON would not bring
     back stays, as a model with a SecretStr does."""
-    if room == 0 and isinstance(value, (list, tuple, dict)):
+    if room == 0 and isinstance(value, (list, tuple, *DICTS)):
         raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
     if isinstance(value, (list, tuple)):
         return [json_of(one, is_wanted, room - 1) for one in value]
-    if isinstance(value, dict):
+    if isinstance(value, DICTS):
         return {key: json_of(one, is_wanted, room - 1)
                 for key, one in value.items()}
     if type(value) not in _LEAVES and is_wanted(value):

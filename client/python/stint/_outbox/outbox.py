@@ -7,11 +7,11 @@ import contextlib
 import os
 import threading
 import time
-from datetime import timedelta
 from typing import Any
 
 from .._base import check_mode
 from .._base.errors import Error
+from .._base.time import Span, in_seconds
 from .._client.default_client import default_client
 from .._connection import testing_switch
 from .._queueing.options import defaults_read
@@ -39,13 +39,11 @@ def _ring(bell: threading.Event, group: str) -> None:
 class Outbox:
     """A database that workers relay. `outbox()` makes it."""
 
-    def __init__(self, connect: Any, group: str, period: float | timedelta
-                 ) -> None:
+    def __init__(self, connect: Any, group: str, period: Span) -> None:
         defaults_read({"group": group, "period": period})
         self._connect, self._open = connect, opener_of(connect)
         self._group = group
-        self._period_s = (period.total_seconds()
-                          if isinstance(period, timedelta) else float(period))
+        self._period_s = float(in_seconds(period))
 
     def wake(self) -> None:
         """Has the relay look for rows at once, without waiting for Redis. Call
@@ -120,7 +118,7 @@ def duties_start(wait: Wait) -> list[Duty]:
 
 
 def outbox(connect: Any, *, group: str = "main",
-           period: float | timedelta = 1) -> Outbox:
+           period: Span = 1) -> Outbox:
     """Lets workers queue the tasks that `delay_in` inserts into a database.
     Call it in the module of the tasks, once for each database. One of the
     workers that load it relays the table every `period` seconds. `doctor` and

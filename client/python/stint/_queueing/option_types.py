@@ -11,8 +11,9 @@ from uuid import UUID
 
 
 class Options(TypedDict, total=False):
-    """The options of `stint queue-task`. Durations are seconds or a timedelta.
-    As a time, a timedelta means "from now". None means not given."""
+    """The options of `stint queue-task`. Durations are seconds, a timedelta or
+    a string such as "5h". As a time, a timedelta means "from now". None means
+    not given."""
 
     group: str | None
     """The same as `group_name`."""
@@ -29,13 +30,13 @@ class Options(TypedDict, total=False):
     RFC 3339 date with its zone, or seconds since the epoch. Default: now."""
     stop_time: datetime | timedelta | float | str | None
     """The task does not start after this time, and becomes EXPIRED instead."""
-    timeout: float | timedelta | None
+    timeout: float | timedelta | str | None
     """How many seconds a run may take before its worker ends it. Default: the
     timeout of the function, or 60."""
     repeats: int | None
     """How many successful runs the task has. With 0, it repeats without end.
     Default: 1, or 0 with a cronline."""
-    period: float | timedelta | None
+    period: float | timedelta | str | None
     """How many seconds pass from the start of one run to the start of the next.
     Default: 60."""
     prevent_drift: bool | None
@@ -44,13 +45,13 @@ class Options(TypedDict, total=False):
     retry_failed: int | None
     """How many times in a row a failed run is tried again. With -1, it is tried
     again without end. Default: 0."""
-    retry_delay: float | timedelta | None
+    retry_delay: float | timedelta | str | None
     """How many seconds pass from the end of a failed run to its first retry.
     Default: the period."""
     retry_backoff: float | None
     """Each further retry waits this many times as long as the one before it.
     Default: 1."""
-    retry_max_delay: float | timedelta | None
+    retry_max_delay: float | timedelta | str | None
     """The longest delay, in seconds, to which `retry_backoff` lets retries
     grow. Default: 3600."""
     immediate: bool | None
@@ -60,7 +61,7 @@ class Options(TypedDict, total=False):
     Default: 0."""
     disabled: bool | None
     """The task does not start until it is enabled."""
-    result_ttl: float | timedelta | None
+    result_ttl: float | timedelta | str | None
     """How many seconds the task is kept after it has ended, unless it has
     failed: see `failed_ttl`. Default: 86400."""
     discard_results: bool | None
@@ -85,7 +86,7 @@ class Options(TypedDict, total=False):
     `fail`."""
     broadcast: bool | None
     """The task runs once on every live worker of its group."""
-    sync_output: float | timedelta | None
+    sync_output: float | timedelta | str | None
     """The worker publishes the output of a running task every so many seconds.
     With 0, it does so only when the run ends. Default: 0."""
     durability: int | str | None
@@ -118,7 +119,7 @@ class Options(TypedDict, total=False):
     """While the task owns this key, no other task with the same key is queued
     in its group. If you name no key, Stint makes one of the function and its
     arguments."""
-    unique_for: float | timedelta | None
+    unique_for: float | timedelta | str | None
     """How many seconds the task owns its unique key, whether it has ended or
     not. Default: until the task has ended."""
     on_duplicate: Literal["keep", "refuse", "replace"] | None
@@ -133,7 +134,7 @@ class Options(TypedDict, total=False):
     context: dict[str, Any] | None
     """Values that travel with the task, such as a tenant, as a JSON object of
     up to 8 KiB. The run gets them beside its arguments."""
-    failed_ttl: float | timedelta | None
+    failed_ttl: float | timedelta | str | None
     """How many seconds the task is kept after it has failed. Without this
     option, it is kept for 14 days, or for its `result_ttl` if that is longer.
     Default: 1209600."""

@@ -17,8 +17,8 @@ from .._base.errors import Refused, cut, unknown_name
 from .._base.generated import (DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX,
                                COST_MAX, TASK_LIMITS_MAX, WORD_BYTES_MAX)
 from .._base.ids import FUNCTION, GROUP, id_text, is_key, is_limit
-from .._base.time import (EPOCH, TIME_MS_MAX, date_read, time_is_out, time_read,
-                          time_write)
+from .._base.time import (EPOCH, TIME_MS_MAX, date_read, in_seconds,
+                          time_is_out, time_read, time_write)
 from . import cron
 from .cron import NoDatabase, ZoneError, first_s, zone_open
 
@@ -126,18 +126,12 @@ def _number(v: Any, least: float, most: float) -> float:
     return float(v)
 
 
-def _in_seconds(v: Any) -> Any:
-    if not isinstance(v, timedelta):
-        return v
-    return v.total_seconds() if v.microseconds else v // timedelta(seconds=1)
-
-
 def _seconds(v: Any, least: float, most: float) -> float:
-    return int(_number(_in_seconds(v), least, most) * 1000 + 0.5) / 1000
+    return int(_number(in_seconds(v), least, most) * 1000 + 0.5) / 1000
 
 
 def _timeout(v: Any, least: float, most: float) -> Any:
-    v = _in_seconds(v)
+    v = in_seconds(v)
     _number(v, least, most)
     if v == 0:
         raise Wrong
@@ -234,7 +228,7 @@ def _unique(v: Any, *_: float) -> bool | str:
 
 
 def _costs(v: Any, *_: float) -> dict[str, int] | None:
-    if not isinstance(v, dict) or len(v) > TASK_LIMITS_MAX or not all(
+    if not isinstance(v, _json.DICTS) or len(v) > TASK_LIMITS_MAX or not all(
             type(n) is int and 0 <= n <= COST_MAX for n in v.values()):
         raise Wrong
     return {_limit(name, 0, 0): n for name, n in v.items()} or None
@@ -250,7 +244,7 @@ def _durability(v: Any, *_: float) -> int | str:
 _READERS: dict[str, _Reader] = {
     "FUNCTION": _matching(FUNCTION), "ID": _id(_ID), "LABEL": _label,
     "GROUP": _matching(GROUP), "ARRAY": _json_text(list, tuple),
-    "OBJECT": _json_text(dict), "TIME": _time, "TIMEOUT": _timeout,
+    "OBJECT": _json_text(*_json.DICTS), "TIME": _time, "TIMEOUT": _timeout,
     "SECONDS": _seconds, "COUNT": _count, "FACTOR": _factor, "FLAG": _flag,
     "IDS": _list(_id("(%s/)?%s" % (GROUP.pattern, _ID)), DEPENDS_MAX),
     "CRON": _cronline, "ZONE": _zone, "DURABILITY": _durability,

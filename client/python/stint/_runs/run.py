@@ -21,6 +21,8 @@ from .._base.errors import Error
 from .._base.generated import COST_MAX
 from .._base.ids import is_limit
 from .._base.own_threads import to_own_thread
+from .._base.time import Span, date_read, in_seconds
+from .._connection import testing_switch
 from .._control.masks import parent_guarded
 from .._control.state_and_signals import state_copy, value_copy
 from .._functions.untyped_values import without_models
@@ -46,12 +48,28 @@ class Cancelled(BaseException):
         self.reason = reason
 
 
-def _retry_after(text: str) -> float:
-    """Returns the seconds for either form of the header Retry-After, or NaN."""
+def _seconds_until(at_s: float) -> float:
+    test = testing_switch.active
+    return max(0.0, at_s - (test._now_ms() / 1000 if test else time.time()))
+
+
+def _retry_after(after: Span | datetime) -> float:
+    """Returns the seconds for a span, a time, or either form of the header
+    Retry-After. Returns NaN for another string."""
+    if isinstance(after, datetime):
+        if after.utcoffset() is None:
+            raise ValueError("after needs a time zone, as in "
+                             "datetime.now(timezone.utc)")
+        return _seconds_until(after.timestamp())
+    given: float | str = in_seconds(after)
+    if not isinstance(given, str):
+        return given
     with contextlib.suppress(ValueError):
-        return float(text)
+        return float(given)
+    if (ms := date_read(given, True)) is not None:
+        return _seconds_until(ms / 1000)
     from email.utils import mktime_tz, parsedate_tz  # It is slow to import.
-    date = parsedate_tz(text)
+    date = parsedate_tz(given)
     return max(0.0, mktime_tz(date) - time.time()) if date else math.nan
 
 
@@ -59,16 +77,17 @@ class Retry(Exception):
     """Raise this to fail the run, and to start the next retry `after` that many
     seconds, or at once. A task that has retry_failed gets no more retries than
     that allows. Any other task is retried up to 20 times in a row. `after` may
-    also be the value of the header Retry-After, in either form."""
+    also be a timedelta, a span such as "5h", a datetime, or the value of the
+    header Retry-After in either form."""
 
-    def __init__(self, text: str = "", *, after: float | str | None = 0,
+    def __init__(self, text: str = "", *, after: Span | datetime | None = 0,
                  limit: str | None = None) -> None:
-        after = _retry_after(after) if isinstance(after, str) else after or 0
+        after = 0 if after is None else _retry_after(after) or 0
         if limit is not None and not is_limit(limit):
             raise ValueError("limit must be NAME or NAME/KEY")
         if not (after >= 0 and math.isfinite(after)):
-            raise ValueError("after must be a number of seconds >= 0, or the "
-                             "header Retry-After")
+            raise ValueError("after must be a number of seconds >= 0, a span "
+                             "such as 5h, a time, or the header Retry-After")
         super().__init__(text or "asked for another try")
         self.after = after
         #: No task of this limit starts for `after` seconds, and the run costs
@@ -90,14 +109,17 @@ class Again(BaseException):
     present one. With `signal`, it continues as soon as it gets a signal, and
     `after` is the deadline. `except Exception` does not catch it."""
 
-    def __init__(self, *, after: float | None = None, state: Any = ...,
+    def __init__(self, *, after: Span | None = None, state: Any = ...,
                  signal: bool = False) -> None:
         super().__init__("the task continues later")
         self.frame: dict[str, Any] = {"type": "again", "signal": bool(signal)}
         if after is not None:
-            if not (after >= 0 and math.isfinite(after)):
-                raise ValueError("after must be a number of seconds >= 0")
-            self.frame["after"] = float(after)
+            seconds = in_seconds(after)
+            if isinstance(seconds, (str, datetime)) or not (
+                    seconds >= 0 and math.isfinite(seconds)):
+                raise ValueError("after must be a number of seconds >= 0, or a "
+                                 "span such as 5h")
+            self.frame["after"] = float(seconds)
         if state is not ...:
             self.frame["state"] = state_copy(without_models(state))
 

@@ -8,6 +8,7 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from .._base.json import DICTS
 from .._queueing.record import CARRIED
 from . import run as _run
 
@@ -83,7 +84,7 @@ def _carry(task: dict[str, Any], headers: dict[str, str]) -> None:
     carried = {name: text for name in names
                if (text := headers.get(name)) and text.isprintable()}
     context = task.get("context") or {}
-    if carried and isinstance(context, dict):
+    if carried and isinstance(context, DICTS):
         task["context"] = {**context, CARRIED: carried}
 
 

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from datetime import timedelta
 
 from .._base.errors import Error
 from .._base.ids import GROUP, is_limit
+from .._base.time import Span, in_seconds
 from .._control.limits import Setting, limit_words
 from .._functions.registry import registry
 
 
 def limit(name: str, *, running: Setting = None, rate: Setting = None,
-          per: float | timedelta | None = None, burst: Setting = None,
+          per: Span | None = None, burst: Setting = None,
           waiting: Setting = None, weight: Setting = None,
           group: str | Sequence[str] | None = None) -> None:
     """Declares a limit beside the tasks, with the settings of
@@ -23,8 +23,7 @@ def limit(name: str, *, running: Setting = None, rate: Setting = None,
     needs it. Tasks of other groups wait. With a list, each of these groups gets
     the whole quota."""
     given = {"running": running, "rate": rate, "burst": burst,
-             "per": per.total_seconds() if isinstance(per, timedelta) else per,
-             "waiting": waiting, "weight": weight}
+             "per": in_seconds(per), "waiting": waiting, "weight": weight}
     settings = {key: value for key, value in given.items() if value is not None}
     if not is_limit(name):
         raise Error("a limit is NAME or NAME/KEY", "INVALID")

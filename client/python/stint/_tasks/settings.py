@@ -4,10 +4,11 @@ gets these settings in the hello, and checks their ranges."""
 from __future__ import annotations
 
 import re
-from datetime import timedelta
 from typing import Any, TypedDict
 
 from .._base.errors import Refused, unknown_name
+from .._base.json import DICTS
+from .._base.time import Span, in_seconds
 from .._functions.registry import Errors
 from .._queueing.option_types import Options
 from .._queueing.options import defaults_read
@@ -20,7 +21,7 @@ class _Tasks(TypedDict):
 class Collect(_Tasks, total=False):
     """One call gets up to `tasks` tasks that come within `wait` seconds."""
 
-    wait: float | timedelta
+    wait: Span
 
 
 class Settings(Options, total=False):
@@ -29,7 +30,7 @@ class Settings(Options, total=False):
     #: Only these exceptions are retried. Retry and timeouts always are.
     retry_on: type[BaseException] | Errors | None
     #: The seconds from cancelling a run to killing its process.
-    grace: float | timedelta | None
+    grace: Span | None
     #: The process is replaced after this many runs of the function.
     max_tasks: int | None
     #: The process is replaced if it uses more memory than this after a run.
@@ -38,7 +39,7 @@ class Settings(Options, total=False):
 
 
 def _seconds(v: Any) -> float | None:
-    v = v.total_seconds() if isinstance(v, timedelta) else v
+    v = in_seconds(v)
     return v if type(v) in (int, float) and 0 <= v < float("inf") else None
 
 
@@ -53,7 +54,7 @@ def _size(v: Any) -> int | str | None:
 
 
 def _collect(v: Any) -> dict[str, Any] | None:
-    if not isinstance(v, dict) or not set(v) <= {"tasks", "wait"}:
+    if not isinstance(v, DICTS) or not set(v) <= {"tasks", "wait"}:
         return None
     read = {"tasks": _count(v.get("tasks")), "wait": _seconds(v.get("wait", 0))}
     return None if None in read.values() else read

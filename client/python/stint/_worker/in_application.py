@@ -18,6 +18,7 @@ from concurrent.futures import Future
 
 from .._base.errors import Error
 from .._base.own_threads import to_own_thread
+from .._base.time import Span, in_seconds
 from .._client.client import Client
 from .._client.declared_schedules import sync_again
 from .._client.default_client import _PROGRAM, _embedded_url
@@ -85,13 +86,14 @@ class Worker:
 
     def __init__(self, *, concurrency: int = 4, groups: Sequence[str] = (),
                  url: str | None = None, namespace: str | None = None,
-                 grace: float = GRACE_S, shutdown: float | None = None,
+                 grace: Span = GRACE_S, shutdown: Span | None = None,
                  options: Sequence[str] = (), release: str | None = None,
                  program: str | None = None) -> None:
         if isinstance(groups, str) or isinstance(options, str):
             raise TypeError("groups and options must be lists")
         values = [("concurrency", concurrency), ("namespace", namespace),
-                  ("grace", grace), ("shutdown", shutdown),
+                  ("grace", in_seconds(grace)),
+                  ("shutdown", in_seconds(shutdown)),
                   ("release", release),
                   *(("group", group) for group in groups)]
         self._words = [word for name, value in values if value is not None
@@ -99,7 +101,8 @@ class Worker:
         if "--log-level" not in options:
             self._words += ["--log-level", "warn"]
         self._words += options
-        self._url, self._grace, self._program = url, grace, program
+        self._url, self._program = url, program
+        self._grace: float = in_seconds(grace)
         self._namespace = namespace
         self._process: subprocess.Popen[bytes] | None = None
         self._thread: threading.Thread | None = None

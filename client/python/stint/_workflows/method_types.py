@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from datetime import datetime, timedelta
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
+from .._base.time import Span
 from .._client.job import Job
 from .steps.blobs import Blob
 
@@ -65,11 +66,11 @@ class AwaitedSteps(Protocol):
                     until: float | str | timedelta | datetime) -> None: ...
 
     async def wait_for(self, name: str,
-                       timeout: float | str | timedelta | None = None,
+                       timeout: Span | datetime | None = None,
                        *, step: str | None = None) -> Any: ...
 
     async def wait_any(self, *names: str | Iterable[str],
-                       timeout: float | str | timedelta | None = None,
+                       timeout: Span | datetime | None = None,
                        step: str | None = None) -> tuple[str, Any] | None: ...
 
     @overload

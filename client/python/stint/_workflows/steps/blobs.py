@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
 from ..._base.errors import Error
-from ..._base.json import Unfit
+from ..._base.json import DICTS, Unfit
 from ..._base.stored_error import TAG
 from ..._client import aio_calls
 from ..._client.default_client import default_client
@@ -104,15 +104,15 @@ def _replaced(value: Any, by: Callable[[Any], Any], room: int = 66) -> Any:
     kind = type(value)
     if (other := by(value)) is not None:
         return other
-    if kind not in (list, tuple, dict) or room == 0:
+    if kind not in (list, tuple, *DICTS) or room == 0:
         return value
     changed = {key: new for key, one in
-               (value.items() if kind is dict else enumerate(value))
-               if type(one) in (list, tuple, dict, Blob)
+               (value.items() if kind in DICTS else enumerate(value))
+               if type(one) in (list, tuple, *DICTS, Blob)
                and (new := _replaced(one, by, room - 1)) is not one}
     if not changed:
         return value
-    return {**value, **changed} if kind is dict else kind(
+    return {**value, **changed} if kind in DICTS else kind(
         changed.get(i, one) for i, one in enumerate(value))
 
 

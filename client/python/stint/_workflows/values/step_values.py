@@ -29,7 +29,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..._base import json as _json, stored_error
 from ..._base.generated import LARGE_BYTES_MAX, RESULT_BYTES_MAX
-from ..._base.json import Unfit
+from ..._base.json import DICTS, Unfit
 from ..._client.job import Job
 from ..._connection import testing_switch
 from ..._functions.signature import _are_json, result_codec
@@ -96,13 +96,13 @@ def _changes_in(value: Any) -> Iterator[str]:
     class, and that then behaves differently. It has to stay so: a program may
     put such an enum into a text or into the name of a step, and the member
     prints differently from its value."""
-    if isinstance(value, (dict, list, tuple)):
+    if isinstance(value, (*DICTS, list, tuple)):
         if isinstance(value, (Counter, defaultdict)) or hasattr(
                 type(value), "_fields"):
             yield "a %s, and the workflow gets a plain %s. Convert it" % (
                 type(value).__name__,
                 "dict" if isinstance(value, dict) else "list")
-        for one in value.values() if isinstance(value, dict) else value:
+        for one in value.values() if isinstance(value, DICTS) else value:
             if type(one) not in (str, int):
                 yield from _changes_in(one)
     elif isinstance(value, Enum) and isinstance(value, (str, int, float)):
@@ -136,9 +136,9 @@ def _refuse_undone(value: Any) -> None:
                         "%s it within the step" % (
                             "is" if one is value else "holds",
                             type(one).__name__, verb, verb)) from None
-        if type(one) in (list, tuple, set, dict) and id(one) not in seen:
+        if type(one) in (list, tuple, set, *DICTS) and id(one) not in seen:
             seen.add(id(one))
-            left += one.values() if type(one) is dict else one
+            left += one.values() if type(one) in DICTS else one
 
 
 def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:

@@ -14,7 +14,7 @@ from typing import Any
 
 from ..._base import error_copy, json as _json, stored_error
 from ..._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
-from ..._base.json import Unfit
+from ..._base.json import DICTS, Unfit
 from ..._base.stored_error import COLLECTIONS, TAG
 from ..._client.job import Job
 from ..._connection import testing_switch
@@ -91,6 +91,9 @@ class Tagger:
             self.has_tag = True
             kind = next(kind for kind in COLLECTIONS if isinstance(one, kind))
             return {TAG: [kind.__name__, write(list(one), room, True)]}
+        if is_field and isinstance(one, DICTS) and not isinstance(one, dict):
+            self.has_tag = True  # It may be a key, or a member of a set.
+            return {TAG: ["frozendict", write(dict(one), room, True)]}
         if not is_field:  # The field of a row may be a relation.
             one = _listed(one)
         if isinstance(one, (list, tuple)):
@@ -98,7 +101,7 @@ class Tagger:
         if type(one).__name__ == "RowMapping" and isinstance(one, Mapping):
             one = dict(one)  # It is SQLAlchemy's, as is the Row below.
         tag = stored_error.tag_of(one)
-        if isinstance(one, dict):
+        if isinstance(one, DICTS):
             if all(isinstance(key, str) and key != TAG and not _is_odd(key)
                    for key in one):
                 return {key: write(item, room - 1, is_field)
