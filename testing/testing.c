@@ -262,7 +262,7 @@ static void bed_fill(struct bed *b)
     /* In a test, a limit without settings lets tasks through. */
     if (sw->config->limits == NULL)
         sw->config->limits = json_object();
-    json_object_set_new(sw->config->limits, "*", json_string(""));
+    json_object_set_new(sw->config->limits, "*", json_string("group *"));
     for (int i = 0; i < sw->config->n_types; i++)
         sw->config->types[i].collect.wait_ms = 0; /* it would block the slot */
     reaper_init(&w->reaper, &sw->caller, &sw->log, w->name,
