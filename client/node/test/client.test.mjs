@@ -64,7 +64,7 @@ test(`with ${name}`, async (t) => {
         assert.equal((await new Client(conn).taskStatus(id)).status, 'QUEUED',
                      'an older library is replaced');
         await client.deleteTask(id);
-        for (const version of [7, 8]) {
+        for (const version of [8, 9]) {
             await server.cli('FUNCTION', 'LOAD', 'REPLACE', library(version));
             assert.deepEqual(await new Client(conn).stats(), []);
             assert.doesNotMatch(await server.cli('FUNCTION', 'LIST'),
