@@ -117,7 +117,8 @@ def _class_of_method(fn: Any, signature: inspect.Signature) -> str | None:
     if (not owner or owner.endswith("<locals>")
             or next(iter(signature.parameters), "") not in ("self", "cls")):
         return None
-    forms = fn, *stored_error.named(stored_error.path_of(fn))
+    forms = fn, *stored_error.named(  # A method in C has no module.
+        "%s.%s" % (getattr(fn, "__module__", "builtins"), fn.__qualname__))
     return None if any(isinstance(one, (staticmethod, types.MethodType))
                        for one in forms) else owner
 
