@@ -31,7 +31,7 @@ actions.BY_NAME = {
         tried = {['COMPLETED'] = true, ['FAILED'] = true, ['TIMEOUT'] = true, ['STOPPED'] = true,
             ['EXPIRED'] = true}},
     ['resume'] = {
-        verb = resume_task,
+        verb = resume_task, takes_mark = true,
         states = {['STOPPED'] = true},
         tried = {['STOPPED'] = true}},
     ['delete'] = {
@@ -41,7 +41,7 @@ actions.BY_NAME = {
         tried = {['QUEUED'] = true, ['COMPLETED'] = true, ['FAILED'] = true, ['TIMEOUT'] = true,
             ['STOPPED'] = true, ['EXPIRED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true}},
     ['enable'] = {
-        verb = enable_task, skips_disabled = false,
+        verb = enable_task, skips_disabled = false, takes_mark = true,
         states = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true},
         tried = {['QUEUED'] = true, ['ASSIGNED'] = true, ['RUNNING'] = true}},
     ['disable'] = {

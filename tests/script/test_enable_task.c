@@ -36,6 +36,19 @@ TEST(test_runs_then)
     }
 }
 
+TEST(test_only_its_own_mark_makes_a_call_a_repeated_one)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        rules_queue("a", i ? "" : "disabled=1");
+        EXPECT("OK", "enable_task", "a", "7");
+        rules_run_once("a", "COMPLETED");
+        ASSERT_NO_WRITE(EXPECT("AGAIN", "enable_task", "a", "7"));
+        EXPECT("-STATE it is COMPLETED", "enable_task", "a", "8");
+        EXPECT_START("-INVALID", "enable_task", "a", "x");
+    }
+}
+
 TEST(test_when_it_is_due)
 {
     rules_queue_at("a", "f", "+5000", "", "disabled=1");

@@ -9,6 +9,16 @@ static void run_and_stop(const char *rules, const char *status)
     EXPECT("STOPPED", "stop_task", "a");
 }
 
+TEST(test_only_its_own_mark_makes_a_call_a_repeated_one)
+{
+    run_and_stop("repeats=0 cron=1", "COMPLETED 1000000000500");
+    EXPECT_START("-INVALID", "resume_task", "a", "x");
+    EXPECT("OK", "resume_task", "a", "7");
+    EXPECT("-STATE it is QUEUED", "resume_task", "a", "8");
+    EXPECT("STOPPED", "stop_task", "a");
+    ASSERT_NO_WRITE(EXPECT("AGAIN", "resume_task", "a", "7"));
+}
+
 TEST(test_the_planned_run_stays)
 {
     run_and_stop("repeats=0 cron=1", "COMPLETED 1000000000500");

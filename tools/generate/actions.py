@@ -42,9 +42,10 @@ class Action:
             self.refuse(f'"{min(wrong)}" is not allowed')
         if not {'label', 'place'} <= set(self.button):
             self.refuse('the button needs a label and a place')
-        if self.is_plain and not self.skips and not self.done_in:
-            self.refuse('it needs `skips`, or `done_in` if it changes the '
-                        "task's status")
+        if self.is_plain and not (self.skips or self.done_in or
+                                  self.takes_mark):
+            self.refuse('it needs `skips`, or `done_in` or `takes_mark` if it '
+                        "changes the task's status")
 
     def refuse(self, why: str) -> None:
         raise SchemaError(f'schema/actions.toml: [{self.name}]: {why}')

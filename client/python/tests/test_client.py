@@ -704,6 +704,26 @@ class Faults(WithServer):
                     with self.assertRaisesRegex(stint.StateError, status):
                         getattr(self.client, verb)(id)
 
+    def test_a_lost_request_of_an_action_whose_task_had_ended(self):
+        own, key = self.server.redis, "{stint:main}:state"
+
+        class LosesRequest(LosesReplies):
+            def execute_command(self, *args):
+                if args[:2] == ("FCALL", "stint_" + verb) and verb not in lost:
+                    lost.add(verb)
+                    raise redis.ConnectionError("lost")
+                return own.execute_command(*args)
+
+        self.client.queue_task("f", id="a", repeats=2)
+        self.client.stop_task("a")
+        rest = own.hget(key, "a").partition(b" ")[2]
+        own.hset(key, "a", b"COMPLETED " + rest)
+        lost = set()
+        for verb in "enable_task", "resume_task", "run_now":
+            with self.assertRaisesRegex(stint.StateError, "COMPLETED"):
+                getattr(self.client_on(LosesRequest(own, verb)), verb)("a")
+            self.assertIn(verb, lost)
+
     def test_a_lost_reply_of_a_command_for_a_worker_that_goes(self):
         own = self.server.redis
         own.hset("{stint}:workers", mapping={"a": "{}", "b": "{}"})

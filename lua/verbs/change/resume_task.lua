@@ -5,14 +5,19 @@
 --
 -- begin generated: call
 -- FLAGS:
--- Arguments: <id>
---   ARGV[3] id  The id of a task.
--- Reply: <now_us> OK
--- Refuses: NOTFOUND, STATE
+-- Arguments: <id> [<mark>]
+--   ARGV[3] id    The id of a task.
+--   ARGV[4] mark  A random number, by which the verb recognizes a repeated call, even if the task
+--                 has ended since.
+-- Reply: <now_us> <verdict:OK|AGAIN>
+--   verdict  AGAIN means that a call with this mark has succeeded already, and that this call has
+--            done nothing.
+-- Refuses: INVALID, NOTFOUND, STATE
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local phases = require 'task.phases'
@@ -48,9 +53,15 @@ local function next_due(r, now)
 end
 
 return function(KEYS, ARGV)
-    local base, id = KEYS[1], ARGV[3]
+    local base, id, mark = KEYS[1], ARGV[3], ARGV[4]
     local now, now_us = protocol.enter(ARGV, base)
+    if mark and not records.is_mark(mark) then
+        return redis.error_reply('INVALID a mark is a number of up to 15 digits')
+    end
     local r, task = reads.look_up(base, id)
+    if r and mark and r.action_mark == mark then
+        return {num(now_us), 'AGAIN'}
+    end
     local refusal = not r and 'NOTFOUND no such task' or refusal_of(r, task, now)
     if refusal then
         return redis.error_reply(refusal)
@@ -58,6 +69,7 @@ return function(KEYS, ARGV)
     local w, due = hooks.writer(base, 'resume_task'), next_due(r, now)
     series.reopen(w, id, r)
     steps.drop(w, id, r)
+    r.action_mark = mark or r.action_mark
     r.doomed_until, r.is_waived, r.late, r.dropped_due = nil, nil, nil, not due and num(now) or nil
     moves.requeue(w, id, r, due or now, task)
     if r.has_children then

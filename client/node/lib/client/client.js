@@ -915,7 +915,7 @@ class Client {
 
     // Lets a stopped schedule go on, without an extra run.
     async resumeTask(id, options = {}) {
-        await this.#change('resume_task', id, options, [],
+        await this.#change('resume_task', id, options, [String(randomBytes(6).readUIntBE(0, 6))],
                            ACTIONS['resume'].doneIn);
     }
 
@@ -927,7 +927,7 @@ class Client {
 
     // Lets a disabled task run.
     async enableTask(id, options = {}) {
-        await this.#change('enable_task', id, options, [],
+        await this.#change('enable_task', id, options, [String(randomBytes(6).readUIntBE(0, 6))],
                            ACTIONS['enable'].doneIn);
     }
 

@@ -11,7 +11,7 @@ const ACTIONS = {
     },
     'stop-run': {
         verb: 'stop_run',
-        doneIn: ['QUEUED', 'STOPPED'],
+        doneIn: [],
     },
     'requeue': {
         verb: 'requeue_task',
@@ -19,7 +19,7 @@ const ACTIONS = {
     },
     'resume': {
         verb: 'resume_task',
-        doneIn: ['QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT', 'EXPIRED'],
+        doneIn: [],
     },
     'delete': {
         verb: 'delete_task',
@@ -27,7 +27,7 @@ const ACTIONS = {
     },
     'enable': {
         verb: 'enable_task',
-        doneIn: ['COMPLETED', 'FAILED', 'TIMEOUT', 'EXPIRED'],
+        doneIn: [],
     },
     'disable': {
         verb: 'disable_task',
@@ -39,7 +39,7 @@ const ACTIONS = {
     },
     'run-now': {
         verb: 'run_now',
-        doneIn: ['ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT'],
+        doneIn: [],
     },
 };
 

@@ -943,7 +943,7 @@ class Client:
         were missed while the schedule was stopped are not made up for, even
         with missed=all."""
         action = ACTIONS["resume"]
-        self._change(action.verb, group, id, action.done_in)
+        self._change(action.verb, group, id, action.done_in, random_digits())
 
     def delete_task(self, id: TaskId, *, group: str | None = None) -> None:
         """Deletes a task that is QUEUED or has ended. Its runs are deleted with
@@ -956,7 +956,7 @@ class Client:
         """Lets a disabled task run. It is no error if the task is enabled
         already."""
         action = ACTIONS["enable"]
-        self._change(action.verb, group, id, action.done_in)
+        self._change(action.verb, group, id, action.done_in, random_digits())
 
     def disable_task(self, id: TaskId, *, group: str | None = None) -> None:
         """Keeps a task from starting until it is enabled. A run that has

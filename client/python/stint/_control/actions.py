@@ -17,20 +17,19 @@ ACTIONS = {
     'stop': Action(
         'stop_task', ('STOPPED',)),
     'stop-run': Action(
-        'stop_run', ('QUEUED', 'STOPPED')),
+        'stop_run', ()),
     'requeue': Action(
         'requeue_task', ('QUEUED', 'ASSIGNED', 'RUNNING')),
     'resume': Action(
-        'resume_task', ('QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED',
-        'TIMEOUT', 'EXPIRED')),
+        'resume_task', ()),
     'delete': Action(
         'delete_task', ('GONE',)),
     'enable': Action(
-        'enable_task', ('COMPLETED', 'FAILED', 'TIMEOUT', 'EXPIRED')),
+        'enable_task', ()),
     'disable': Action(
         'disable_task', ()),
     'priority': Action(
         'set_priority', ()),
     'run-now': Action(
-        'run_now', ('ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT')),
+        'run_now', ()),
 }
