@@ -67,6 +67,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:tags", "task", KEY_STORED},
         {"{stint:*}:tagged", "task", KEY_STORED},
         {"{stint:*}:unique", "group", KEY_STORED},
+        {"{stint:*}:throttled", "group", KEY_STORED},
         {"{stint:*}:levels", "group", KEY_STORED},
         {"{stint:*}:ids", "group", KEY_STORED},
         {"{stint:*}:kept:*", "group", KEY_EXPIRES},

@@ -63,6 +63,7 @@ keys.SCHEDULES = ':schedules'
 keys.TAGS = ':tags'
 keys.TAGGED = ':tagged'
 keys.UNIQUE = ':unique'
+keys.THROTTLED = ':throttled'
 keys.LEVELS = ':levels'
 keys.IDS = ':ids'
 keys.KEPT_OF = ':kept:' -- HOUR:BUCKET

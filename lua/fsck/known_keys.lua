@@ -35,6 +35,7 @@ known_keys.GROUP = {
     {keys.TAGS, 'zset'},
     {keys.TAGGED, 'hash'},
     {keys.UNIQUE, 'hash'},
+    {keys.THROTTLED, 'zset'},
     {keys.LEVELS, 'zset'},
     {keys.IDS, 'zset'},
     {keys.SETTINGS, 'hash'},

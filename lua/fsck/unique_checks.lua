@@ -1,5 +1,6 @@
 -- Checks that unique tasks and the hash :unique agree (features/limits/unique.lua).
 local keys = require 'base.keys'
+local num = require('base.numbers').num
 local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
@@ -23,8 +24,20 @@ function unique_checks.check_key(f, id, r)
     end
 end
 
--- Checks that each entry of :unique names a task that really has the entry's unique key. In the
--- list `found`, unique keys and ids alternate. Returns how many entries it has checked.
+-- Without its member of :throttled, nothing would delete the entry of a deleted task.
+local function check_throttled(f, r)
+    local key = f.base .. keys.THROTTLED
+    if faults.check_type(f, key, 'zset') and not redis.call('ZSCORE', key, r.unique) then
+        faults.report(f, key .. ': lacks the unique key of a deleted task')
+        if f.w then
+            put(f.w, 'ZADD', key, num(r.unique_since + r.unique_for), r.unique)
+        end
+    end
+end
+
+-- Checks that each entry of :unique names a task that really has the entry's unique key, or is
+-- that of a deleted task and listed in :throttled. In the list `found`, unique keys and entries
+-- alternate. Returns how many entries it has checked.
 function unique_checks.check_unique_keys(f, found)
     local ids = {}
     for i = 2, #found, 2 do
@@ -33,7 +46,10 @@ function unique_checks.check_unique_keys(f, found)
     f.effort = f.effort + faults.TASK_COST / 4 * #ids
     for i, text in ipairs(reads.fetch(f.base .. keys.STATE, ids)) do
         local r = text and records.decode(text)
-        if not r or r.unique ~= found[2 * i - 1] or ENDED[r.status] and not r.unique_for then
+        local _, deleted = unique.deleted_owner(found[2 * i - 1], ids[i])
+        if deleted then
+            check_throttled(f, deleted)
+        elseif not r or r.unique ~= found[2 * i - 1] or ENDED[r.status] and not r.unique_for then
             local id = ids[i]
             faults.report(f, id .. ': does not own the unique key under which ' .. f.base
                           .. ':unique lists it')

@@ -126,6 +126,50 @@ TEST(test_unique_for_outlasts_the_retention)
     assert_free();
 }
 
+#define ALL "99999999999999" /* as a time, and as a number of bytes */
+
+static void delete_early(void)
+{
+    rules_queue("a", "unique=k hold=1000");
+    rules_run_once("a", "COMPLETED");
+    ASK("trim", "completed", "0", ALL, ALL, ALL);
+    REDIS("0", "EXISTS {stint:main}:task");
+}
+
+TEST(test_unique_for_outlasts_a_task_that_is_deleted_early)
+{
+    static const char *const rules[] = {"unique=k", "unique=k hold=5 dup=2",
+                                        "unique=k caller=other/w@1"};
+    delete_early();
+    rules_now += 999;
+    ASK("prune", "99", "99");
+    for (int i = 0; i < 3; i++)
+        ASSERT_NO_WRITE(assert_string_equal(queue("b", "+0", rules[i], ""),
+                                            "0 KEPT id a"));
+    assert_string_equal(queue("b", "+0", "unique=k dup=1", ""),
+                        "0 EXISTS unique task a: it has this key");
+    rules_now += 1;
+    ASK("prune", "99", "99");
+    assert_free();
+    REDIS("0", "EXISTS {stint:main}:throttled");
+}
+
+TEST(test_the_key_of_a_deleted_task_gets_a_new_owner)
+{
+    delete_early();
+    rules_now += 1000;
+    assert_string_equal(queue("b", "+0", "unique=k", ""), "");
+    ASK("prune", "99", "99");
+    assert_string_equal(queue("c", "+0", "unique=k", ""), "0 KEPT id b");
+}
+
+TEST(test_an_emptied_group_keeps_no_key)
+{
+    delete_early();
+    ASK("prune", "99", "0");
+    assert_free();
+}
+
 TEST(test_replace_gives_what_waits_new_arguments_and_times)
 {
     const char *rules = "unique=k dup=2";

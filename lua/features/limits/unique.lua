@@ -15,6 +15,9 @@
 -- key, and :unique only leads to that record. So no lock can be left behind. An entry is
 -- deleted when its task ends, unless the task has unique_for. Then the entry is deleted
 -- together with the task.
+--
+-- If Stint deletes a task early, the entry takes the record's place until unique_for is over. It
+-- then reads "ID STATUS SINCE FOR", and :throttled says when to delete it.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -56,11 +59,22 @@ function unique.owns_key(r, now)
     return not ENDED[r.status]
 end
 
+-- Takes an entry of :unique. If that is of a deleted task, returns its id and a stand-in for its
+-- record.
+function unique.deleted_owner(key, entry)
+    local id, status, since, span = match(entry or '', '^(%S+) (%u+) (%d+) (%d+)$')
+    return id, id and {status = status, unique = key, unique_since = since, unique_for = span,
+                       is_deleted = true}
+end
+
 -- Returns the id and the record of the task that owns the key, or nil.
 function unique.owner_of(base, key, now)
-    local id = redis.call('HGET', base .. keys.UNIQUE, key)
-    local text = id and redis.call('HGET', base .. keys.STATE, id)
-    local r = text and records.decode(text)
+    local entry = redis.call('HGET', base .. keys.UNIQUE, key)
+    local id, r = unique.deleted_owner(key, entry)
+    if entry and not id then
+        local text = redis.call('HGET', base .. keys.STATE, entry)
+        id, r = entry, text and records.decode(text)
+    end
     if r and r.unique == key and unique.owns_key(r, now) then
         return id, r
     end
@@ -89,6 +103,29 @@ function unique.drop_keys(w, unique_keys, ids)
             dropped[n + 1], n = unique_keys[k], n + 1
         end
     end
+end
+
+-- Called before Stint deletes an ended task with unique_for by itself. Its key stays taken.
+function unique.keep_key(w, id, r, now)
+    if unique.owns_key(r, now) and redis.pcall('HGET', w.base .. keys.UNIQUE, r.unique) == id then
+        put(w, 'HSET', w.base .. keys.UNIQUE, r.unique,
+            format('%s %s %s %s', id, r.status, r.unique_since, r.unique_for))
+        put(w, 'ZADD', w.base .. keys.THROTTLED, num(r.unique_since + r.unique_for), r.unique)
+        r.unique = nil -- Otherwise the deletion would drop the entry.
+    end
+end
+
+-- Deletes up to `most` entries of deleted tasks whose unique_for is over by the score `by`. Returns
+-- true if there may be more. It writes at once, so call it before anything else is decided.
+function unique.free_keys(base, by, most)
+    local over = redis.call('ZRANGEBYSCORE', base .. keys.THROTTLED, '-inf', by, 'LIMIT', '0', num(most))
+    for i, entry in ipairs(reads.fetch(base .. keys.UNIQUE, over)) do
+        if unique.deleted_owner(over[i], entry) then -- A new task may have the key by now.
+            redis.call('HDEL', base .. keys.UNIQUE, over[i])
+        end
+        redis.call('ZREM', base .. keys.THROTTLED, over[i])
+    end
+    return #over == most
 end
 
 -- Gives a requeued task its key again. Returns an error reply if another task owns it.
@@ -333,7 +370,7 @@ function unique.find_duplicates(q)
             else
                 if word == 'REPLACED' then
                     move_up(q, i, earlier)
-                elseif not earlier then
+                elseif not earlier and not r.is_deleted then
                     note_sharing(q, i, id, r)
                 end
                 q.existing[i] = q.tasks[i]

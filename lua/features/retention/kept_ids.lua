@@ -36,6 +36,7 @@ local callers = require 'features.workflows.callers'
 local declared = require 'features.schedules.declared'
 local events = require 'features.observing.events'
 local needs = require 'features.retention.needs'
+local unique = require 'features.limits.unique'
 
 local format, sub = string.format, string.sub
 
@@ -302,6 +303,9 @@ function kept_ids.prune_ids(w, ids, now, n_ids, reason)
             put(w, 'ZREM', base .. (i > n_tasks and keys.IDS or keys.FINISHED), id)
         end
         if not stays and has_ended then
+            if r and r.unique_for and r.unique and not (w.keeps_nothing or r.is_dropped) then
+                unique.keep_key(w, id, r, now)
+            end
             moves.erase(w, id, r)
             if event and i <= n_tasks then
                 event[#event + 1] = id

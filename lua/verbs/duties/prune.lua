@@ -28,8 +28,10 @@ local kept_ids = require 'features.retention.kept_ids'
 local maxima = require 'features.retention.maxima'
 local needs = require 'features.retention.needs'
 local trimming = require 'features.retention.trimming'
+local unique = require 'features.limits.unique'
 
 local WARN_PERCENT = 80 -- as FAILED_WARN_PERCENT in core/bounds.h
+local KEYS_STEP = 100 -- how many unique keys of deleted tasks a call frees
 local FEW = 20 -- a call that has handled fewer tasks has time for the group's own retention
 
 local function append(ids, more)
@@ -77,6 +79,7 @@ return function(KEYS, ARGV)
     local limit, most_kept = tonumber(ARGV[3]), tonumber(ARGV[4])
     local w = hooks.writer(base, 'prune')
     w.keeps_nothing = most_kept == 0
+    local has_more_keys = unique.free_keys(base, w.keeps_nothing and '+inf' or num(now), KEYS_STEP)
     local ids, has_more, reason = choose(w, now, limit, most_kept)
 
     -- Older versions kept the ids of deleted tasks in a set of their own. Empty that set, too.
@@ -100,6 +103,6 @@ return function(KEYS, ARGV)
         n, has_more = n + trimmed, goes_on
     end
     local n_failed = most_kept > 0 and redis.call('ZCARD', base .. keys.FAILED)
-    return {num(now_us), num(n), has_more and '1' or '0',
+    return {num(now_us), num(n), (has_more or has_more_keys) and '1' or '0',
             n_failed and n_failed * 100 >= most_kept * WARN_PERCENT and num(n_failed) or nil}
 end

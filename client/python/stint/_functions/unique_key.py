@@ -35,6 +35,9 @@ def _is_held(link: Link, group: str, key: str) -> bool:
     with contextlib.suppress(Failed):  # queueing will tell what is wrong
         id = text_of(link.caller.command(
             "HGET", link.caller.key(link.route(group, key)) + ":unique", key))
+    if id and " " in id:  # The owner was deleted early.
+        since, span = map(int, id.split(" ")[2:])
+        return abs(link.now_ms() - since) < span
     found = link.look(group, [id]) if id else {}
     if id not in found:
         return False
