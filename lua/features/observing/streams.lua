@@ -15,6 +15,13 @@
 --   1, 2...  the entries. The oldest are deleted when the stream exceeds BYTES_MAX. See also cut()
 --   head     the numbers of HEAD, with blanks between them
 --   =NAME    the fence of the run in which that step has emitted, until the step completes
+--   >NAME    the id of its first value in that run, for as long
+--
+-- For a requeue from a step, the journal of a workflow has these fields:
+--   marks    how many *marks* there are
+--   @1...    the marks, "INDEX KEPT N_KEPT": the checkpoint at which the step with that index has
+--            ended. Both numbers rise, so a mark replaces those of later steps that have ended sooner
+--   >NAME    as above, for a step that has completed
 --
 -- The rule that must not break: an id is never used twice, so r.emitted only grows.
 local bounds = require 'base.bounds'
@@ -45,6 +52,7 @@ local HEAD = {
     'kept',       -- the id of the last entry at that time
     'marked',     -- the same at the last checkpoint or restart of the task
     'restarted',  -- the last run before a restart that has kept nothing
+    'cut',        -- what the last requeue from a step has kept
 }
 
 function streams.key(base, id)
@@ -61,7 +69,7 @@ function streams.open(base, id, r)
     end
     local s = {key = key, last = last, first = last + 1, bytes = 0, fence = last > 0 and 1 or 0,
                n_heard = 0, n_outside = 0, generation = tonumber(r.generation or 0), n_kept = 0,
-               kept = 0, marked = 0, restarted = 0}
+               kept = 0, marked = 0, restarted = 0, cut = 0, base = base, id = id}
     local i = 0
     for number in string.gmatch(text or '', '%d+') do
         i = i + 1
@@ -100,6 +108,17 @@ function streams.save(w, r, s)
     r.emitted = num(s.last)
 end
 
+local function journal_key(s)
+    return s.base .. keys.JOURNAL_OF .. s.id
+end
+
+-- Returns true if a requeue has made the workflow forget the completed step, but has kept values of
+-- it, because it ran beside an earlier step.
+local function has_survived_cut(s, name)
+    local first = s.cut > 0 and tonumber(redis.pcall('HGET', journal_key(s), '>' .. name))
+    return first and first <= s.cut
+end
+
 -- Returns the member "step" for a value of that step. The first value of a step that has emitted in
 -- an earlier run gets a restart before it.
 local function enter_step(w, s, name)
@@ -108,10 +127,11 @@ local function enter_step(w, s, name)
         local member = format('"step":"%s",', (string.gsub(name, '["\\]', '\\%0')))
         local was = s.stored > 0 and tonumber(redis.call('HGET', s.key, '=' .. name)) or 0
         if was ~= s.fence then
+            if was > s.restarted or was == 0 and has_survived_cut(s, name) then
+                add(w, s, format('%s"restart":true}', member))
+            end
             put(w, 'HSET', s.key, '=' .. name, num(s.fence))
-        end
-        if was ~= s.fence and was > s.restarted then
-            add(w, s, format('%s"restart":true}', member))
+            put(w, 'HSET', s.key, '>' .. name, num(s.last + 1))
         end
         s.steps[name] = member
     end
@@ -144,16 +164,53 @@ local function checkpoint(s)
     s.kept, s.marked, s.n_kept = s.last, s.last, s.n_outside
 end
 
--- Called when the task stores a step or a state. `completed` is the name of a step that will never
--- run again, or a false value.
-function streams.on_store(w, id, r, completed)
+-- Returns how many marks are of steps before `index`, and KEPT and N_KEPT of the last of these.
+local function marks_before(s, index)
+    local key, low, kept, n_kept = journal_key(s), 0, 0, 0
+    local high = tonumber(redis.call('HGET', key, 'marks') or 0)
+    local at = high -- Usually all are.
+    while low < high do
+        local of, its_kept, its_n = string.match(redis.call('HGET', key, '@' .. num(at)) or '',
+                                                 '^(%d+) (%d+) (%d+)$')
+        if of and of + 0 < index then
+            low, kept, n_kept = at, its_kept + 0, its_n + 0
+        else
+            high = at - 1
+        end
+        at = math.ceil((low + high) / 2)
+    end
+    return low, kept, n_kept
+end
+
+-- Notes the checkpoint at which a step has ended.
+local function add_mark(w, s, step)
+    local n, kept = marks_before(s, step.index + 0)
+    if kept < s.kept then
+        n = n + 1
+        put(w, 'HSET', journal_key(s), '@' .. num(n), format('%s %d %d', step.index, s.kept, s.n_kept))
+    end
+    put(w, 'HSET', journal_key(s), 'marks', num(n))
+end
+
+-- Called when the task stores a state, or a step of its journal.
+function streams.on_store(w, id, r, step)
     local s = streams.open(w.base, id, r)
     if s and s.kept < s.last then
         checkpoint(s)
         streams.save(w, r, s)
     end
-    if s and completed then
-        put(w, 'HDEL', s.key, format('=%s', completed))
+    local status = s and step and step.status
+    -- A wait has no values of its own, so one that ends after later steps needs no mark.
+    if (status == 'COMPLETED' or status == 'FAILED')
+        and (step.kind == 'step' or step.index + 1 == r.step_count + 0) then
+        add_mark(w, s, step)
+    end
+    local first = status == 'COMPLETED' and redis.call('HGET', s.key, format('>%s', step.name))
+    if first then
+        put(w, 'HSET', journal_key(s), format('>%s', step.name), first)
+    end
+    if status == 'COMPLETED' then
+        put(w, 'HDEL', s.key, format('=%s', step.name), format('>%s', step.name))
     end
 end
 
@@ -174,6 +231,10 @@ function streams.on_requeue(w, id, r)
     end
     if r.is_continued or r.has_paused then
         checkpoint(s)
+    elseif r.step_count and s.generation ~= tonumber(r.generation or 0) then -- It repeats from a step.
+        local n, kept, n_kept = marks_before(s, r.step_count + 0)
+        put(w, 'HSET', journal_key(s), 'marks', num(n))
+        s.kept, s.marked, s.cut, s.n_kept = kept, kept, kept, n_kept
     elseif begins_anew(r, s) and s.fence > s.restarted then
         s.kept, s.marked, s.n_kept = 0, 0, 0
     end

@@ -192,7 +192,7 @@ local function change(base, c, verb)
         steps.outlast_declaration(r)
     end
     if r.emitted then
-        streams.on_store(w, c.id, r, c.step and c.step.status == 'COMPLETED' and c.name)
+        streams.on_store(w, c.id, r, c.step)
     end
     moves.save(w, c.id, r)
     -- The call has read these two keys, so their types are right.
