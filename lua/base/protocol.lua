@@ -53,7 +53,12 @@ end
 -- worker never follows a redirection to the new node.
 function protocol.enter(argv, base)
     if argv[1] ~= PROTOCOL then
-        error({err = 'PROTOCOL this library speaks protocol ' .. PROTOCOL})
+        local text = 'PROTOCOL this library speaks protocol ' .. PROTOCOL -- Clients read the number.
+        if not (tonumber(argv[1] or '') and tonumber(argv[2] or '')) then -- A person has guessed a name.
+            text = text .. ' and this function is private. For redis-cli there are stint_add, stint_show, '
+                .. 'stint_counts, stint_find, stint_show_limits, stint_workers, stint_explain and stint_act'
+        end
+        error({err = text})
     end
     if base then
         protocol.has_key(base, keys.PARTS)

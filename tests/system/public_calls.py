@@ -362,6 +362,52 @@ class Add(unittest.TestCase):
         self.assertRegex(refusal(page, "{stint}", "x"), "^INVALID cursor")
         self.assertRegex(refusal(page, "stint"), "^INVALID")
 
+    def test_a_guessed_name_leads_to_the_public_functions(self):
+        for verb in "stats", "list", "limits":
+            why = refusal(fcall, verb, "main")
+            self.assertRegex(why, "^PROTOCOL .*stint_counts, stint_find")
+            for name in re.findall(r"stint_(\w+)[, ]", why.split("script")[0]):
+                self.assertTrue(
+                    (ROOT / f"lua/verbs/public/{name}.lua").exists(), name
+                )
+
+    def test_the_runs_of_a_task(self):
+        add("runs", id="a", disabled=True)
+        self.assertEqual(json.loads(fcall("show", "runs", "a", "runs"))["runs"], [])
+        self.assertRegex(refusal(fcall, "show", "runs", "a", "run"), "^INVALID .*runs")
+        redis.command(
+            "HSET", "{stint:runs}:run", "a", '{"error":"last"}'
+        )
+        redis.command("HSET", "{stint:runs}:state", "a", "FAILED 9 t w2 1000 5000 6000")
+        redis.command(
+            "LPUSH", "{stint:runs}:run:a",
+            'COMPLETED 7 w1 1000 2000 {"result":1}',
+            'LOST 8 w1 3000 4000 {"error":"its \\"worker\\" died"}',
+        )
+        ours = json.loads(fcall("show", "runs", "a", "runs"))
+        theirs = json.loads(stint("task-status", "runs/a", "--runs", "--output", "--json"))
+        self.assertEqual([run["status"] for run in ours["runs"]], ["FAILED", "LOST", "COMPLETED"])
+        for one, other in zip(ours.pop("runs"), theirs["runs"], strict=True):
+            self.assertEqual(one, {name: other[name] for name in one})
+        self.assertEqual(ours, show("a", "runs"))
+        redis.command("LPUSH", "{stint:runs}:run:a", *["LOST 8 w1 1 2 {}"] * 60)
+        self.assertTrue(json.loads(fcall("show", "runs", "a", "runs"))["more_runs"])
+        redis.command("DEL", *redis.command("KEYS", "{stint:runs}:*"))
+
+    def test_show_limits(self):
+        for words in (
+            "api --running 1 --rate 5 --per 0.5", "api/Müller --running none", "db --waiting 9",
+        ):
+            stint("limit", *words.split(), "--group", "limited")
+        for _ in range(8):
+            add("limited", limits=["api/a", "db"])
+        page = json.loads(fcall("show_limits", "limited"))
+        theirs = stint("limits", "--group", "limited", "--json").splitlines()
+        self.assertIsNone(page["cursor"])
+        self.assertCountEqual(page["limits"], map(json.loads, theirs))
+        self.assertEqual(max(one["tasks_waiting"] for one in page["limits"]), 8)
+        self.assertRegex(refusal(fcall, "show_limits", "limited", "x"), "^INVALID cursor")
+
     def test_the_short_form_of_find(self):
         add("short", id="a", task_name='a "name"', disabled=True)
         text = fcall("find", "short", '{"short":true}')

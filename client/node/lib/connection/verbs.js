@@ -2,16 +2,16 @@
 // Generated from schema/ by tools/generate. Do not edit.
 'use strict';
 /** The verbs: the functions that Stint has in Redis.
- * @typedef {'add' | 'queue' | 'queue_children' | 'result' | 'piece' | 'show' | 'counts'
- *     | 'find' | 'workers' | 'explain' | 'act' | 'queue_task' | 'assign' |
- *     'declare_functions' | 'declare_limits' | 'limit_home' | 'offer' | 'offer_modules'
- *     | 'close_offer' | 'stand_back' | 'set_stand_back' | 'start' | 'progress' |
- *     'save_state' | 'load_state' | 'report' | 'release' | 'heartbeat' | 'awaited' |
- *     'complete_step' | 'fail_step' | 'sleep_step' | 'take_slots' | 'give_slots' |
- *     'await_signal' | 'open_call' | 'store_part' | 'await_children' | 'load_steps' |
- *     'follow' | 'read_stream' | 'watch_stream' | 'emit' | 'put_piece' | 'get_piece' |
- *     'large_values' | 'queue_child_tasks' | 'stop_task' | 'requeue_task' |
- *     'delete_task' | 'enable_task' | 'disable_task' | 'set_priority' | 'run_now' |
+ * @typedef {'add' | 'queue' | 'queue_children' | 'result' | 'piece' | 'show' |
+ *     'show_limits' | 'counts' | 'find' | 'workers' | 'explain' | 'act' | 'queue_task'
+ *     | 'assign' | 'declare_functions' | 'declare_limits' | 'limit_home' | 'offer' |
+ *     'offer_modules' | 'close_offer' | 'stand_back' | 'set_stand_back' | 'start' |
+ *     'progress' | 'save_state' | 'load_state' | 'report' | 'release' | 'heartbeat' |
+ *     'awaited' | 'complete_step' | 'fail_step' | 'sleep_step' | 'take_slots' |
+ *     'give_slots' | 'await_signal' | 'open_call' | 'store_part' | 'await_children' |
+ *     'load_steps' | 'follow' | 'read_stream' | 'watch_stream' | 'emit' | 'put_piece' |
+ *     'get_piece' | 'large_values' | 'queue_child_tasks' | 'stop_task' | 'requeue_task'
+ *     | 'delete_task' | 'enable_task' | 'disable_task' | 'set_priority' | 'run_now' |
  *     'change_tasks' | 'requeue_tasks' | 'edit_task' | 'signal_task' | 'watch' |
  *     'stop_run' | 'resume_task' | 'declare' | 'sync_schedules' | 'retire_schedule' |
  *     'task_status' | 'list' | 'find_tasks' | 'why' | 'family' | 'waiters' |

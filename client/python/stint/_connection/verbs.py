@@ -4,8 +4,8 @@
 from typing import Literal
 
 Verb = Literal[
-    "add", "queue", "queue_children", "result", "piece", "show", "counts",
-    "find", "workers", "explain", "act", "queue_task", "assign",
+    "add", "queue", "queue_children", "result", "piece", "show", "show_limits",
+    "counts", "find", "workers", "explain", "act", "queue_task", "assign",
     "declare_functions", "declare_limits", "limit_home", "offer",
     "offer_modules", "close_offer", "stand_back", "set_stand_back", "start",
     "progress", "save_state", "load_state", "report", "release", "heartbeat",
