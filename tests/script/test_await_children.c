@@ -30,6 +30,33 @@ TEST(test_it_goes_on_when_all_have_ended_in_any_way)
     TAKES("a");
 }
 
+/* The end comes by the deadline, by the signal, and by the signal in the run. */
+TEST(test_the_end_of_a_call_wakes_it_beside_a_detached_child)
+{
+    for (int i = 0; i < 3; i++) {
+        rules_clean(NULL);
+        flow_start("");
+        STEP_OK("open_call", "c", "+1000 until=cancel#", "{}");
+        flow_queue("main", "shared", "");
+        STEP_IS("0 call WAITING 1 +0 0 0 c", "await_children", "c", "detached", "", "main/shared");
+        if (i < 2) {
+            PAUSES();
+            TAKES("");
+        }
+        flow_wait(1000);
+        if (i == 0)
+            ASK("expire", "9");
+        else
+            ASK("signal_task", "a", "1", "{}", "cancel");
+        if (i == 2)
+            PAUSES();
+        TAKES("a");
+        STEP_IS("0 call WAITING 1 +0 +1000 0 c", "await_children", "c", "detached", "", "main/shared");
+        FIELD_IS("joins", "");
+        STATUS_IS("shared", "QUEUED");
+    }
+}
+
 TEST(test_they_may_end_before_the_pause)
 {
     begin("");

@@ -8,6 +8,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local placement = require 'task.placement'
 local events = require 'features.observing.events'
 local limit_work = require 'features.limits.limit_work'
 local open_calls = require 'features.workflows.open_calls'
@@ -15,13 +16,20 @@ local workflows = require 'features.workflows.workflows'
 
 local expiry = {}
 
--- Stops the children of the calls whose deadline has come. The workflow stays where it is.
-local function end_calls(w, id, r, now)
-    workflows.stop_calls(w, id, r, open_calls.STOPPED, function(call)
+-- Stops the children of the calls whose deadline has come, and wakes a workflow that waits for them.
+local function end_calls(w, id, r, task, now)
+    local old_set = placement.set_of(w.base, r, task)
+    local has_any = workflows.stop_calls(w, id, r, open_calls.STOPPED, function(call)
         return call.deadline > 0 and call.deadline <= now
     end)
     r.call_deadline = tonumber(r.call_deadline or 0) > now and r.call_deadline or nil
-    moves.save(w, id, r)
+    if has_any and workflows.end_join(w, id, r, now) then
+        r.wanted_until = r.own_limits and '0' -- See features/limits/step_waits.lua.
+        put(w, 'ZREM', old_set, id)
+        moves.requeue(w, id, r, math.min(r.next, now), task)
+    else
+        moves.save(w, id, r)
+    end
     moves.follow_expiry(w, id, r)
 end
 
@@ -57,7 +65,7 @@ function expiry.expire_due(w, now, limit)
         end
         local waits = r and tasks[i] and (r.status == 'QUEUED' or r.status == 'ASSIGNED')
         if waits and r.call_deadline and (records.deadline(r) or now) >= now then
-            end_calls(w, id, r, now)
+            end_calls(w, id, r, tasks[i], now)
         elseif waits and not r.ending then
             moves.leave(w, id, r, tasks[i])
             r.token, r.worker = '-', '-'

@@ -34,6 +34,7 @@ local phases = require 'task.phases'
 local placement = require 'task.placement'
 local request = require 'task.request'
 local batches = require 'features.links.batches'
+local callers = require 'features.workflows.callers'
 local events = require 'features.observing.events'
 local partition = require 'features.parts.partition'
 local slot_return = require 'features.limits.slot_return'
@@ -432,6 +433,8 @@ function unique.take_key(w, q, i, r, now)
     if was.caller and not r.caller then
         -- The workflow still needs the result, but must not stop a task that another has queued.
         r.caller, r.caller_rest, r.detached = was.caller, was.caller_rest, '1'
+    elseif was.caller and callers.option(was) ~= callers.option(r) then -- Both workflows need it.
+        r.detached = '1'
     end
     r.has_children, r.disabled = was.has_children, r.disabled or was.disabled
     if was.status ~= 'RUNNING' then

@@ -181,6 +181,18 @@ function workflows.stop_calls(w, id, r, state, fits)
     return has_any
 end
 
+-- Called when a call has met its deadline or its signal. A detached or shared child is not stopped,
+-- and so would not wake the workflow. Returns a true value if the caller has to take the QUEUED
+-- workflow out of the set in which it was before this call, and to make it due.
+function workflows.end_join(w, id, r, now)
+    local joins = r.joins and not r.clears
+    if joins then
+        journal.unjoin(w, id, r)
+        r.wait_until = r.status == 'RUNNING' and '0' or r.wait_until
+    end
+    return r.status == 'QUEUED' and (joins or r.listens and (r.next > now or r.own_limits))
+end
+
 -- Returns a true value if the workflow has paused for called tasks, alone or beside other waits. Its
 -- r.next may still lie ahead, because a change of many tasks postpones it.
 function workflows.waits_for_call(base, id, r)

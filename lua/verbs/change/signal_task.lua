@@ -143,7 +143,7 @@ return function(KEYS, ARGV)
     -- key with which the signal is encrypted. The next run needs that key, and it is usually
     -- newer than the key of the task.
     r.seal = wakes and payloads.seal_of(data) or r.seal or payloads.seal_of(data)
-    if wakes and (r.next > now or r.own_limits) then
+    if ends_call and workflows.end_join(w, id, r, now) or wakes and (r.next > now or r.own_limits) then
         r.slot, r.wanted_until = r.slot and num(now), r.own_limits and '0'
         put(w, 'ZREM', old_set, id)
         moves.requeue(w, id, r, now, task, now_us % 1000)

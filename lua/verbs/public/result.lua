@@ -8,7 +8,8 @@
 --   ARGV[2] waiter  The name of the caller, which is a random number of 2 to 20 digits.
 -- Reply: <ending>
 --   ending  A JSON object with `status` and `ended`. If the task has ended, it also has `reason`
---           and `outcome`. Until then it may have `stopping`.
+--           and `outcome`. Until then it may have `stopping`, and `detached` if no workflow stops
+--           it.
 -- Refuses: INVALID, KEY, NOTFOUND
 -- end generated: call
 local records = require 'base.records'
@@ -36,7 +37,8 @@ return function(KEYS, ARGV)
     local word = string.match(record, '^%u+') or 'QUEUED'
     if not records.ENDED[word] then
         local is_stopping = string.find(record, ' stopping=', 1, true) or string.find(record, ' ending=', 1, true)
-        return format('{"status":"%s","ended":false%s}', word, is_stopping and ',"stopping":true' or '')
+        return format('{"status":"%s","ended":false%s%s}', word, is_stopping and ',"stopping":true' or '',
+                      string.find(record, ' detached=1', 1, true) and ',"detached":true' or '')
     end
     local reason = word == 'COMPLETED' and '""' or status.reason(records.decode(record), '', nil, here.now)
     return table.concat({format('{"status":"%s","ended":true,"reason":%s,"outcome":', word, reason),

@@ -10,7 +10,8 @@
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of a call.
 --   ARGV[6] detail  With `cancel`, the call stops its children instead, and the workflow does not
---                   wait for them.
+--                   wait for them. With `detached`, the workflow does not wait if the call's
+--                   deadline or signal has come. STOP in the reply is then not 0.
 --   ARGV[7] value   Empty.
 --   ARGV[8] child   `PART/ID` of a task. A call may name up to 250. With none, no sleep or wait
 --                   for a signal delays the next run.
@@ -78,6 +79,14 @@ local function link_near(c, ids, open)
     end
 end
 
+local function has_met_end(c)
+    for _, index in ipairs(open_calls.stopped(c.w.base, c.id, c.r)) do
+        if index == c.step.index + 0 then
+            return true
+        end
+    end
+end
+
 function verb.apply(c)
     local w, r = c.w, c.r
     if not c.step then
@@ -86,6 +95,9 @@ function verb.apply(c)
         workflows.stop_calls(w, c.id, r, open_calls.STOPPED, function(call)
             return call.index == c.step.index
         end)
+        return
+    elseif find(c.detail, 'detached', 1, true) and has_met_end(c) then
+        c.step.stop = c.now -- Only the reply has it.
         return
     end
     local near, open = new_children(c)

@@ -102,7 +102,16 @@ function statusesOf(groups, rows, stops) {
     }));
 }
 
-/** Returns the same for the children of a requeued workflow. First it lets the stops arrive that
+/** Returns GROUP/ID of those tasks that have not ended, and that no workflow stops.
+ * @param {Rows} rows */
+function detachedOf(rows) {
+    return new Set([...rows].flatMap(([ref, [record]]) => {
+        const {status, rules} = stateRead(record);
+        return rules.detached && !hasEnded(status) ? [ref] : [];
+    }));
+}
+
+/** Returns the statuses of the children of a requeued workflow. First it lets the stops arrive that
  * the workflow has sent to other parts, because later they would fail its step.
  * @param {Groups} groups @param {import('../../worker/run.js').Run} run @param {string[]} refs */
 async function statusesAfterStops(groups, run, refs) {
@@ -124,12 +133,15 @@ function failureMake(id, group, status, error, errorClass = null) {
     return {id, group, status, error: cut(error, ERROR_BYTES_MAX), error_class: errorClass};
 }
 
-/** @param {string} ref @param {string[]} reply of task_status about it @returns {Outcome} */
-function outcomeOf(ref, [record, task, , payload]) {
+/** @param {string} ref @param {string[]} reply of task_status about it
+ * @param {boolean} isLeft the map has ended without it @returns {Outcome} */
+function outcomeOf(ref, [record, task, , payload], isLeft) {
     const [group, id] = ref.split('/');
     if (!isThere(task))
         return failureMake(id, group, 'GONE', 'it has been deleted');
     const st = stateRead(record), {result, error, evidence, locked} = outcomeRead(payload);
+    if (!hasEnded(st.status) && isLeft)
+        return failureMake(id, group, 'UNFINISHED', 'it is detached or shared, and goes on');
     if (!hasEnded(st.status))
         throw REOPENED;
     if (locked)
@@ -149,10 +161,10 @@ function causeRead(payload = '') {
     }
 }
 
-/** @param {string[]} refs @param {Rows} rows with their outcomes */
-function outcomesOf(refs, rows) {
-    return refs.map((ref) => outcomeOf(ref, rows.get(ref) ?? ['', '']));
+/** @param {string[]} refs @param {Rows} rows with their outcomes @param {Set<string>} left */
+function outcomesOf(refs, rows, left) {
+    return refs.map((ref) => outcomeOf(ref, rows.get(ref) ?? ['', ''], left.has(ref)));
 }
 
-module.exports = {REOPENED, causeRead, failureMake, outcomesOf, refsPlaced, rowsRead, statusesAfterStops,
-                  statusesOf, tasksFind, tasksQueue};
+module.exports = {REOPENED, causeRead, detachedOf, failureMake, outcomesOf, refsPlaced, rowsRead,
+                  statusesAfterStops, statusesOf, tasksFind, tasksQueue};

@@ -35,8 +35,8 @@ const {NoRoom, Trouble, WAITS} = require('../journal/journal.js');
 const {stepKey} = require('../steps/keys.js');
 const {decoded} = require('../values/step_values.js');
 const {warn} = require('../warn.js');
-const {causeRead, failureMake, outcomesOf, refsPlaced, REOPENED, rowsRead, statusesAfterStops, statusesOf,
-       tasksFind, tasksQueue} = require('./child_tasks.js');
+const {causeRead, detachedOf, failureMake, outcomesOf, refsPlaced, REOPENED, rowsRead, statusesAfterStops,
+       statusesOf, tasksFind, tasksQueue} = require('./child_tasks.js');
 const {digestsOf, placesOf} = require('./item_order.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
 
@@ -144,6 +144,8 @@ class Children {
     #refusal;
     /** @type {import('./child_tasks.js').Rows | undefined} of all children, with their outcomes */
     #rows;
+    /** @type {Set<string>} GROUP/ID of the open children that the end of the map does not stop */
+    #detached = new Set();
 
     /** @param {import('../workflow.js').Workflow} flow @param {string} name
      * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap
@@ -277,12 +279,23 @@ class Children {
         if (this.#refusal && refs.length === 0)
             throw this.#refusal;
         const stops = [0], isLastLook = this.#stored !== undefined && this.#isLastLook(refs.length);
-        const rows = this.#stored && await rowsRead(groups, refs, isLastLook ? 'outcomes' : 'there');
+        const rows = this.#stored || this.#end
+            ? await rowsRead(groups, refs, isLastLook ? 'outcomes' : 'there') : undefined;
         this.#rows = isLastLook ? rows : undefined;
         const left = rows === undefined // they have just been queued
             ? [...new Set(refsPlaced(groups, refs.slice(-CHUNK_TASKS_MAX)))]
             : [...statusesOf(groups, rows, stops)].flatMap(([ref, status]) => hasEnded(status) ? [] : [ref]);
-        await this.#waitFor(left);
+        if (this.#end)
+            this.#detached = detachedOf(rows);
+        const detached = new Set(refsPlaced(groups, [...this.#detached]));
+        await this.#waitFor(left.filter((ref) => !detached.has(ref)));
+        if (detached.size > 0) {
+            const {stop} = await this.#journal.ask('join', this.#name, 'parts detached', '',
+                                                   [...detached].slice(-CHUNK_TASKS_MAX));
+            if (!stop) // The end of the map has not come.
+                throw WAITS;
+            stops.push(stop);
+        }
         if (this.#stored !== undefined)
             await this.#flow.waits.follow(this.#stored, stops.reduce((a, b) => Math.max(a, b)));
         return this.#collect(groups, chunks);
@@ -401,7 +414,7 @@ class Children {
     /** @param {import('../../connection/routing.js').Groups} groups @param {string[]} chunk @param {number} k */
     async #outcomes(groups, chunk, k) {
         const refs = chunk.filter(Boolean);
-        const read = outcomesOf(refs, this.#rows ?? await rowsRead(groups, refs, 'outcomes'));
+        const read = outcomesOf(refs, this.#rows ?? await rowsRead(groups, refs, 'outcomes'), this.#detached);
         return chunk.map((ref, i) => ref ? read.shift() : failureMake(
             this.#childId(k * CHUNK_TASKS_MAX + i), this.#group, 'REFUSED',
             this.#refusal.message, 'Refused'));

@@ -240,12 +240,15 @@ def failure(id: str, group: str, status: str, error: str,
             "error_class": error_class}
 
 
-def _outcome_read(ref: str, rows: Rows) -> Outcome:
+def _outcome_read(ref: str, rows: Rows, is_left: bool) -> Outcome:
     group, id = ref.split("/")
     if ref not in rows:
         return failure(id, group, "GONE", "it has been deleted", None)
     record, _, _, payload = rows[ref]
     st, last = _status.State(record), _status._outcome(payload)
+    if is_left and not st.has_ended():
+        return failure(id, group, "UNFINISHED",
+                       "it is detached or shared, and goes on", None)
     if not st.has_ended():  # somebody has requeued it just now
         raise Waits
     if last["locked"]:
@@ -308,6 +311,9 @@ class Children:
         self._flow, self._waits = flow, flow.waits
         self._stops = [0]  # of the children that this run has looked at
         self._rows: Rows | None = None  # of all children, with their outcomes
+        # The open children that the end of the map does not stop. GROUP/ID of
+        # each leads to its PART/ID.
+        self._detached: dict[str, str] = {}
         self._with_client: Callable[..., Awaitable[Any]] = partial(
             manner.with_client, flow.run)
         self._name, self._callee = name, callee
@@ -462,6 +468,13 @@ class Children:
             raise self._refusal
         await self._wait_for(await self._with_client(
             partial(self._open, refs=[ref for ref in refs if ref])))
+        if self._detached:
+            step = await self._journal.ask(
+                self._manner, "join", self._name, "parts detached",
+                children=list(self._detached.values())[-CHUNK_TASKS_MAX:])
+            if not step["stop"]:  # The end of the map has not come.
+                raise Waits
+            self._stops.append(step["stop"])
         if self._stored:
             await self._waits.follow(self._stored, max(self._stops))
         try:
@@ -559,8 +572,9 @@ class Children:
         return refs
 
     def _open(self, client: Client, refs: list[str]) -> list[str]:
-        """Returns PART/ID of the children that have not ended."""
-        if not self._stored:  # they have just been queued
+        """Returns PART/ID of the children that have not ended, except those
+        that it notes as detached."""
+        if not self._stored and not self._end_detail:  # They are new.
             return list(dict.fromkeys(
                 _located(client._link, ref) for ref in refs[-CHUNK_TASKS_MAX:]))
         # If the workflow has waited for nothing else, they have likely ended.
@@ -574,16 +588,19 @@ class Children:
         states = {ref: _status.State(rows[ref][0])
                   for ref in refs if ref in rows}
         self._stops += [st.stop_ms for st in states.values()]
-        return [_located(link, ref) for ref, st in states.items()
-                if st.status not in _status.ENDED]
+        left = {ref: _located(link, ref) for ref, st in states.items()
+                if not st.has_ended()}
+        self._detached = {ref: left[ref] for ref in left
+                          if self._end_detail and states[ref].rule("detached")}
+        return [left[ref] for ref in left if ref not in self._detached]
 
     async def _outcomes(self, refs: list[str], first: int) -> list[Outcome]:
         rows = self._rows or await self._with_client(lambda client: _look(
             client._link, [ref for ref in refs if ref], "outcomes"))
-        return [_outcome_read(ref, rows) if ref else failure(
-            self._child_id(i), self._callee.group, "REFUSED",
-            str(self._refusal), "stint.Refused")
-            for i, ref in enumerate(refs, first)]
+        return [_outcome_read(ref, rows, ref in self._detached) if ref
+                else failure(self._child_id(i), self._callee.group, "REFUSED",
+                             str(self._refusal), "stint.Refused")
+                for i, ref in enumerate(refs, first)]
 
     async def _collect(self, refs: list[str]) -> Step:
         """Stores the outcomes, and ends the step."""
