@@ -396,7 +396,9 @@ class Add(unittest.TestCase):
 
     def test_show_limits(self):
         for words in (
-            "api --running 1 --rate 5 --per 0.5", "api/Müller --running none", "db --waiting 9",
+            "api --running 1 --rate 5/0.5",
+            "api/Müller --running none",
+            "db --waiting 9 --running 0",
         ):
             stint("limit", *words.split(), "--group", "limited")
         for _ in range(8):
