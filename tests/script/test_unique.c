@@ -130,8 +130,9 @@ TEST(test_unique_for_outlasts_the_retention)
 
 static void delete_early(void)
 {
-    rules_queue("a", "unique=k hold=1000");
+    rules_queue("a", "unique=k hold=3000");
     rules_run_once("a", "COMPLETED");
+    rules_now += 2000; /* The key is taken for another second. */
     ASK("trim", "completed", "0", ALL, ALL, ALL);
     REDIS("0", "EXISTS {stint:main}:task");
 }
@@ -144,8 +145,8 @@ TEST(test_unique_for_outlasts_a_task_that_is_deleted_early)
     rules_now += 999;
     ASK("prune", "99", "99");
     for (int i = 0; i < 3; i++)
-        ASSERT_NO_WRITE(assert_string_equal(queue("b", "+0", rules[i], ""),
-                                            "0 KEPT id a"));
+        ASSERT_NO_WRITE(
+            assert_string_equal(queue("b", "+0", rules[i], ""), "0 KEPT id a"));
     assert_string_equal(queue("b", "+0", "unique=k dup=1", ""),
                         "0 EXISTS unique task a: it has this key");
     rules_now += 1;
