@@ -234,7 +234,8 @@ TEST(test_a_requeue_from_a_step_keeps_the_values_of_earlier_steps)
     TAKES("a");
     EMITS("1", "1", V(1), "2", V(3), "=b", V(6));
     COMPLETES("b");
-    READS("5", "wait RUNNING" RESTART(6, 2) GOT(7, 3) OF(8, "b", "\"value\":6"));
+    READS("5",
+          "wait RUNNING" RESTART(6, 2) GOT(7, 3) OF(8, "b", "\"value\":6"));
     ENDS("COMPLETED", "");
     RUN("requeue_task", "a", "=a");
     READS("8", "wait QUEUED" RESTART(9, 0));
@@ -250,7 +251,8 @@ TEST(test_a_forgotten_step_that_ran_beside_a_kept_one_begins_anew)
     RUN("requeue_task", "a", "=b");
     TAKES("a");
     EMITS("1", "=b", V(3));
-    READS("2", "wait RUNNING" OF(3, "b", "\"restart\":true") OF(4, "b", "\"value\":3"));
+    READS("2", "wait RUNNING" OF(3, "b", "\"restart\":true")
+                   OF(4, "b", "\"value\":3"));
 }
 
 TEST(test_the_oldest_values_are_dropped)

@@ -69,7 +69,7 @@ function streams.open(base, id, r)
     end
     local s = {key = key, last = last, first = last + 1, bytes = 0, fence = last > 0 and 1 or 0,
                n_heard = 0, n_outside = 0, generation = tonumber(r.generation or 0), n_kept = 0,
-               kept = 0, marked = 0, restarted = 0, cut = 0, base = base, id = id}
+               kept = 0, marked = 0, restarted = 0, cut = 0, journal = base .. keys.JOURNAL_OF .. id}
     local i = 0
     for number in string.gmatch(text or '', '%d+') do
         i = i + 1
@@ -108,14 +108,10 @@ function streams.save(w, r, s)
     r.emitted = num(s.last)
 end
 
-local function journal_key(s)
-    return s.base .. keys.JOURNAL_OF .. s.id
-end
-
 -- Returns true if a requeue has made the workflow forget the completed step, but has kept values of
 -- it, because it ran beside an earlier step.
 local function has_survived_cut(s, name)
-    local first = s.cut > 0 and tonumber(redis.pcall('HGET', journal_key(s), '>' .. name))
+    local first = s.cut > 0 and tonumber(redis.pcall('HGET', s.journal, '>' .. name))
     return first and first <= s.cut
 end
 
@@ -166,7 +162,7 @@ end
 
 -- Returns how many marks are of steps before `index`, and KEPT and N_KEPT of the last of these.
 local function marks_before(s, index)
-    local key, low, kept, n_kept = journal_key(s), 0, 0, 0
+    local key, low, kept, n_kept = s.journal, 0, 0, 0
     local high = tonumber(redis.call('HGET', key, 'marks') or 0)
     local at = high -- Usually all are.
     while low < high do
@@ -187,9 +183,9 @@ local function add_mark(w, s, step)
     local n, kept = marks_before(s, step.index + 0)
     if kept < s.kept then
         n = n + 1
-        put(w, 'HSET', journal_key(s), '@' .. num(n), format('%s %d %d', step.index, s.kept, s.n_kept))
+        put(w, 'HSET', s.journal, '@' .. num(n), format('%s %d %d', step.index, s.kept, s.n_kept))
     end
-    put(w, 'HSET', journal_key(s), 'marks', num(n))
+    put(w, 'HSET', s.journal, 'marks', num(n))
 end
 
 -- Called when the task stores a state, or a step of its journal.
@@ -207,7 +203,7 @@ function streams.on_store(w, id, r, step)
     end
     local first = status == 'COMPLETED' and redis.call('HGET', s.key, format('>%s', step.name))
     if first then
-        put(w, 'HSET', journal_key(s), format('>%s', step.name), first)
+        put(w, 'HSET', s.journal, format('>%s', step.name), first)
     end
     if status == 'COMPLETED' then
         put(w, 'HDEL', s.key, format('=%s', step.name), format('>%s', step.name))
@@ -233,7 +229,7 @@ function streams.on_requeue(w, id, r)
         checkpoint(s)
     elseif r.step_count and s.generation ~= tonumber(r.generation or 0) then -- It repeats from a step.
         local n, kept, n_kept = marks_before(s, r.step_count + 0)
-        put(w, 'HSET', journal_key(s), 'marks', num(n))
+        put(w, 'HSET', s.journal, 'marks', num(n))
         s.kept, s.marked, s.cut, s.n_kept = kept, kept, kept, n_kept
     elseif begins_anew(r, s) and s.fence > s.restarted then
         s.kept, s.marked, s.n_kept = 0, 0, 0
