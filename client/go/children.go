@@ -23,7 +23,8 @@ type Callee[A, R any] interface {
 	Job(c *Client, id string) *Job[R]
 }
 
-// A ChildFailure says how a child has ended that did not complete. The status may also be GONE or REFUSED.
+// A ChildFailure says how a child has ended that did not complete. The status may also be GONE or REFUSED,
+// or UNFINISHED if it is detached or shared, and has outlasted [Until] or [Within].
 type ChildFailure struct {
 	ID     string `json:"id"`
 	Group  string `json:"group"`
@@ -208,9 +209,14 @@ func (k *fanOut) store(op, detail string, value object) frame {
 	return answer
 }
 
-// pauseFor ends the run until these tasks have ended. A later run looks at those before the last 250.
+// join makes the next pause last until these tasks have ended. A later run looks at those before the last 250.
+func (k *fanOut) join(detail string, refs []string) *step {
+	return k.r.ask(object{"op": "join", "name": k.name, "detail": detail, "children": append([]string{}, refs[max(len(refs)-chunkTasksMax, 0):]...)}).Step
+}
+
+// pauseFor ends the run until these tasks have ended.
 func (k *fanOut) pauseFor(refs []string) {
-	k.r.ask(object{"op": "join", "name": k.name, "children": append([]string{}, refs[max(len(refs)-chunkTasksMax, 0):]...)})
+	k.join("", refs)
 	k.r.pause()
 }
 
@@ -259,16 +265,23 @@ func (k *fanOut) goOn(end string) *step {
 	}
 	open := slices.DeleteFunc(slices.Clone(k.refs), func(ref string) bool { return ref == "" })
 	var all []ending
-	if stored.Status != "" || len(open) == 0 {
+	var detached []string
+	if stored.Status != "" || len(open) == 0 || end != "" {
 		all, open = k.endings(), nil
 		for i, a := range all {
-			if !a.Ended {
+			if a.Detached && end != "" {
+				detached = append(detached, k.refs[i])
+				all[i].Status, all[i].Reason = "UNFINISHED", "it is detached or shared, and goes on"
+			} else if !a.Ended {
 				open = append(open, k.refs[i])
 			}
 		}
 	}
 	if open = append(open, k.stopping...); len(open) > 0 { // A child that was refused is tried again when the others have ended.
 		k.pauseFor(open)
+	}
+	if len(detached) > 0 && k.join("detached", detached).Stop == 0 { // The end of the call has not come.
+		r.pause()
 	}
 	if count > 0 && len(k.refused) == count {
 		return k.store("fail", "0 never", object{"error": clean("a child was refused: " + k.refused[0].Error()), "error_class": "stint.Error"}).Step

@@ -38,6 +38,7 @@ type ending struct {
 	Status, Reason string
 	Ended          bool
 	Stopping       bool // It has not ended, but is being stopped.
+	Detached       bool // It has not ended, and no workflow stops it.
 	Outcome        outcome
 
 	id, key string
