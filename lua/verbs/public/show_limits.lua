@@ -19,9 +19,9 @@ local format = string.format
 local LIMIT = '{"limit":%s,"running":%s,"rate":%s,"per":%s,"burst":%s,"waiting":%s,"weight":%s,'
     .. '"tasks_running":%s,"tasks_ready":%d,"tasks_waiting":%s,"tasks_started":%s%s%s}'
 
--- A stored 0 means no restriction.
+-- A stored 0 means no restriction, and `zero` that nothing is allowed.
 local function setting(text)
-    return text == '0' and '"none"' or text or 'null'
+    return text == '0' and '"none"' or text == 'zero' and '0' or text or 'null'
 end
 
 local function seconds(ms)
@@ -31,7 +31,7 @@ end
 -- The members mean the same as in limit_json of core/task/public_json.c.
 local function write(name, settings, slots, running, waiting, started)
     local set = {}
-    for key, value in string.gmatch(settings, '(%l+)=(%d+)') do
+    for key, value in string.gmatch(settings, '(%l+)=(%w+)') do
         set[key] = value
     end
     return format(LIMIT, syntax.quote(name), setting(set.running), setting(set.rate),
