@@ -9,6 +9,7 @@
 -- The fields `last` and `spans` are explained at set_stop() and note_span(), and `reopened` at
 -- reopen(). The field `calls` belongs to open_calls.lua, and `ending` and `undos` to undo.lua. The
 -- field `limited` says that the first step was stored by release 0.5.0 or later.
+-- features/observing/streams.lua adds fields for a workflow that emits values.
 --
 -- The record's step_count says how many steps there are. cut() only lowers that count, so that
 -- its work is bounded. The steps beyond the count are *leftovers*. Nobody sees them, and each is

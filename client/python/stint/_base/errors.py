@@ -147,8 +147,9 @@ class ChildFailed(StepFailed):
                                                           self.error)
         #: The id of the task.
         self.id: str = first["id"]
-        #: FAILED, TIMEOUT, STOPPED, EXPIRED, GONE if it has been deleted, or
-        #: REFUSED if it could not be queued.
+        #: FAILED, TIMEOUT, STOPPED, EXPIRED, GONE if it has been deleted,
+        #: REFUSED if it could not be queued, or UNFINISHED if it is detached or
+        #: shared and has outlasted its map.
         self.status: str = first["status"]
         #: A result for each item. It is None where the task has failed.
         self.results: list[Any] = results
