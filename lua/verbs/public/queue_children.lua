@@ -1,5 +1,5 @@
--- queue_children: does what the verb queue does, for the children that a full Redis takes
--- (features/values/full_redis.lua).
+-- queue_children: does what the verb queue does, for the children that a full Redis takes.
+-- features/values/full_redis.lua says which those are.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
