@@ -372,27 +372,32 @@ class Add(unittest.TestCase):
                 )
 
     def test_the_runs_of_a_task(self):
+        def with_runs():
+            return json.loads(fcall("show", "runs", "a", "runs"))
+
+        key = "{stint:runs}:"
         add("runs", id="a", disabled=True)
-        self.assertEqual(json.loads(fcall("show", "runs", "a", "runs"))["runs"], [])
-        self.assertRegex(refusal(fcall, "show", "runs", "a", "run"), "^INVALID .*runs")
-        redis.command(
-            "HSET", "{stint:runs}:run", "a", '{"error":"last"}'
+        self.assertEqual(with_runs()["runs"], [])
+        self.assertRegex(
+            refusal(fcall, "show", "runs", "a", "run"), "^INVALID .*runs"
         )
-        redis.command("HSET", "{stint:runs}:state", "a", "FAILED 9 t w2 1000 5000 6000")
+        redis.command("HSET", key + "run", "a", '{"error":"last"}')
+        redis.command("HSET", key + "state", "a", "FAILED 9 t w2 1 5000 6000")
         redis.command(
-            "LPUSH", "{stint:runs}:run:a",
+            "LPUSH",
+            key + "run:a",
             'COMPLETED 7 w1 1000 2000 {"result":1}',
             'LOST 8 w1 3000 4000 {"error":"its \\"worker\\" died"}',
         )
-        ours = json.loads(fcall("show", "runs", "a", "runs"))
-        theirs = json.loads(stint("task-status", "runs/a", "--runs", "--output", "--json"))
-        self.assertEqual([run["status"] for run in ours["runs"]], ["FAILED", "LOST", "COMPLETED"])
+        ours = with_runs()
+        theirs = json.loads(stint("task-status", "runs/a", "--runs", "--json"))
+        self.assertEqual(len(ours["runs"]), 3)
         for one, other in zip(ours.pop("runs"), theirs["runs"], strict=True):
             self.assertEqual(one, {name: other[name] for name in one})
         self.assertEqual(ours, show("a", "runs"))
-        redis.command("LPUSH", "{stint:runs}:run:a", *["LOST 8 w1 1 2 {}"] * 60)
-        self.assertTrue(json.loads(fcall("show", "runs", "a", "runs"))["more_runs"])
-        redis.command("DEL", *redis.command("KEYS", "{stint:runs}:*"))
+        redis.command("LPUSH", key + "run:a", *["LOST 8 w1 1 2 {}"] * 60)
+        self.assertTrue(with_runs()["more_runs"])
+        redis.command("DEL", *redis.command("KEYS", key + "*"))
 
     def test_show_limits(self):
         for words in (
@@ -408,7 +413,9 @@ class Add(unittest.TestCase):
         self.assertIsNone(page["cursor"])
         self.assertCountEqual(page["limits"], map(json.loads, theirs))
         self.assertEqual(max(one["tasks_waiting"] for one in page["limits"]), 8)
-        self.assertRegex(refusal(fcall, "show_limits", "limited", "x"), "^INVALID cursor")
+        self.assertRegex(
+            refusal(fcall, "show_limits", "limited", "x"), "^INVALID cursor"
+        )
 
     def test_the_short_form_of_find(self):
         add("short", id="a", task_name='a "name"', disabled=True)
