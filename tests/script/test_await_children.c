@@ -38,8 +38,8 @@ TEST(test_the_end_of_a_call_wakes_it_beside_a_detached_child)
         flow_start("");
         STEP_OK("open_call", "c", "+1000 until=cancel#", "{}");
         flow_queue("main", "shared", "");
-        STEP_IS("0 call WAITING 1 +0 0 0 c {}", "await_children", "c", "detached",
-                "", "main/shared");
+        STEP_IS("0 call WAITING 1 +0 0 0 c {}", "await_children", "c",
+                "detached", "", "main/shared");
         if (i < 2) {
             PAUSES();
             TAKES("");
