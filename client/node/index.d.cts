@@ -1513,7 +1513,7 @@ export class StepFailed extends StintError {
     /** The names of that class and of its bases. */
     readonly errorClasses: string[];
     /** TIMEOUT if its last try has timed out, and otherwise FAILED. */
-    readonly status: Ending | 'REFUSED';
+    readonly status: Ending | 'REFUSED' | 'UNFINISHED';
     /** A copy of what its function has thrown, with the name, the message, the plain fields
      * and the causes. It is undefined after a timeout or a crash. */
     readonly cause?: any;
@@ -1526,12 +1526,13 @@ export class ChildFailed extends StepFailed {
     constructor(step: string, failures: ChildFailed['failures'], results: unknown[]);
     /** The id of the task. */
     readonly id: string;
-    /** How it has ended, GONE if it has been deleted, or REFUSED if it could not be queued. */
-    readonly status: Ending | 'REFUSED';
+    /** How it has ended, GONE if it has been deleted, REFUSED if it could not be queued, or
+     * UNFINISHED if it is detached or shared and has outlasted its map. */
+    readonly status: Ending | 'REFUSED' | 'UNFINISHED';
     /** A result for each item. It is null where the task has failed. */
     readonly results: any[];
     /** The tasks that have failed, with the index of their items. */
-    readonly failures: {index: number; id: string; group: string; status: Ending | 'REFUSED';
+    readonly failures: {index: number; id: string; group: string; status: ChildFailed['status'];
                         error: string; error_class: string | null}[];
 }
 
