@@ -18,6 +18,7 @@ const resultBytesMax = 262144
 const sealBytesMax = 4194304
 const sealPlainBytes = 2048
 const signalBytesMax = 65536
+const stepNameBytesMax = 100
 const tagsMax = 16
 const valueBytesMax = 65536
 

@@ -17,12 +17,13 @@ import (
 // run as its steps, so each of its workers must serve f, and they have the timeout, the retries and the
 // limits of f. An undo also runs if its step has failed or has not begun: [Undone] tells which.
 func Undo[A, R any](ctx context.Context, name string, f *Function[A, R], arg A) error {
+	checkName(ctx, name)
 	r, err := enter(ctx, "undo", name)
 	if err != nil {
 		return err
 	}
 	defer r.isBusy.Store(false)
-	given, own := clean(name), f.Task(arg).body
+	given, own := name, f.Task(arg).body
 	if r.pairs[given] == nil {
 		if r.pairs == nil {
 			r.pairs = map[string]*undoPairs{}
@@ -113,7 +114,7 @@ func (r *Run) undoAll(ctx context.Context) (any, error) {
 		_, options := f.declaration()
 		rules := stepRulesOf(options)
 		rules.hasOwnRetries = true
-		_, _, err := doStep[json.RawMessage](own, "step", name+"#undo", true, stepWork(own, func(ctx context.Context) (any, error) {
+		_, _, err := doOwnStep[json.RawMessage](own, "step", name+"#undo", true, stepWork(own, func(ctx context.Context) (any, error) {
 			_, err := f.invoke(ctx, undo.Args, undo.Vars)
 			return nil, err
 		}, false, rules))

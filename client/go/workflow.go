@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 )
 
 // A StepError is the error of a step that has no retry left. Every replay gets the same one, so it has
@@ -181,15 +183,30 @@ func (r *Run) count(name string) string {
 	return counted(name, r.uses[name])
 }
 
+// checkName fails the run if no step may have this name. One with # could be taken for the count of another.
+func checkName(ctx context.Context, name string) {
+	isWrong := func(c rune) bool { return c == '#' || c < ' ' || c == 0x7f }
+	if r := RunOf(ctx); r != nil && (name == "" || len(name) > stepNameBytesMax || !utf8.ValidString(name) || strings.ContainsFunc(name, isWrong)) {
+		r.exit(failure(Permanent(fmt.Errorf("the name of a step must be 1 to %d bytes of text without # and control characters, not %.120q",
+			stepNameBytesMax, name))))
+	}
+}
+
 // doStep returns the stored outcome of a step. If there is none, work gets the name with its count,
 // and returns the step as Redis has it then. It loads no value for a blob.
-func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work func(*Run, string) *step) (value T, s *step, err error) {
+func doStep[T any](ctx context.Context, kind, name string, isBlob bool, work func(*Run, string) *step) (T, *step, error) {
+	checkName(ctx, name)
+	return doOwnStep[T](ctx, kind, name, isBlob, work)
+}
+
+// doOwnStep is like doStep, for a name that this package has made.
+func doOwnStep[T any](ctx context.Context, kind, name string, isBlob bool, work func(*Run, string) *step) (value T, s *step, err error) {
 	r, err := enter(ctx, kind, name)
 	if err != nil {
 		return value, nil, err
 	}
 	defer r.isBusy.Store(false)
-	if name = r.count(clean(name)); isChecked {
+	if name = r.count(name); isChecked {
 		r.post(object{"op": "came_to", "name": name})
 	}
 	if s = r.journal[name]; s == nil {
