@@ -169,6 +169,17 @@ def replaced(self):
     raise self.replace(add.s(1, 2))
 
 
+@app.task(name="hands_on", bind=True)
+def hands_on(self, signature):
+    note("runs." + self.request.id)
+    raise self.replace(app.signature(signature))
+
+
+@app.task(name="evaluates")
+def evaluates(text):
+    return eval(text)
+
+
 @app.task(name="ignores")
 def ignores():
     raise Ignore

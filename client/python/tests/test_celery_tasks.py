@@ -163,7 +163,7 @@ class Sending(Case):
 
     def test_a_task_that_stint_has_queued_ends_after_its_retries(self):
         id = client.queue_task("flaky", [2], group="celery", retry_failed=0)
-        self.assertEqual(self.ends(id)["result"], "2")
+        self.assertEqual(self.ends(id)["result"], 2)
         id = client.queue_task("flaky", [9], group="celery")
         dependent = client.queue_task("add", [1], group="celery",
                                       depends_on=[id])
@@ -179,7 +179,102 @@ class Sending(Case):
         self.until(lambda: "logged" in self.worker.log())
 
 
+class QueuedByStint(Case):
+    def queue(self, function, *args, **vars):
+        return client.queue_task(function, args, vars, group="celery")
+
+    def replaced_by(self, signature):
+        return self.queue("hands_on", json.loads(json.dumps(signature)))
+
+    def until_it_waits(self, id):
+        self.until(lambda: (task := self.task(id))["runs"]
+                   and task["status"] == "QUEUED")
+
+    def test_the_result_is_the_value(self):
+        for text, value in (("{'a': ['x' * 5000], 1: None}",
+                             {"a": ["x" * 5000], "1": None}),
+                            ("'None'", "None"), ("b'x'", "b'x'"),
+                            ("float('nan')", "nan")):
+            self.assertEqual(self.ends(self.queue("evaluates", text))["result"],
+                             value)
+
+    def test_it_gets_the_result_of_its_successor(self):
+        add, big = shop.add, "x" * 400_000
+        ids = {self.queue("replaced"): 3,
+               self.queue("retries", 1, queue="mail:eu", countdown=1):
+                   "mail:eu",
+               self.replaced_by(shop.replaced.s().set(queue="mail:eu")): 3,
+               self.replaced_by(shop.flaky.s(2)): 2,
+               self.replaced_by(add.s(1, 2) | add.s(3) | add.s(4)): 10,
+               self.replaced_by(add.s(1) | add.s(5).set(queue="mail:eu")): 6,
+               self.replaced_by(celery.group(add.s(1), add.s(2))): [1, 2],
+               self.replaced_by(celery.chord([add.s(4), add.s(5)],
+                                             shop.total.s())): 9,
+               self.replaced_by(shop.evaluates.s("'x' * 400_000")): big}
+        for id, value in ids.items():
+            self.assertEqual(client.results([id], WAIT_S, group="celery"),
+                             [value])
+
+    def test_it_fails_with_its_successor_and_so_does_its_dependent(self):
+        for signature in (shop.fails.s(), shop.fails.s() | shop.add.s(),
+                          celery.group(shop.fails.s(), shop.add.s(1))):
+            id = self.replaced_by(signature)
+            dependent = client.queue_task("add", [1], group="celery",
+                                          depends_on=[id])
+            self.assertIn("OSError: down", self.ends(id, "FAILED")["error"])
+            self.assertEqual(self.ends(dependent, "FAILED")["runs"], [])
+        client.requeue_task(id)
+        self.ends(id, "FAILED")
+        self.assertEqual(len(shop.noted("runs." + id)), 2)
+
+    def test_it_holds_no_slot_and_is_stopped_with_its_successor(self):
+        later = shop.add.s(1).set(countdown=3600)
+        ids = [self.replaced_by(later) for _ in range(3)]  # for two slots
+        for id in ids:
+            self.until_it_waits(id)
+        for id, act, status in zip(
+                ids, (client.run_now, client.stop_task, client.delete_task),
+                ("COMPLETED", "STOPPED", "FAILED")):
+            act(*ids_with(id) - {id})
+            self.ends(id, status)
+            self.assertEqual(len(shop.noted("runs." + id)), 1)
+
+    def test_its_successor_may_name_its_limit(self):
+        client.set_limit("alone", running=1, group="celery")
+        for limit in "alone", "alone/ann":
+            successor = shop.add.s(1).set(stint={"limits": [limit]})
+            id = client.queue_task("hands_on", [dict(successor)],
+                                   group="celery", limits=[limit])
+            self.assertEqual(self.ends(id)["result"], 1)
+
+    def test_a_workflow_calls_it(self):
+        @stint.task
+        def calls_celery():
+            return stint.current_run().call("child", {
+                "function": "hands_on", "group": "celery"},
+                dict(shop.evaluates.s("{'a': 'x' * 5000}")))
+
+        with stint.Worker(url=URL, program=STINT):
+            id = client.queue_task("calls_celery")
+            self.assertEqual(self.ends(id)["result"], {"a": "x" * 5000})
+
+    def test_it_fails_if_stint_does_not_serve_the_successor(self):
+        worker = Worker("--group", "own", settings=repr(
+            {"broker_transport_options": {"stint_queues": ["own"]}}))
+        self.addCleanup(worker.end)
+        away = dict(shop.add.s(1).set(queue="other"))
+        for signature in away, dict(shop.hands_on.s(away).set(queue="own")):
+            id = client.queue_task("hands_on", [signature], group="own")
+            self.assertIn("the queue other, which Stint does not serve",
+                          self.ends(id, "FAILED")["error"])
+
+
 class Options(Case):
+    def test_a_span_among_the_options_of_stint(self):
+        for span in datetime.timedelta(hours=5), "5h":
+            result = shop.add.apply_async([1], stint={"result_ttl": span})
+            self.assertEqual(self.ends(result.id)["result_ttl"], 18000)
+
     def test_countdown_and_eta(self):
         eta = datetime.datetime(2090, 1, 1, tzinfo=datetime.UTC)
         later = shop.add.apply_async([1], eta=eta)

@@ -20,7 +20,7 @@ from celery.backends.base import DisabledBackend
 from celery.exceptions import TimeLimitExceeded
 
 from .. import NotFound
-from . import _duplicates, _message
+from . import _duplicates, _message, _successors
 from ._request import (
     request_of,
     send_received,
@@ -94,6 +94,8 @@ def _tell(node: Node, group: str, id: str) -> None:
     except Exception:  # somebody has edited the envelope
         _log.exception("Celery cannot be told that %s has ended", id)
         return
+    if waiter := message["properties"].get(_successors.WAITER):
+        _successors.wake(node.broker, waiter)
     _duplicates.tell_replaced(node.broker, node.app.backend, message)
     backend = node.app.backend
     if (_was_killed(task) or isinstance(backend, DisabledBackend)

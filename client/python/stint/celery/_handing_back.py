@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from .. import NoRetry, Run
 from . import _bodies, _message, _names, _switch
+from ._successors import WAITER, Succession
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -37,4 +38,6 @@ def hand_back(node: Node, name: str, queues: dict[str, str], run: Run) -> str:
                                                   routing_key=queue)
     _bodies.fetch(node.broker, message)
     node.channel.put_in_list(queue, message)
+    if waiter := message["properties"].get(WAITER):
+        Succession(node.broker, run, waiter).note_away(queue)
     return "handed to Celery's worker, in the queue " + queue

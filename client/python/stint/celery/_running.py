@@ -16,11 +16,14 @@ The saved state has these keys, all optional:
     error     the error of that run
     late      the run has killed its process at the hard time limit
     told      the run that has ended the task has told Celery how
+    waiter    Stint has queued the task, and it waits: see _successors.py
+    pause     the seconds of its last wait
 """
 from __future__ import annotations
 
 import contextlib
 import functools
+import json
 import logging
 import os
 import signal
@@ -38,6 +41,8 @@ from celery.exceptions import TimeLimitExceeded
 from celery.worker import state as worker_state
 
 from .. import Again, Cancelled, NoRetry, Retry, Run
+from .._base import json as _json
+from .._base.generated import LARGE_BYTES_MAX
 from .._runs import outcome
 from . import (
     _bodies,
@@ -46,6 +51,7 @@ from . import (
     _names,
     _revoking,
     _sending,
+    _successors,
     _time_limits,
 )
 from ._message import ENVELOPE, Message
@@ -59,6 +65,7 @@ from ._request import (
     tell_timeout,
 )
 from ._skipping import Skipped
+from ._successors import WAITER, Succession, Waiter
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -67,6 +74,10 @@ LOST_MAX = 5                 # then even a task that may run twice fails
 RETRY_CHARS_MAX = 100_000    # a saved state has up to 256 KiB
 PAUSE_S = 1.0                # before a task that could not begin is tried again
 HANDLERS_MS = 600_000        # for errbacks and on_failure after a time limit
+WAIT_S_MIN, WAIT_S_MAX = 0.05, 60.0  # between two checks of a successor
+# A worker of 0.5 knows no waiter. It cannot read this retry, so it gives the
+# task back instead of calling the function again.
+_NOT_FOR_0_5 = {"retry": "{}"}
 
 _log = logging.getLogger("celery.worker.strategy")
 
@@ -84,6 +95,15 @@ def _shown(text: str | None) -> str | None:
     if text is None or text == "None":
         return None
     return text[:10_000].replace("\0", "").encode("utf-8", "replace").decode()
+
+
+def _stored(value: Any, shown: str | None) -> Any:
+    """Returns the value if JSON can hold it, or else its repr."""
+    with contextlib.suppress(TypeError, ValueError, RecursionError):
+        data = json.loads(json.dumps(value))  # It makes strings of keys.
+        if outcome.size_of(_json.dumps(data)) <= LARGE_BYTES_MAX:
+            return data
+    return _shown(shown)
 
 
 def _chord_warning(request: Any) -> str | None:
@@ -137,6 +157,7 @@ class Delivery:
         self.is_by_name = is_single and ENVELOPE not in run.vars
         self.retry: Message | None = None
         self.successor: str | None = None
+        self.succession: Succession | None = None
         self.is_requeued = False
         self.is_told = False  # Celery knows how the task has ended
         self.request: Any = None
@@ -329,6 +350,45 @@ class Delivery:
             return False
         self._end_lost(why or "the worker was lost")
 
+    # ---- A task that Stint has queued, and its successors -------------------
+
+    def _join_succession(self) -> None:
+        run = self.run
+        waiter = (Waiter(group=run.group, id=run.id, run=run.run_id)
+                  if self.is_by_name
+                  else self.message["properties"].get(WAITER))
+        if waiter:
+            self.succession = Succession(self.node.broker, run, waiter)
+
+    def _gives_value(self) -> bool:
+        """Tells whether a caller in Stint gets the result of this run."""
+        return ENVELOPE not in self.run.vars or bool(
+            self.succession and self.has_id(self.succession.waiter["id"]))
+
+    def _await_successor(self, waiter: Waiter) -> Any:
+        run = self.run
+        found = patiently(
+            lambda: _successors.outcome_for(self.node.broker, waiter))
+        if found is None:  # A signal comes just before its sender has ended.
+            pause = (WAIT_S_MIN if run.signal_data
+                     else min(2 * self.state.get("pause", 0.5), WAIT_S_MAX))
+            raise Again(after=pause, signal=True, state={
+                "waiter": waiter, "pause": pause, **_NOT_FOR_0_5})
+        if found["status"] == "COMPLETED":
+            return found["result"]
+        if found["status"] != "STOPPED":
+            self._fail(found["error"])
+        run.save({})  # A requeue calls the function again.
+        raise Skipped(found["error"])
+
+    def _wake_waiter(self, has_failed: bool) -> None:
+        """The members of a chord do not wake it one by one."""
+        succession = self.succession
+        if succession and not self.is_by_name and (
+                has_failed or succession.is_away
+                or self._gives_value() and not succession.has_handed_on):
+            _successors.wake(self.node.broker, succession.waiter)
+
     # ---- The run ------------------------------------------------------------
 
     def _receive(self) -> None:
@@ -389,7 +449,7 @@ class Delivery:
             return task.__trace__(request.id, request.args, request.kwargs,
                                   context)
 
-    def _call(self) -> str | None:
+    def _call(self) -> Any:
         pid = os.getpid()
         self.node.events.count_start()
         try:
@@ -415,16 +475,25 @@ class Delivery:
                                 else (0, shown, seconds))
         if self.retry is None and (info is None or info.state in (
                 states.IGNORED, states.RETRY)):  # another task goes on
-            return self.successor or (
-                None if self.request.ignore_result else _shown(shown))
+            if succession := self.succession:
+                patiently(succession.close)
+                if self.is_by_name and succession.has_handed_on:
+                    return self._await_successor(succession.waiter)
+            if self.successor or self.request.ignore_result:
+                return self.successor
+            if info is None and self._gives_value():
+                return _stored(value, shown)
+            return _shown(shown)
         self.is_told = True
         if info is None:
             self._end_failed("it has asked for a retry")
         self._end_failed(_text_of(
             info.state == states.RETRY and info.retval.exc or info.retval))
 
-    def _perform(self) -> str | None:
+    def _perform(self) -> Any:
         state, run = self.state, self.run
+        if "waiter" in state:
+            return self._await_successor(state["waiter"])
         if "failed" in state or "ended" in state and self._end_of(
                 state["ended"])[0] != "FINAL":
             self.is_told = "told" in state
@@ -435,6 +504,7 @@ class Delivery:
         self.message = _message.message_of(
             {"vars": {ENVELOPE: state["retry"]}} if "retry" in state
             else run.task, self.task.name)
+        self._join_succession()
         if "started" in state or "again" in state:
             self.message["properties"]["delivery_info"]["redelivered"] = True
         if "started" in state:  # counted first: decoding may be what crashes
@@ -455,24 +525,33 @@ class Delivery:
             if self._is_settled(state["started"]):
                 self.request.send_event("task-succeeded", result=None,
                                         runtime=None)
-                return None
+                if not self._gives_value():
+                    return None
+                value = self.task.backend.get_result(self.request.id)
+                return _stored(value, repr(value))
             self._save(**{**self.state, "started": run.run_id, "late": False})
         _duplicates.tell_replaced(self.node.broker, self.task.backend,
                                   self.message)
         self._drop_if_revoked()
-        if was_ended and (warning := _chord_warning(self.request)):
+        if was_ended and not self._gives_value() and (
+                warning := _chord_warning(self.request)):
             logging.getLogger("stint.celery").warning("%s", warning)
             return " ".join(filter(None, (self._call(), warning)))
         return self._call()
 
-    def perform(self) -> str | None:
+    def perform(self) -> Any:
         """Returns the result for Stint, or raises Retry, NoRetry, Again or
         Skipped."""
         token = _sending.running.set(self)
         before = self.state
         try:
-            return self._perform()
-        except (Retry, NoRetry):
+            result = self._perform()
+            self._wake_waiter(has_failed=False)
+            return result
+        except (NoRetry, Skipped):
+            self._wake_waiter(has_failed=True)
+            raise
+        except Retry:
             raise
         except Exception as e:
             logging.getLogger("stint.celery").exception(

@@ -18,9 +18,11 @@ from celery.utils.saferepr import saferepr
 
 from .. import NotFound, Refused
 from .._base.ids import id_text
+from .._base.time import in_seconds
 from . import _bodies, _duplicates, _message, _names
 from ._broker import Broker
 from ._message import Message
+from ._successors import WAITER, Succession
 
 #: Stint's timeout comes this much after the hard time limit. It ends a run that
 #: the exception of _time_limits.py has not ended.
@@ -37,6 +39,9 @@ _ALWAYS_AGAIN = {"retry_failed": -1, "retry_delay": 0, "max_crashes": -1}
 
 class Running(Protocol):
     """The run that sends a message."""
+
+    #: None unless a task that Stint has queued depends on this run.
+    succession: Succession | None
 
     def has_id(self, celery_id: str) -> bool: ...
 
@@ -62,8 +67,7 @@ def definition_of(name: str) -> Any:
     return None
 
 
-def _note_repr(body: Any, headers: Any, properties: dict[str, Any],
-               **_: Any) -> None:
+def _note_repr(body: Any, headers: Any, properties: dict[str, Any]) -> None:
     """Celery makes the reprs itself unless the sender gives them. Only the
     original arguments can tell which it was, and a transport gets none."""
     if not isinstance(body, tuple) or "argsrepr" not in (headers or ()):
@@ -75,7 +79,16 @@ def _note_repr(body: Any, headers: Any, properties: dict[str, Any],
             properties[_message.HAS_REPR] = True
 
 
-signals.before_task_publish.connect(_note_repr)
+def _before_publish(body: Any, headers: Any, properties: dict[str, Any],
+                    routing_key: str = "", exchange: str = "",
+                    **_: Any) -> None:
+    _note_repr(body, headers, properties)
+    if (run := running.get()) is not None and run.succession is not None:
+        run.succession.mark(properties.get("correlation_id", ""), body,
+                            properties, routing_key or exchange)
+
+
+signals.before_task_publish.connect(_before_publish)
 
 
 def rate_limit_of(task: Any) -> Any:
@@ -91,8 +104,11 @@ def timeout_of(time_limit: float | None) -> float | None:
 
 def _own_options(message: Message, task: Any) -> dict[str, Any]:
     """Returns what the application has passed as `stint`."""
-    options = {**(getattr(task, "stint", None) or {}),
-               **(message["properties"].get("stint") or {})}
+    if given := message["properties"].get("stint"):  # They are stored as JSON.
+        given = message["properties"]["stint"] = {
+            name: in_seconds(value) if isinstance(value, timedelta) else value
+            for name, value in given.items()}
+    options = {**(getattr(task, "stint", None) or {}), **(given or {})}
     errors = {name: "is not an option for a Celery task; those are "
               + ", ".join(_OWN_OPTIONS)
               for name in options if name not in _OWN_OPTIONS}
@@ -208,31 +224,48 @@ def _queue_later_one(broker: Broker, message: Message,
         return []
 
 
-def send(broker: Broker, message: Message, group: str, *,
-         is_broadcast: bool = False) -> None:
-    """Does nothing if the message is queued already."""
+def _send(broker: Broker, message: Message, group: str,
+          is_broadcast: bool) -> str | None:
+    """Returns the id of the message's task, or None if it has become the next
+    run of its sender."""
     run, celery_id = running.get(), message["headers"]["id"]
     if run is not None and run.has_id(celery_id):
         run.raise_if_interrupted()  # a bare `except` may ask for a retry
         if run.take_retry(message, group):
-            return
+            return None
     task = definition_of(message["headers"]["task"])
     id = _names.id_of(celery_id)
     options = {**_options(message, task, is_broadcast), "id": id,
                "group": group}
+    if (run and run.succession and WAITER in message["properties"]
+            and options.get("limits")):
+        options["limits"] = run.succession.limits_for(group, options["limits"])
     if options.get("on_duplicate") == "replace" and options.get("unique"):
         _duplicates.join(broker, message, group, options["unique"])
     if run is not None and run.has_id(celery_id):  # also in another group
         _queue_later_one(broker, message, options)
         run.note_successor(_later_id(message), group)
-        return
+        return _later_id(message)
     try:
         kept = _queue(broker, message, options)
     except Refused as why:
         if not _is_taken(why):
             raise
         if _is_queued(broker, message, group, id):
-            return
+            return id
         kept = _queue_later_one(broker, message, options)
+        id = _later_id(message)
     if kept:
         _duplicates.tell_kept((task or current_app).backend, message, kept[0])
+    return id
+
+
+def send(broker: Broker, message: Message, group: str, *,
+         is_broadcast: bool = False) -> None:
+    """Does nothing if the message is queued already."""
+    succession = run.succession if (run := running.get()) else None
+    if succession:
+        succession.note_seen(message)
+    id = _send(broker, message, group, is_broadcast)
+    if succession and id:
+        succession.note_queued(message, group, id)
