@@ -99,6 +99,13 @@ class FrozenDicts(Case):
                          unique.delay({"a": [2], "b": {"c": 1}}).id)
         self.assertRaises(stint.Refused, same.delay, frozendict({1: 2}))
 
+    def test_an_annotation_brings_one_back(self):
+        @task
+        def kind_of(one: frozendict[str, int]):
+            return type(one).__name__
+
+        self.assertEqual(kind_of.delay(frozendict(a=1)).get(), "frozendict")
+
     def test_values_of_a_workflow(self):
         one = frozendict(a=1)
 

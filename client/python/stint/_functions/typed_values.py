@@ -46,7 +46,7 @@ _SCALARS = (Any, _Unknown, object, None, type(None), bool, int, float, str,
             Ellipsis)
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
           abc.Iterable, typing.Union)
-_DICTS = (*_json.DICTS, abc.Mapping, abc.MutableMapping)
+_DICTS = (dict, abc.Mapping, abc.MutableMapping)
 _LEAVES = frozenset((str, int, float, bool, type(None)))
 _MANY = (list, set, frozenset)
 _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
