@@ -330,6 +330,11 @@ function commands.PTTL(name)
     return not live(name) and -2 or keys[name].ends and keys[name].ends - clock or -1
 end
 
+-- The store has no maxmemory.
+function commands.INFO()
+    return '# Memory\r\nused_memory:0\r\nmaxmemory:0\r\n'
+end
+
 function commands.TIME()
     return {digits(math.floor(clock / 1000)), digits(clock % 1000 * 1000)}
 end
