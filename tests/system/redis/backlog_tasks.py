@@ -124,7 +124,8 @@ class Trial:
 
     def watch(self) -> None:
         while not self.done.wait(0.01):
-            self.peak = max(self.peak, self.server.info("memory")["used_memory"])
+            used = self.server.info("memory")["used_memory"]
+            self.peak = max(self.peak, used)
             if self.backlog.has_cache:
                 self.feed_cache(1)
 
@@ -137,7 +138,7 @@ class Trial:
             pass  # The workflows have left no room.
 
     def has_room(self) -> bool:
-        """Deletes what is left of the cache, and tells whether the pieces are gone."""
+        """Deletes the cache, and tells whether the pieces are gone."""
         for key in self.server.scan_iter("cache:*", count=1000):
             self.server.delete(key)
         return (not self.server.exists("{stint:main}:dropped") and
@@ -154,8 +155,8 @@ class Trial:
 
     def run(self, n: int) -> None:
         backlog, client = self.backlog, self.client
-        self.server.config_set("maxmemory-policy",
-                               "volatile-lru" if backlog.has_cache else "noeviction")
+        policy = "volatile-lru" if backlog.has_cache else "noeviction"
+        self.server.config_set("maxmemory-policy", policy)
         self.feed_cache(self.limit // 16384 * backlog.has_cache)
         threading.Thread(target=self.watch, daemon=True).start()
         before = client.stats()[0]
@@ -172,15 +173,16 @@ class Trial:
             client.stats()[0][name]
             for name in ("queued", "waiting", "assigned", "running")))
         self.done.set()
-        assert client.stats()[0]["failed"] == before["failed"], program("errors")
+        n_failed = client.stats()[0]["failed"]
+        assert n_failed == before["failed"], program("errors")
 
 
 def main(limit: int, slots: int, times: int, names: list[str]) -> None:
     for name in BACKLOGS if names == ["all"] else names:
         trial, began = Trial(BACKLOGS[name], limit), time.monotonic()
         trial.run(n := times * limit // MIB)
-        print(f"{name}: {n} workflows in {time.monotonic() - began:.0f} s, peak",
-              f"{trial.peak / MIB:.0f} MiB of {limit // MIB}", flush=True)
+        print(f"{name}: {n} workflows in {time.monotonic() - began:.0f} s,",
+              f"peak {trial.peak / MIB:.0f} MiB of {limit // MIB}", flush=True)
         assert (not trial.backlog.is_bounded
                 or trial.peak <= 1.5 * limit + slots * MIB)
         program("group", "main", "--purge", "--status", "COMPLETED", "--yes")
