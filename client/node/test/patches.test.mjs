@@ -44,6 +44,45 @@ scenario('old code waits beside a slow branch', async () => {
     assert.deepEqual(done, ['pay2', 'label', 'weigh']);
 });
 
+async function waitsAssert(newCode, oldCode) {
+    const packed = (code) => async (run) => {
+        await code(run);
+        await run.waitFor('packed');
+    };
+    const job = await queue(packed(newCode));
+    await t.run();
+    const effects = [...done];
+    deploy(packed(oldCode));
+    await t.client.signalTask(job.id, true, {name: 'packed'});
+    await t.run();
+    assert.deepEqual(done, effects);
+    assert.match((await t.client.why(job.id)).reason, /patch provider,/);
+    deploy(packed(newCode));
+    await job.result();
+    assert.deepEqual(done, effects);
+}
+
+scenario('old code begins no step of a fan-out', async () => {
+    const cart = (payment) => (run) => Promise.all([run, run, run].map(payment));
+    await waitsAssert(cart(patched()), cart(old));
+});
+
+scenario('old code begins no step beside the one in before', async () => {
+    await waitsAssert(patched(), (run) => Promise.all([step(run, 'reserve'), old(run), step(run, 'reserve')]));
+});
+
+scenario('a fan-out goes on without the condition', async () => {
+    const cart = (hasCondition) => async (run) => {
+        if (!hasCondition || await run.patched('review', {before: 'pay'}))
+            await run.waitFor('review');
+        await Promise.all([old(run), old(run), step(run, 'reserve')]);
+    };
+    const job = await queue(order(cart(true)));
+    await t.run();
+    await deployed(job, cart(false), 'review');
+    assert.deepEqual(done.toSorted(), ['label', 'pay', 'pay', 'reserve', 'weigh']);
+});
+
 scenario('a slow branch does not hold code without the condition', async () => {
     const job = await queue(order(reviewed(true)));
     await t.run();

@@ -41,6 +41,14 @@ async def reviewed(run, has_condition=True):
     await old(run)
 
 
+async def reserve(run):
+    await run.step("reserve", note, "reserve")
+
+
+async def nothing(run):
+    pass
+
+
 async def slow(run):
     await asyncio.sleep(0.05)
     await run.step("label", note, "label")
@@ -86,6 +94,54 @@ class Branches(Case):
         self.deploy(job, partial(order, limited, slow), "packed")
         job.get()
         self.assertEqual(done, ["label", "weigh", "pay"])
+
+    def assert_waits(self, new_code, old_code):
+        job = self.queue(new_code)
+        self.t.run()
+        effects = list(done)
+        self.deploy(job, old_code, "packed")
+        self.assertEqual(done, effects)
+        self.assertIn("patch provider,", self.client.why(job.id)["reason"])
+        body.side_effect = new_code
+        job.get()
+        self.assertEqual(done, effects)
+
+    def test_old_code_begins_no_step_of_a_fan_out(self):
+        async def cart(payment, run):
+            await asyncio.gather(*(payment(run) for _ in range(3)))
+            await run.wait_for("packed")
+
+        self.assert_waits(partial(cart, new), partial(cart, old))
+
+    def test_old_code_begins_no_step_beside_the_one_in_before(self):
+        async def both(run):
+            await asyncio.gather(reserve(run), old(run), reserve(run))
+
+        self.assert_waits(partial(order, new, nothing),
+                          partial(order, both, nothing))
+
+    def test_old_code_begins_no_step_in_a_thread(self):
+        def cart(has_patch, run):
+            is_new = has_patch and run.patched("provider", before="pay")
+            name = "pay2" if is_new else "pay"
+            with ThreadPoolExecutor() as pool:
+                list(pool.map(lambda _: run.step(name, note, name), range(3)))
+            run.wait_for("packed")
+
+        leftovers.install()
+        with mock.patch.object(patches, "PATIENCE_S", 0.2):
+            self.assert_waits(partial(cart, True), partial(cart, False))
+
+    def test_a_fan_out_goes_on_without_the_condition(self):
+        async def cart(has_condition, run):
+            if not has_condition or await run.patched("review", before="pay"):
+                await run.wait_for("review")
+            await asyncio.gather(old(run), old(run), reserve(run))
+
+        job = self.queue(partial(order, partial(cart, True), slow))
+        self.t.run()
+        self.deploy(job, partial(order, partial(cart, False), slow), "review")
+        self.assertCountEqual(done, ["label", "weigh", "pay", "pay", "reserve"])
 
     def test_threads_get_the_time_to_come_to_their_steps(self):
         def labels(run):

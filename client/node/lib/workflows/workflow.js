@@ -27,7 +27,7 @@ const {plainCall, startOverFrame} = require('./start_over.js');
 const {inside} = require('./steps/current.js');
 const {stepKey} = require('./steps/keys.js');
 const {StepNames} = require('./steps/names.js');
-const {OldWay, markersIn} = require('./steps/patches.js');
+const {OldWay, isToBegin} = require('./steps/patches.js');
 const {StepPromise} = require('./steps/promise.js');
 const {detailOf, raisedOption} = require('./steps/retries.js');
 const {StepRounds} = require('./steps/rounds.js');
@@ -136,10 +136,8 @@ class Workflow {
     #trouble;
     /** @type {Outcome | undefined} the run leaves, or starts over */
     #ending;
-    /** @type {string | undefined} the frame with which the run leaves, if its code lacks a patch */
-    #patchWait;
-    /** @type {ReturnType<typeof markersIn> | undefined} once steps are loaded */
-    #markers;
+    /** @type {OldWay | undefined} once steps are loaded */
+    #oldWay;
     /** @type {import('./journal/replay.js').Replay | undefined} if earlier runs have stored steps */
     replay;
     isSaving = () => false; // a run.save waits for Redis
@@ -452,15 +450,17 @@ class Workflow {
     async #doChecked(kind, name, work, timers, rename) {
         if (this.replay !== undefined) {
             await this.load();
-            this.#markers ??= markersIn(this.journal.steps);
+            this.#oldWay ??= new OldWay(this, this.#turns, () => this.#hadBranches);
         }
         if (this.replay !== undefined && rename !== undefined && !this.journal.steps.has(name))
             name = await rename();
         const stored = this.journal.steps.get(name), hasWork = !['COMPLETED', 'FAILED'].includes(stored?.status);
         if (checkMode.isOn)
             this.#checkTell(name);
-        if (this.#markers?.has(name) && (stored === undefined || stored.status === 'RETRYING'))
-            await this.#markersPass(name);
+        if (this.#oldWay?.markers.length > 0 && isToBegin(stored) && !await this.#oldWay.admits(name)) {
+            this.#ending ??= {again: LEFT};
+            throw LEAVES;
+        }
         this.names.raceCheck(name, stored !== undefined);
         if (hasWork && this.#waits?.stored?.isUnproven)
             await this.#waits.prove();
@@ -490,18 +490,6 @@ class Workflow {
             (step) => step.kind === 'part' || step.name.startsWith('patched:') ? [] : step.name));
         this.#unchecked.delete(name);
         this.journal.checkTell('came_to', name, this.replay?.hasReadState);
-    }
-
-    /** Throws LEAVES if the step would take the old way of a patch beside the new one.
-     * @param {string} name */
-    async #markersPass(name) {
-        const ending = await new OldWay(this, name, this.#markers.get(name))
-            .ending(this.#turns, () => this.#hadBranches);
-        if (ending !== undefined) {
-            this.#patchWait ??= ending;
-            this.#ending ??= {again: LEFT};
-            throw LEAVES;
-        }
     }
 
     /** Warns if a try goes on without the step that ran last. Call it when the stored steps have
@@ -709,7 +697,7 @@ class Workflow {
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#trouble ?? (this.#ending?.again === LEFT
-            ? {again: this.#patchWait ?? LEFT} : this.#withFailures(this.#ending ?? this.#outcome));
+            ? {again: this.#oldWay?.ending ?? LEFT} : this.#withFailures(this.#ending ?? this.#outcome));
         for (const [failure, cause] of this.#thrown)
             if (failure !== outcome?.error) // which is in the run's stack
                 this.#show(failure.step, cause);

@@ -38,7 +38,7 @@ from .pause import Pause, Paused
 from .start_over import next_arguments
 from .steps.keys import step_key
 from .steps.names import StepNames
-from .steps.patches import OldWay, Patch, markers_in
+from .steps.patches import OldWay, Patch, is_to_begin
 from .steps.rounds import StepRounds
 from .steps.slots import spend
 from .steps.work import inside, is_of_first_release, try_of
@@ -129,7 +129,7 @@ class Workflow:
     _open: OpenBranches | None = None  # once there may be several
     _stored_waits: StoredWaits | None = None  # once a replay has a new wait
     _check: CheckedReplay | None = None  # under stint check
-    _markers: dict[str, list[Step]] | None = None  # once steps are loaded
+    _old_way: OldWay | None = None  # once steps are loaded
     _next: dict[str, Any] | None = None  # the arguments of start_over
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
@@ -206,20 +206,20 @@ class Workflow:
         patch = Patch(self.run, self.journal, name, self.names.next_of(before))
         return self.begin("step", patch.step_name, patch, is_async)
 
-    def _read_markers(self) -> None:
+    def _read_markers(self) -> OldWay:
         with self._lock:
-            if self._markers is None:
-                self._markers = markers_in(self.journal.steps)
+            self._old_way = self._old_way or OldWay(
+                self.run, self.journal, self.names, self._branches)
+            return self._old_way
 
     async def _pass_markers(self, manner: Manner, name: str,
-                            markers: list[Step]) -> None:
-        """Raises Waits if the step would take the old way of a patch beside the
+                            old_way: OldWay) -> None:
+        """Raises Waits if the run would take the old way of a patch beside the
         new one."""
-        if self.journal.steps.get(name, _NEW).get("status") not in (
-                None, "RETRYING"):
-            return
-        if ending := await OldWay(self.run, self.journal, self.names,
-                                  self._branches, markers).ending(manner):
+        if manner.is_async and old_way.lacked(old_way.markers):
+            # Another branch may be about to come to the step in `before`.
+            await self._turns_here().take_before_open()
+        if ending := await old_way.ending(manner):
             self._stop(name).ending = ending
             raise Waits
 
@@ -274,8 +274,7 @@ class Workflow:
                 if not self._is_fresh:
                     if not journal.is_loaded:
                         await self._load(manner)
-                    if self._markers is None:
-                        self._read_markers()
+                    old_way = self._old_way or self._read_markers()
                     if type(work) is Patch and work.is_passed(
                             name, journal.steps):
                         self.names.uncount(name)
@@ -288,9 +287,8 @@ class Workflow:
                         name = await self._name_of(manner, wait, name)
                     if check_mode.is_on:
                         self._checked.note_step(name)
-                    if self._markers and name in self._markers:
-                        await self._pass_markers(manner, name,
-                                                 self._markers[name])
+                    if old_way.markers and is_to_begin(journal.steps.get(name)):
+                        await self._pass_markers(manner, name, old_way)
                     self._rounds.check(kind, name)
                     if self._stored_waits and self._stored_waits.is_unproven():
                         work = partial(self._proven, self._stored_waits, work)

@@ -37,83 +37,102 @@ function patched(flow, name, given) {
     return flow.replay === undefined || journal.isLoaded ? answer() : flow.load().then(answer, store);
 }
 
-/** Returns the markers by the step that they name in `before`. It deletes the void ones from `steps`,
- * because no run comes to them.
- * @param {Map<string, Step>} steps @returns {Map<string, Step[]>} */
-function markersIn(steps) {
-    const markers = new Map();
-    for (const step of steps.values()) {
-        if (step.before !== undefined && steps.has(step.name + VOID))
-            steps.delete(step.name);
-        else if (step.before !== undefined)
-            markers.set(step.before, [...markers.get(step.before) ?? [], step]);
-    }
-    return markers;
-}
+/** @param {Step | undefined} step */
+const isToBegin = (step) => step === undefined || step.status === 'RETRYING';
 
-// A step that stored markers name in `before`, and that is to begin.
+// Holds back the new steps of a run that has come to the old way of a patch. One of them decides for all.
 class OldWay {
     #flow;
-    #name;
-    #markers;
+    #turns;
+    #hadBranches;
+    /** @type {Step[]} those that may yet hold a step back, in their order */
+    markers = [];
+    /** @type {Step[]} the steps that may be behind a marker, up to the last one to which the run has not come */
+    #ahead;
+    #last;
+    /** @type {Promise<void> | undefined} */
+    #deciding;
+    /** @type {string | undefined} the frame that ends the run, once no step may begin */
+    ending;
 
-    /** @param {Workflow} flow @param {string} name @param {Step[]} markers */
-    constructor(flow, name, markers) {
-        this.#markers = markers;
+    /** It deletes the void markers from the journal, because no run comes to them.
+     * @param {Workflow} flow @param {import('../journal/turns.js').Turns} turns
+     * @param {() => boolean} hadBranches tells whether steps of this run have overlapped */
+    constructor(flow, turns, hadBranches) {
+        const {steps} = flow.journal;
         this.#flow = flow;
-        this.#name = name;
+        this.#turns = turns;
+        this.#hadBranches = hadBranches;
+        for (const step of steps.values()) {
+            if (step.before !== undefined && steps.has(step.name + VOID))
+                steps.delete(step.name);
+            else if (step.before !== undefined && isToBegin(steps.get(step.before)))
+                this.markers.push(step);
+        }
+        this.#ahead = this.markers.length === 0 ? []
+            : [...steps.values()].filter(({kind, name}) => kind !== 'part' && !name.startsWith(PREFIX));
+        this.#last = this.#ahead.at(-1)?.index ?? -1;
     }
 
-    /** @returns {Step[]} */
-    get #unasked() {
-        return this.#markers.filter(({name}) => !this.#flow.names.hasComeTo(name));
+    // The markers to whose `before` the run has come instead.
+    get #met() {
+        const {names} = this.#flow;
+        return this.markers.filter(({name, before}) => names.hasComeTo(before) && !names.hasComeTo(name));
     }
 
-    /** @param {Step} marker */
-    #behind(marker) {
-        return this.#flow.journal.steps.values().filter(
-            ({index, kind, name}) => index > marker.index && kind !== 'part' && !name.startsWith(PREFIX));
-    }
-
-    // A marker with steps behind it to which the run has not come.
-    get #lacked() {
-        return this.#unasked.find(
-            (marker) => this.#behind(marker).some(({name}) => !this.#flow.names.hasComeTo(name)));
+    /** Returns an unasked marker with steps behind it to which the run has not come.
+     * @param {Step[]} markers */
+    #lacked(markers) {
+        const {names} = this.#flow;
+        while (this.#ahead.length > 0 && names.hasComeTo(this.#ahead.at(-1).name))
+            this.#ahead.pop();
+        const ahead = this.#ahead.at(-1)?.index ?? -1;
+        return markers.find(({index, name}) => index < ahead && !names.hasComeTo(name));
     }
 
     /** A slow branch may yet come to the stored steps.
-     * @param {import('../journal/turns.js').Turns} turns */
-    async #branchesAwait(turns) {
+     * @param {string} name of the step that asks */
+    async #branchesAwait(name) {
         const flow = this.#flow, {run} = flow, endMs = performance.now() + PATIENCE_MS;
-        while (this.#lacked !== undefined) {
-            await turns.beforeOpen();
+        while (this.#lacked(this.#met) !== undefined) {
+            await this.#turns.beforeOpen();
             flow.journal.check();
             if (!(flow.isSaving() || isOutside(run) || isFileBusy(run)) || performance.now() >= endMs ||
                 !hasTime(run))
                 return;
             // The look must not count as something that the handler has started.
-            await new Promise((go) => inside.run({flow, name: this.#name}, setTimeout, go, LOOK_MS));
+            await new Promise((go) => inside.run({flow, name}, setTimeout, go, LOOK_MS));
         }
     }
 
-    /** Returns the frame that ends the run, if the step must not begin.
-     * @param {import('../journal/turns.js').Turns} turns
-     * @param {() => boolean} hadBranches tells whether steps of this run have overlapped */
-    async ending(turns, hadBranches) {
-        await this.#branchesAwait(turns);
-        const lacked = this.#lacked;
+    /** @param {string} name of the step that asks */
+    async #decide(name) {
+        await this.#branchesAwait(name);
+        const met = this.#met, lacked = this.#lacked(met);
         if (lacked !== undefined) {
-            warn(this.#flow.run, `step ${this.#name} does not begin, because this code lacks the patch ${
-                lacked.name.slice(PREFIX.length)}. The workflow waits for code that has it.`);
-            return `{"type":"again","left":true,"after":${AFTER_S},"patch":${lacked.index}}`;
+            warn(this.#flow.run, `step ${lacked.before} does not begin, because this code lacks the patch ${
+                lacked.name.slice(PREFIX.length).split('#')[0]}. The workflow waits for code that has it.`);
+            this.ending = `{"type":"again","left":true,"after":${AFTER_S},"patch":${lacked.index}}`;
+            return;
         }
         // Code that has come to steps behind a marker has only lost the condition, unless those steps
         // may belong to another branch.
-        for (const marker of this.#unasked)
-            if (hadBranches() || this.#behind(marker).next().done)
+        for (const marker of met)
+            if (this.#hadBranches() || marker.index > this.#last)
                 await this.#flow.journal.ask('part', marker.name + VOID);
-        return undefined;
+        this.markers = [...new Set(this.markers).difference(new Set(met))];
+    }
+
+    /** Is told that a step is to begin. Resolves with false if it must not.
+     * @param {string} name */
+    async admits(name) {
+        this.markers = this.markers.filter((marker) => !this.#flow.names.hasComeTo(marker.name));
+        if (this.#lacked(this.markers) !== undefined) // Another branch may be about to come to `before`.
+            await this.#turns.beforeOpen();
+        while (this.ending === undefined && this.#met.length > 0)
+            await (this.#deciding ??= this.#decide(name).finally(() => this.#deciding = undefined));
+        return this.ending === undefined;
     }
 }
 
-module.exports = {OldWay, markersIn, patched};
+module.exports = {OldWay, isToBegin, patched};

@@ -7,6 +7,7 @@ the replay is that of the old code: the step that has made it false stays."""
 from __future__ import annotations
 
 import asyncio
+import threading
 import time
 from collections.abc import Container
 from typing import Any
@@ -46,61 +47,72 @@ class Patch:
         return True
 
 
-def markers_in(steps: dict[str, Step]) -> dict[str, list[Step]]:
-    """Returns the markers by the step that they name in `before`. It deletes
-    the void ones from `steps`, because no run comes to them."""
-    markers: dict[str, list[Step]] = {}
-    for marker in [step for step in steps.values() if "before" in step]:
-        if marker["name"] + _VOID in steps:
-            del steps[marker["name"]]
-        else:
-            markers.setdefault(marker["before"], []).append(marker)
-    return markers
+def is_to_begin(step: Step | None) -> bool:
+    return step is None or step["status"] == "RETRYING"
 
 
 class OldWay:
-    """A step that stored markers name in `before`, and that is to begin."""
+    """Holds back the new steps of a run that has come to the old way of a
+    patch. One of them decides for all."""
 
     def __init__(self, run: Run, journal: Journal, names: StepNames,
-                 branches: Branches, markers: list[Step]) -> None:
+                 branches: Branches) -> None:
+        """It deletes the void markers from the journal, because no run comes to
+        them."""
         self._run, self._journal, self._names = run, journal, names
-        self._branches, self._markers = branches, markers
+        self._branches, steps = branches, journal.steps
+        #: Those that may yet hold a step back, in their order.
+        self.markers: list[Step] = []
+        for marker in [step for step in steps.values() if "before" in step]:
+            if marker["name"] + _VOID in steps:
+                del steps[marker["name"]]
+            elif is_to_begin(steps.get(marker["before"])):
+                self.markers.append(marker)
+        # The steps that may be behind a marker, up to the last one to which the
+        # run has not come.
+        self._ahead = [step for name, step in steps.items()
+                       if step["kind"] != "part"
+                       and not name.startswith(_PREFIX)] if self.markers else []
+        self._last = self._ahead[-1]["index"] if self._ahead else -1
+        self._deciding, self._looking = threading.Lock(), threading.Lock()
+        self._ending: dict[str, Any] | None = None
 
-    def _unasked(self) -> list[Step]:
-        return [marker for marker in self._markers
+    def _unasked(self, markers: list[Step]) -> list[Step]:
+        return [marker for marker in markers
                 if not self._names.has_begun(marker["name"])]
 
-    def _behind(self, marker: Step) -> list[str]:
-        return [name for name, step in self._journal.steps.items()
-                if step["index"] > marker["index"] and step["kind"] != "part"
-                and not name.startswith(_PREFIX)]
+    def _met(self) -> list[Step]:
+        """Returns the markers to whose `before` the run has come instead."""
+        return self._unasked([marker for marker in self.markers
+                              if self._names.has_begun(marker["before"])])
 
-    def _lacked(self) -> Step | None:
-        """Returns a marker with steps behind it to which the run has not
-        come."""
-        return next((marker for marker in self._unasked() if not all(
-            map(self._names.has_begun, self._behind(marker)))), None)
+    def lacked(self, markers: list[Step]) -> Step | None:
+        """Returns an unasked marker with steps behind it to which the run has
+        not come."""
+        with self._looking:
+            while self._ahead and self._names.has_begun(
+                    self._ahead[-1]["name"]):
+                self._ahead.pop()
+            index = self._ahead[-1]["index"] if self._ahead else -1
+        return next((marker for marker in markers if marker["index"] < index
+                     and not self._names.has_begun(marker["name"])), None)
 
     async def _await_tasks(self) -> None:
-        self._branches.waiting.add(task := asyncio.current_task())
-        try:
-            while self._lacked() and self._branches.may_go_on(
-                    self._names.n_begun):
-                await asyncio.sleep(POLL_S)
-        finally:
-            self._branches.waiting.discard(task)
+        while self.lacked(self._met()) and self._branches.may_go_on(
+                self._names.n_begun):
+            await asyncio.sleep(POLL_S)
 
     def _await_threads(self) -> None:
         left = self._run.time_left()
         end = time.monotonic() + (PATIENCE_S if left is None
                                   else min(PATIENCE_S, left / 2))
-        while self._lacked() and time.monotonic() < end:
+        while self.lacked(self._met()) and time.monotonic() < end:
             self._journal.check()
             time.sleep(POLL_S)
 
-    async def ending(self, manner: Manner) -> dict[str, Any] | None:
-        """Returns the members of the frame "again" if the step must not
-        begin."""
+    async def _decide(self, manner: Manner) -> None:
+        if self._ending is not None:  # Another thread has just decided.
+            return
         # A slow branch may yet come to the stored steps.
         if manner.is_async:
             has_branches = not self._branches.is_alone(
@@ -108,15 +120,38 @@ class OldWay:
             await self._await_tasks()
         elif has_branches := bool(self._run._started):
             self._await_threads()
-        if marker := self._lacked():
+        if marker := self.lacked(met := self._met()):
             warn(self._run, "step %s does not begin, because this code lacks "
                  "the patch %s. The workflow waits for code that has it."
-                 % (marker["before"], marker["name"].removeprefix(_PREFIX)))
-            return {"workflow": False, "left": True, "after": _AFTER_S,
-                    "patch": marker["index"]}
+                 % (marker["before"],
+                    marker["name"].removeprefix(_PREFIX).partition("#")[0]))
+            self._ending = {"workflow": False, "left": True, "after": _AFTER_S,
+                            "patch": marker["index"]}
+            return
         # Code that has come to steps behind a marker has only lost the
         # condition, unless those steps may belong to another branch.
-        for marker in self._unasked():
-            if has_branches or not self._behind(marker):
+        for marker in met:
+            if has_branches or marker["index"] > self._last:
                 await self._journal.ask(manner, "part", marker["name"] + _VOID)
-        return None
+        passed = {marker["name"] for marker in met}
+        self.markers = [marker for marker in self.markers
+                        if marker["name"] not in passed]
+
+    async def ending(self, manner: Manner) -> dict[str, Any] | None:
+        """Is told that a step is to begin. Returns the members of the frame
+        "again" if it must not."""
+        self.markers = self._unasked(self.markers)
+        task = asyncio.current_task() if manner.is_async else None
+        while self._ending is None and self._met():
+            self._journal.check()
+            is_mine = self._deciding.acquire(blocking=False)
+            if task:
+                self._branches.waiting.add(task)
+            try:
+                await (self._decide(manner) if is_mine
+                       else manner.sleep(POLL_S))
+            finally:
+                self._branches.waiting.discard(task)
+                if is_mine:
+                    self._deciding.release()
+        return self._ending
