@@ -144,6 +144,19 @@ TEST(test_why_names_the_patch_and_the_way_out)
     assert_non_null(strstr(text, "patch provider, and waits for code"));
     assert_non_null(strstr(text, "tried again in 5"));
     assert_non_null(strstr(text, "--from-step and the step patched:provider"));
+    assert_non_null(strstr(text, "all steps behind the patch run again"));
+}
+
+TEST(test_a_second_marker_names_the_same_patch)
+{
+    flow_start("");
+    DONE("patched:provider");
+    DONE("patched:provider#2");
+    DONE("pay2");
+    lacks();
+    const char *text = why_in("a", "11400", "");
+    assert_non_null(strstr(text, "patch provider, and waits for code"));
+    assert_non_null(strstr(text, "the step patched:provider#2"));
 }
 
 TEST(test_a_marker_is_voided_once)

@@ -5,19 +5,25 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define MARKER "patched:"
+
 static json_int_t number_of(const json_t *step, const char *key)
 {
     return json_integer_value(json_object_get(step, key));
 }
 
+static bool starts_with(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
 /* Returns false for what a package stores for its own use. */
 static bool is_users(const json_t *step)
 {
-    static const char *const own[] = {"patched:", "cancelled by asyncio#"};
-    for (size_t i = 0; i < sizeof(own) / sizeof(*own); i++)
-        if (strncmp(check_text(step, "name"), own[i], strlen(own[i])) == 0)
-            return false;
-    return step != NULL && !check_is(step, "kind", "part");
+    const char *name = check_text(step, "name");
+    return step != NULL && !check_is(step, "kind", "part") &&
+           !starts_with(name, MARKER) &&
+           !starts_with(name, "cancelled by asyncio#");
 }
 
 static bool is_open(const json_t *step)
@@ -119,14 +125,25 @@ static void last_reopen(struct check_journal *j, json_t *last)
     step_reopen(last);
 }
 
+static void marker_note(struct check_journal *j, json_t *step)
+{
+    const char *name = check_text(step, "name"), *suffix = strrchr(name, '#');
+    if (suffix != nullptr && strcmp(suffix, "#void") == 0)
+        json_object_deln(j->unasked, name, (size_t)(suffix - name));
+    else if (starts_with(name, MARKER))
+        json_object_set(j->unasked, name, step);
+}
+
 void check_journal_init(struct check_journal *j, json_t *workflow)
 {
     *j = (struct check_journal){.steps = json_object_get(workflow, "steps"),
                                 .by_name = json_new_object(),
-                                .unmet = json_new_object()};
+                                .unmet = json_new_object(),
+                                .unasked = json_new_object()};
     for (size_t i = 0; i < json_array_size(j->steps); i++) {
         json_t *step = json_array_get(j->steps, i);
         json_object_set(j->by_name, check_text(step, "name"), step);
+        marker_note(j, step);
         if (is_users(step) && !is_open(step))
             json_object_set(j->unmet, check_text(step, "name"), step);
     }
@@ -143,12 +160,18 @@ void check_journal_close(struct check_journal *j)
 {
     json_decref(j->by_name);
     json_decref(j->unmet);
+    json_decref(j->unasked);
 }
 
 void check_journal_meet(struct check_journal *j, const char *name)
 {
+    if (json_object_get(j->by_name, name) == nullptr) {
+        j->has_new_patch |= starts_with(name, MARKER);
+        return;
+    }
     j->has_met_goal |= strcmp(name, j->goal) == 0;
     json_object_del(j->unmet, name);
+    json_object_del(j->unasked, name);
 }
 
 bool check_journal_misses_work(const struct check_journal *j, const char *name)
@@ -165,6 +188,38 @@ size_t check_journal_missed_work(const struct check_journal *j)
     json_object_foreach (j->unmet, name, step)
         n += check_journal_misses_work(j, name);
     return n;
+}
+
+static bool is_met(const struct check_journal *j, const json_t *step)
+{
+    const char *name = check_text(step, "name");
+    return is_users(step) && (strcmp(name, j->goal) == 0
+                                  ? j->has_met_goal
+                                  : json_object_get(j->unmet, name) == nullptr);
+}
+
+bool check_journal_skips_patch(const struct check_journal *j)
+{
+    const json_t *last = json_object_get(j->by_name, j->last);
+    for (json_int_t i = number_of(last, "index"); i >= 0; i--) {
+        const json_t *step = json_array_get(j->steps, (size_t)i);
+        if (is_met(j, step))
+            return false;
+        if (json_object_get(j->unasked, check_text(step, "name")) != nullptr)
+            return true;
+    }
+    return false;
+}
+
+bool check_journal_is_at_patch(const struct check_journal *j)
+{
+    const char *name;
+    json_t *marker;
+    json_object_foreach (j->unasked, name, marker)
+        if (is_met(j,
+                   json_object_get(j->by_name, check_text(marker, "before"))))
+            return true;
+    return j->has_new_patch;
 }
 
 bool check_has_failed(const json_t *found)

@@ -109,7 +109,7 @@ static int step_answer(struct replay *r, const json_t *frame)
 {
     const char *name = check_text(frame, "name");
     json_t *stored = json_object_get(r->journal.by_name, name);
-    if (stored != NULL)
+    if (stored != NULL || check_is(frame, "op", "complete"))
         check_journal_meet(&r->journal, name);
     if (json_is_boolean(json_object_get(frame, "has_read_state")))
         r->may_skip = json_object_get(r->task, "step") != NULL &&
@@ -270,6 +270,10 @@ static enum verdict_kind kind_judge(const struct replay *r, bool is_at_rest)
     if (of_new_step != VERDICT_GOES_ON &&
         (!j->has_met_goal || (is_at_rest && check_journal_missed_work(j) > 0)))
         return of_new_step;
+    /* Code without a patch rightly skips the steps that the patch has added. */
+    if (of_new_step == VERDICT_GOES_ON && j->has_met_goal &&
+        check_journal_skips_patch(j))
+        return VERDICT_GOES_ON;
     return check_journal_misses_work(j, j->last) ? VERDICT_LEAVES_LAST
                                                  : VERDICT_GOES_ON;
 }
@@ -295,10 +299,12 @@ static void end_judge(struct replay *r, const json_t *last, bool is_at_rest)
     v->kind = kind;
     if (!j->is_reopened && kind != VERDICT_LEAVES_LAST)
         line_copy(v->stands_at, sizeof(v->stands_at), j->goal);
-    v->is_like_rename =
+    bool misses_only_last =
         check_journal_misses_work(j, j->last) &&
         (kind == VERDICT_LEAVES_LAST || check_journal_missed_work(j) == 1);
-    if (j->is_reopened || v->is_like_rename)
+    v->is_at_patch = v->step[0] != '\0' && check_journal_is_at_patch(j);
+    v->is_like_rename = misses_only_last && !v->is_at_patch;
+    if (j->is_reopened || misses_only_last)
         line_copy(v->misses, sizeof(v->misses), j->last);
 }
 

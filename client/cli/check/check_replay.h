@@ -32,6 +32,7 @@ struct verdict {
     /* The step that was completed last, if the replay has not come to it. */
     char misses[STINT_STEP_NAME_LEN + 1];
     bool is_like_rename; /* The replay has missed no other work. */
+    bool is_at_patch;    /* A patch has not kept it from the new step. */
     bool has_run_to_end; /* The last lines of the function have run. */
     char left[200];      /* the steps that are left behind, as a phrase */
     char error[400];

@@ -28,9 +28,10 @@ static const struct {
     [VERDICT_LACKS_PATCH] =
         {"lacks_patch", "would wait for code that has the patch",
          "would wait for code that has the patch",
-         "Keep the patch in this code. Or stop each with stint stop-task "
-         "--now, and requeue it with --from-step and that name. It then takes "
-         "the old way as well."},
+         "Keep the patch in this code, which repeats nothing. The last resort "
+         "is to stop each with stint stop-task --now, and to requeue it with "
+         "--from-step and that name. It then takes the old way as well, and "
+         "all steps behind the patch run again."},
     [VERDICT_ARGUMENTS] = {"arguments", "has arguments that do not fit",
                            "have arguments that do not fit", NULL},
     [VERDICT_NO_FUNCTION] = {"no_function",
@@ -52,6 +53,11 @@ static const char rename_advice[] =
     "That looks like a rename, which would repeat its work. If you have only "
     "removed or moved that step, pass --ignore with the function or the task.";
 
+static const char patch_advice[] =
+    "A patch does not prevent that, so a workflow may take both ways. Do not "
+    "deploy this code to it. Ask a patch only where the two ways part, and a "
+    "second patch within the new way of the first.";
+
 static json_int_t number_of(const json_t *o, const char *key)
 {
     return json_integer_value(json_object_get(o, key));
@@ -68,8 +74,9 @@ static json_t *group_find(json_t *groups, const struct verdict *v)
     static const struct verdict others = {.error = "for further reasons"};
     enum verdict_kind kind = v->kind;
     char key[sizeof(*v) + 8];
-    snprintf(key, sizeof(key), "%c%s\n%s\n%s%s\n%s", 'a' + (int)kind, v->step,
-             v->stands_at, v->misses, v->is_like_rename ? "\n" : "", v->error);
+    snprintf(key, sizeof(key), "%c%s\n%s\n%s\n%c%s", 'a' + (int)kind, v->step,
+             v->stands_at, v->misses,
+             'a' + v->is_like_rename + 2 * v->is_at_patch, v->error);
     char *to = key;
     for (const char *at = key; *at != '\0'; at++)
         if ((!isdigit((unsigned char)*at) || kind == VERDICT_OTHER_GROUP) &&
@@ -84,12 +91,13 @@ static json_t *group_find(json_t *groups, const struct verdict *v)
     }
     if (json_object_get(groups, key) == NULL)
         json_put(groups, key,
-                 json_pack("{s:i, s:i, s:o, s:o, s:o, s:b, s:o, s:[]}", "kind",
-                           (int)kind, "count", 0, "step", text_or_null(v->step),
-                           "stands_at", text_or_null(v->stands_at), "misses",
+                 json_pack("{s:i, s:i, s:o, s:o, s:o, s:b, s:b, s:o, s:[]}",
+                           "kind", (int)kind, "count", 0, "step",
+                           text_or_null(v->step), "stands_at",
+                           text_or_null(v->stands_at), "misses",
                            text_or_null(v->misses), "like_rename",
-                           v->is_like_rename, "error", text_or_null(v->error),
-                           "ids"));
+                           v->is_like_rename, "at_patch", v->is_at_patch,
+                           "error", text_or_null(v->error), "ids"));
     return json_object_get(groups, key);
 }
 
@@ -146,6 +154,8 @@ static void group_print(const json_t *group)
                    json_string_value(json_array_get(ids, i)), "");
     if (json_is_true(json_object_get(group, "like_rename")))
         printf("\n    %s", rename_advice);
+    if (json_is_true(json_object_get(group, "at_patch")))
+        printf("\n    %s", patch_advice);
     if (kinds[kind].advice != NULL)
         printf("\n    %s", kinds[kind].advice);
     putchar('\n');
@@ -155,6 +165,7 @@ static json_t *finding_make(const char *function, const json_t *group)
 {
     json_t *o = json_pack("{s:o}", "function", json_of_text(function));
     json_object_update(o, (json_t *)(uintptr_t)group);
+    json_object_del(o, "at_patch"); /* It only chooses the advice. */
     json_put(o, "kind", json_of_text(kinds[number_of(group, "kind")].name));
     return o;
 }

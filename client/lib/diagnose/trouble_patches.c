@@ -14,8 +14,9 @@ enum { PATCHES_MAX = 10 };       /* that are named for a group */
 
 struct patches {
     struct patch {
-        char marker[STINT_STEP_NAME_LEN + 1], name[STINT_STEP_NAME_LEN + 1];
+        char name[STINT_STEP_NAME_LEN + 1];
         char id[STINT_ID_LEN + 1]; /* one of the workflows that wait for it */
+        char marker[STINT_STEP_NAME_LEN + 1]; /* of that workflow */
         int64_t n_waiting;
     } all[PATCHES_MAX];
     size_t n;
@@ -26,8 +27,8 @@ static void row_count(struct patches *found, const struct redisReply *r,
                       size_t row)
 {
     size_t len, i = 0;
-    const char *marker = reply_str(r, row + MARKER, &len);
-    while (i < found->n && strcmp(found->all[i].marker, marker) != 0)
+    const char *name = reply_str(r, row + PATCH, &len);
+    while (i < found->n && strcmp(found->all[i].name, name) != 0)
         i++;
     if (i == PATCHES_MAX)
         return;
@@ -35,8 +36,9 @@ static void row_count(struct patches *found, const struct redisReply *r,
     if (p->n_waiting++ > 0)
         return;
     found->n++;
-    snprintf(p->marker, sizeof(p->marker), "%s", marker);
-    snprintf(p->name, sizeof(p->name), "%s", reply_str(r, row + PATCH, &len));
+    snprintf(p->marker, sizeof(p->marker), "%s",
+             reply_str(r, row + MARKER, &len));
+    snprintf(p->name, sizeof(p->name), "%s", name);
     snprintf(p->id, sizeof(p->id), "%s", reply_str(r, row + ID, &len));
 }
 

@@ -36,7 +36,7 @@ end
 function patch_waits.names(base, id, r)
     local marker = patch_waits.is_waiting(r) and journal.at(base, id, r, match(r.lacked_patch, '^%d+'))
     if marker then
-        return marker.name, match(marker.name, '^patched:(.*)') or marker.name
+        return marker.name, match(marker.name, '^patched:([^#]*)') or marker.name
     end
 end
 

@@ -31,6 +31,19 @@ def order():
     run.wait_for("packed")
 
 @stint.task
+def misplaced():
+    run, release = stint.current_run(), os.environ["RELEASE"]
+    if release == "chain" and run.patched("third", before="pay3"):
+        run.step("pay4", pay, "pay4")
+    elif release != "old" and run.patched("second", before="quote"):
+        run.step("quote", int)
+        run.step("pay2", pay, "pay2")
+    else:
+        run.step("quote", int)
+        run.step("pay", pay, "pay")
+    run.wait_for("packed")
+
+@stint.task
 def basket():
     stint.current_run().call("order", order)
 END
@@ -68,6 +81,7 @@ contains "and so does the metric" \
     "$(curl -s "$url/metrics")"
 exits "check finds the workflows" 1 env RELEASE=old "$STINT" check --python shop
 contains "and their patch" "new provider" "$out"
+contains "and what the way out repeats" "all steps behind the patch run again" "$out"
 exits "but nothing in the new code" 0 env RELEASE=new "$STINT" check --python shop
 fsck_clean
 
@@ -82,4 +96,12 @@ drain new
 equal "the new code goes on" "COMPLETED pay2 COMPLETED" "$(listed status b) $(did b) $(listed status basket)"
 [[ $("$STINT" doctor) != *patch* ]] || fail "doctor still names a patch"
 fsck_clean
+
+s queue-task misplaced
+drain new
+for release in old chain; do
+    exits "a patch at the wrong place is a finding" 1 env RELEASE=$release "$STINT" check --python shop
+    contains "which names the cause" "A patch does not prevent that" "$out"
+    [[ $out != *--ignore* ]] || fail "it advises to ignore that: $out"
+done
 passed
