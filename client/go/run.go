@@ -100,7 +100,7 @@ func (r *Run) perform() {
 		result, err := r.session.functions[r.Function].invoke(ctx, r.Args, r.Vars)
 		if r.ending.Load() != nil { // A step on another goroutine has ended the run.
 			runtime.Goexit()
-		} else if err != nil {
+		} else if r.storeUndos(); err != nil {
 			return nil, err
 		}
 		result, err = marshal(result, largeBytesMax)

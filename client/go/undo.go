@@ -41,20 +41,32 @@ func Undo[A, R any](ctx context.Context, name string, f *Function[A, R], arg A) 
 	_ = json.Unmarshal(text, &undo) // marshal has written it
 	if pairs.place(&undo, r.uses[given]); !pairs.fits(stored, undo) {
 		r.exit(failure(Permanent(fmt.Errorf("this run gives the undo %s in other rounds of its loop than are stored, so one round would be "+
-			"undone twice, or never. Take back the changed condition, and requeue. Undos with their item in their names allow such a change", given))))
+			"undone twice, or never. Take back the changed condition, and requeue. Guard such a change with Patched", given))))
 	}
 	if stored == nil {
-		r.ask(object{"op": "part", "name": name + "#owed", "value": undo})
+		// Only the steps that follow show whether it renames a stored undo.
+		if r.heldUndos = append(r.heldUndos, namedUndo{name: name, owed: undo}); len(r.heldUndos) == 1 && r.twinsOf(undo) == nil {
+			r.storeUndos()
+		}
 		if d := r.session.direct; d != nil {
 			d.Functions = append(d.Functions, f)
 		}
 		if pairs.isLate && !r.hasLateUndo {
 			fmt.Fprintf(output{r}, "stint: the undo %s comes after a step with its name. So it gets nothing from Undone, and a stop within "+
-				"that step can miss it. Call Undo first, and in a loop put the item into the name.\n", name)
+				"that step can miss it. Call Undo first, under the same name.\n", name)
 		}
 	}
 	r.hasLateUndo = r.hasLateUndo || pairs.isLate
 	return nil
+}
+
+// storeUndos stores the undos that are held back. Call it before a step does work, and when the function ends.
+func (r *Run) storeUndos() {
+	for ; len(r.heldUndos) > 0; r.heldUndos = r.heldUndos[1:] {
+		undo := r.heldUndos[0]
+		r.checkUndoName(undo)
+		r.ask(object{"op": "part", "name": undo.name + "#owed", "value": undo.owed})
+	}
 }
 
 type undoneKey struct{}
@@ -65,7 +77,8 @@ type undone struct{ value, handle json.RawMessage }
 
 // Undone returns the result of the step that the function undoes. It returns false if that step has not
 // completed, or if the function runs as no undo. The result of [StepBlob] is its [Blob].
-// It returns an error if a step with the undo's name came before the first such undo.
+// It returns an error if a step with the undo's name came before the first such undo, or if undos were given
+// ahead and outnumber their steps.
 func Undone[T any](ctx context.Context) (value T, ok bool, err error) {
 	if err, isUnknown := ctx.Value(undoneKey{}).(error); isUnknown {
 		return value, false, err

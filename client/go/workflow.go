@@ -61,8 +61,10 @@ type workflow struct {
 	working    atomic.Pointer[string] // the step whose function runs
 	unreplayed atomic.Int64           // stored steps that the function has not reached yet
 
-	pairs       map[string]*undoPairs // by the name of the undos
-	hasLateUndo bool                  // One has come after a step with its name.
+	pairs        map[string]*undoPairs // by the name of the undos
+	missingUndos []namedUndo           // stored ones that this run may not have given
+	heldUndos    []namedUndo           // new ones that are not stored yet
+	hasLateUndo  bool                  // One has come after a step with its name.
 }
 
 type stepKey struct{}
@@ -140,6 +142,8 @@ func (r *Run) loadSteps() {
 		for _, s := range page.Steps {
 			if r.note(s); s.Kind != "part" {
 				r.unreplayed.Add(1)
+			} else if name, isUndo := strings.CutSuffix(s.Name, "#owed"); isUndo {
+				r.missingUndos = append(r.missingUndos, namedUndo{name: name, owed: s.owed})
 			}
 			r.noteMarker(s)
 		}
@@ -222,12 +226,14 @@ func doOwnStep[T any](ctx context.Context, kind, name string, isBlob bool, work 
 	case r.ctx.Err() != nil:
 		r.exit(failure(context.Cause(r.ctx)))
 	case s != nil && s.Status == "RETRYING" && s.Until > 0:
+		r.storeUndos()
 		r.ask(object{"op": "sleep", "name": name, "detail": "retry"})
 		r.pause()
 	default:
 		if s == nil || s.Status == "RETRYING" {
 			r.passMarkers(name)
 		}
+		r.storeUndos()
 		if s = work(r, name); s.Status == "WAITING" {
 			r.pause()
 		}

@@ -125,7 +125,8 @@ export interface Run {
     undo<Args extends unknown[]>(name: string, task: Queueable<Args, unknown>, ...args: Args): void;
     undo(name: string, task: string, ...args: unknown[]): void;
     /** Within an undo: the value of its step, unless that step did not complete. Reading it throws
-     * if a step with the undo's name came before the first such undo. */
+     * if a step with the undo's name came before the first such undo, or if undos were given ahead and
+     * outnumber their steps. */
     readonly undoneValue?: any;
     /** Within an undo: how that step has ended, unless it has not begun or was cut off. Reading it
      * throws as `undoneValue` does. */

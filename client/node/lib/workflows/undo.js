@@ -11,14 +11,14 @@ const {markFinal} = require('../runs/outcome.js');
 const {LEAVES, Trouble, WAITS} = require('./journal/journal.js');
 const {blobOf, withHandles} = require('./steps/blobs.js');
 const {rulesRead} = require('./steps/retries.js');
-const {Pairs, counted, stepOf} = require('./undo_pairs.js');
+const {OWED, Pairs, counted, stepOf} = require('./undo_pairs.js');
 const {decoded} = require('./values/step_values.js');
 const {warn} = require('./warn.js');
 
 /** @typedef {import('./journal/journal.js').Step} Step */
 /** @typedef {import('./workflow.js').Workflow} Workflow */
 
-const OWED = '#owed', UNDO = '#undo'; // follow the name of an undo, with its count
+const UNDO = '#undo'; // follows the name of an undo, with its count
 const RUN = 'run#undo'; // the part by which a run says that it undoes
 
 // The undos of one run. Each is stored before the next step begins.
@@ -65,9 +65,15 @@ class Undos {
         });
     }
 
+    /** @param {string} name with its count */
+    #hasGiven(name) {
+        const [given, count = 1] = name.split('#');
+        return (this.#counts.get(given) ?? 0) >= Number(count);
+    }
+
     /** @param {{name: string, text: Promise<string>}} undo */
     async #store({name, text: making}) {
-        const {journal, run} = this.#flow, stored = journal.steps.get(name + OWED);
+        const {journal, names, run} = this.#flow, stored = journal.steps.get(name + OWED);
         const text = await making.catch((err) => {
             if (stored === undefined)
                 throw new Trouble(markFinal(err));
@@ -76,11 +82,13 @@ class Undos {
             return;
         const undo = jsonRead(text);
         this.#pairs.check(name, stored, undo);
-        if (stored === undefined)
+        if (stored === undefined) {
+            this.#pairs.nameCheck(name, undo, journal.steps, names, (one) => this.#hasGiven(one));
             await journal.ask('part', name + OWED, '', text);
+        }
         if ('after' in undo && !(stored || this.#hasLate))
             warn(run, `the undo ${name} comes after a step with its name. So it has no undoneValue, and a stop ` +
-                'within that step can miss it. Call run.undo first, and in a loop put the item into the name.');
+                'within that step can miss it. Call run.undo first, under the same name.');
         this.#hasLate ||= 'after' in undo;
     }
 }

@@ -536,7 +536,7 @@ class Run:
     def undone_value(self) -> Any:
         """Within an undo: the value of its step, or None if that step did not
         complete. It raises if a step with the undo's name came before the first
-        such undo."""
+        such undo, or if undos were given ahead and outnumber their steps."""
         return self._undone and self._undone(True)
 
     @property

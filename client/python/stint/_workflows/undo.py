@@ -23,14 +23,14 @@ from .pause import Paused
 from .steps import blobs
 from .steps.names import counted
 from .steps.work import do_step
-from .undo_pairs import Pairs, step_of
+from .undo_pairs import OWED, Pairs, step_of
 from .values.step_values import codec_at, decoded
 from .warn import refusal, warn
 
 if TYPE_CHECKING:
     from .workflow import Workflow
 
-_OWED, _UNDO = "#owed", "#undo"  # follow the name of an undo, with its count
+_UNDO = "#undo"  # follows the name of an undo, with its count
 _RUN = "run#undo"  # the part by which a run says that it undoes
 
 
@@ -77,19 +77,24 @@ class Undos:
         if "after" in pair:
             self.late = name
 
+    def _has_given(self, name: str) -> bool:
+        given, _, count = name.partition("#")
+        return self._counts[given] >= int(count or 1)
+
     async def store_next(self, manner: Manner) -> None:
         """Stores only one, since their order counts. Raises Trouble."""
         journal, (name, text) = self._flow.journal, self.unstored[0]
-        stored, undo = journal.steps.get(name + _OWED), _json.loads(text)
+        stored, undo = journal.steps.get(name + OWED), _json.loads(text)
         self._pairs.check(name, stored, undo)
         if stored is None:
-            await journal.ask(manner, "part", name + _OWED, "", text)
+            self._pairs.check_name(name, undo, journal.steps, self._flow.names,
+                                   self._has_given)
+            await journal.ask(manner, "part", name + OWED, "", text)
         if "after" in undo and not (stored or self._has_late):
             warn(self._flow.run,
                  "the undo %s comes after a step with its name. So it has no "
                  "undone_value, and a stop within that step can miss it. Call "
-                 "run.undo first, and in a loop put the item into the name."
-                 % name)
+                 "run.undo first, under the same name." % name)
         self._has_late |= "after" in undo
         self.unstored.popleft()
         if self.late == name:
@@ -137,8 +142,8 @@ class _Undoing:
     def _owed(self) -> list[tuple[str, Step]]:
         """Returns the undos that have yet to complete, the newest first."""
         steps = self._journal.steps
-        all_ = [(name.removesuffix(_OWED), step)
-                for name, step in steps.items() if name.endswith(_OWED)]
+        all_ = [(name.removesuffix(OWED), step)
+                for name, step in steps.items() if name.endswith(OWED)]
         return [(name, undo) for name, undo in reversed(all_)
                 if steps.get(name + _UNDO, {}).get("status") != "COMPLETED"]
 

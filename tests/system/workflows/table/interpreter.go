@@ -20,7 +20,7 @@ import (
 
 type call struct {
 	Step, Blob, Plain, Sleep, Call, Map, Undo, Patched, Raise string
-	Effect, Does, With, Until, Function, Before, Integer      string
+	Effect, Does, With, Until, Function, Before, Integer, As  string
 	Wait, Value                                               any
 	Fails, Bytes, Times                                       int
 	Final                                                     bool
@@ -191,7 +191,8 @@ func (f *flow) do(ctx context.Context, c call) (err error) {
 		if g.Call, name = c, "undo"; c.Function != "" {
 			name = f.trial + "." + c.Function
 		}
-		return stint.Undo(ctx, c.Undo, cmp.Or(undos[name], stint.Define(name, undo)), g)
+		g.Call.As = ""
+		return stint.Undo(ctx, cmp.Or(c.As, c.Undo), cmp.Or(undos[name], stint.Define(name, undo)), g)
 	case c.Patched != "" && stint.Patched(ctx, c.Patched, c.Before):
 		return f.doAll(ctx, c.Then)
 	case c.Patched != "":

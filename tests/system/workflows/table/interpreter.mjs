@@ -71,7 +71,8 @@ class Flow {
             const items = Array(c.times ?? 1).fill(c.codes).flat().map((code) => ({...given, code}));
             this.keep(c.map, await run.map(c.map, child, items, {until: c.until, timeout: c.seconds}));
         } else if (c.undo) {
-            run.undo(c.undo, c.function ? `${trial}.${c.function}` : 'undo', {...given, call: c});
+            const {as = c.undo, ...call} = c;
+            run.undo(as, c.function ? `${trial}.${c.function}` : 'undo', {...given, call});
         } else if (c.patched) {
             await this.doAll(await run.patched(c.patched, {before: c.before}) ? c.then : c.else);
         } else if (c.try) {

@@ -121,7 +121,8 @@ class Flow:
                 function = (
                     f"{trial}.{c['function']}" if "function" in c else "undo"
                 )
-                run.undo(name, function, given | {"call": c})
+                call = {key: c[key] for key in c if key != "as"}
+                run.undo(c.get("as", name), function, given | {"call": call})
             case {"patched": name}:
                 is_new = run.patched(name, before=c["before"])
                 self.do_all(c.get("then" if is_new else "else", []))
