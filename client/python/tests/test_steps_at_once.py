@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from unittest import mock
 
-from stint import StepFailed, current_run
+from stint import Run, StepFailed, current_run
 from workflow_case import Case, broken, done, double, fail, note
 
 
@@ -278,6 +278,37 @@ class AtOnce(Case):
 
         self.queue(saves).get()
         self.assertEqual(done, [list(range(10))] * 2)
+
+    def test_branches_that_save_before_a_shared_name_keep_their_values(self):
+        async def saves(run, savers):
+            async def one(item):
+                if item in savers:
+                    await run.asave(item)
+                return [await run.step("fetch", str, item + n) for n in "12"]
+
+            got = await asyncio.gather(*map(one, "abcd"))
+            await run.sleep("nap", 1)
+            return got
+
+        def slowly(run, frame, plain=Run._save):
+            time.sleep(0.02 * (frame["state"] == "a"))
+            return plain(run, frame)
+
+        for savers in "abcd", "a", "ac", "d":
+            with self.subTest(savers), mock.patch.object(Run, "_save", slowly):
+                self.assertEqual(self.queue(saves, savers).get(),
+                                 [[x + "1", x + "2"] for x in "abcd"])
+
+    def test_a_save_hides_no_outside_await_before_a_shared_name(self):
+        async def saves(run):
+            async def one(item):
+                await run.asave(item)
+                await asyncio.sleep(0.01)
+                return await run.step("fetch", str, item)
+
+            await asyncio.gather(*map(one, "ab"))
+
+        self.assertIn("branches share", self.failure(self.queue(saves)).error)
 
     def test_a_race_of_steps_keeps_its_winner(self):
         async def slow(gate):

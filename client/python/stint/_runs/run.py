@@ -27,6 +27,7 @@ from .._control.masks import parent_guarded
 from .._control.state_and_signals import state_copy, value_copy
 from .._functions.untyped_values import without_models
 from .._queueing.record import CARRIED
+from . import save_order
 
 if TYPE_CHECKING:
     from .._client.client import Client
@@ -145,6 +146,7 @@ class Run:
     _arguments: tuple[list[Any], dict[str, Any]] | None = None
     _outer: Run | None = None  # for a plain call, the run that makes it
     _n_unawaited = 0  # saves that _workflows/journal/replay.py has sent
+    _last_save: asyncio.Future[None] | None = None  # see save_order.py
     _has_read_state = _is_state_old = False
     _is_strict = False  # It only tests a replay, which must not differ.
     # Within an undo: returns undone_value for True, and else undone_status.
@@ -428,10 +430,12 @@ class Run:
         frame = self._state_frame(state)
         if frame is None:
             return False
-        if self._is_replayed(frame):
-            return not (self.is_cancelled() or self._is_over)
+        is_replayed = self._is_replayed(frame)
         with self._flow.turn_kept() if self._flow else contextlib.nullcontext():
-            return await to_own_thread(self._save, frame)
+            async with save_order.in_order(self):
+                if is_replayed:
+                    return not (self.is_cancelled() or self._is_over)
+                return await to_own_thread(self._save, frame)
 
     def spend(self, limit: str, cost: int) -> None:
         """Says what the run has really cost at the rate of one of its limits.

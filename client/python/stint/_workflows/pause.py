@@ -16,7 +16,7 @@ from typing import Any, NoReturn
 
 from .._base.errors import StepFailed
 from .._runs.run import Again, Cancelled, Run
-from .journal.turns import SETTLE_TURNS
+from .._runs.save_order import SETTLE_TURNS
 from .warn import warn
 
 CATCHES_MAX = 20  # then the pause is raised in the handler that catches it

@@ -110,7 +110,7 @@ def _doubt(name: str, undo: Step, steps: Mapping[str, Step]) -> str | None:
         return "a step with its name came before the first such undo"
     if "of" not in undo:
         return None
-    first, last = undo.get("since", undo["of"]), undo
+    first, last = undo.get("since") or undo["of"], undo
     given, _, digits = name.partition("#")
     count = int(digits or 1)
     while (later := steps.get(counted(given, count + 1) + OWED, {})

@@ -23,6 +23,7 @@ from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
 from .._runs import outcome
 from .._runs.run import Again, Run, own, submitter
+from .._runs.save_order import SETTLE_TURNS
 from .branches import lost_races
 from .branches.open_branches import OpenBranches
 from .branches.outside_awaits import POLL_S, Branches
@@ -33,7 +34,7 @@ from .journal.checked import CheckedReplay
 from .journal.journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line,
                               Manner, Step, Trouble, Waits, deliver, finish)
 from .journal.replay import Replay
-from .journal.turns import SETTLE_TURNS, Turns
+from .journal.turns import Turns
 from .pause import Pause, Paused
 from .start_over import next_arguments
 from .steps.keys import step_key

@@ -11,9 +11,10 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import Any
 
 from ..._base.errors import StepFailed
+from ..._runs.run import own
+from ..._runs.save_order import SETTLE_TURNS, open_save
 from .journal import Awaiting, Step
 
-SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 _LOOK_S = 0.005
 _OPEN = 10**15  # later than any step has ended, in ms
 
@@ -45,6 +46,11 @@ class Turns:
         self._asking = asyncio.Lock()
         self._n_askers = 0
         self.last: object = None  # the asyncio task that had the last turn
+        # A branch may have begun to save before the run's first step.
+        if (run := own.get()) and (save := open_save(run)):
+            stack = contextlib.ExitStack()
+            stack.enter_context(self.held())
+            save.add_done_callback(lambda _: stack.close())
 
     def is_mine(self) -> bool:
         """Tells whether the caller may go on without waiting for a turn."""
