@@ -178,6 +178,20 @@ TEST(test_why_names_the_rule_while_it_holds)
     assert_false(why_says("a", "back from"));
 }
 
+TEST(test_the_backlog_names_the_function_while_the_rule_holds)
+{
+    fleet_of(2);
+    rules_queue("a", "");
+    rules_queue_at("other", "g", "+0", "", "");
+    EXPECT_START("0", "stand_back", "w2", "g", DISK, "0"); /* only a row */
+    assert_null(strstr(ASK("backlog", "0", "1"), "back"));
+    assert_true(stands_back("w1", "f", DISK));
+    assert_non_null(strstr(ASK("backlog", "0", "1"), "back f 1"));
+    assert_null(strstr(ASK("backlog"), "back"));
+    rules_now += 9000;
+    assert_null(strstr(ASK("backlog", "0", "1"), "back"));
+}
+
 TEST(test_wrong_calls_write_nothing)
 {
     ASSERT_NO_WRITE(EXPECT_START("-INVALID", "stand_back", "w1"));

@@ -36,6 +36,8 @@ struct stint_late {
     /* In the row of a limit, the function that a sample of its tasks mostly
      * has. It is "" if that is not known. */
     const char *function;
+    /* In the row of a function, 1 if a worker of the group stands back from it. */
+    int has_standing_back;
 };
 
 /* Receives one row of a backlog. Return non-zero to stop. */

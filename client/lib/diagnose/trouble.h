@@ -88,7 +88,8 @@ struct trouble_words {
 extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved,
     trouble_errors_gone, trouble_flood_of_workflows, trouble_function_busy,
     trouble_behind_limits, trouble_limit_paused, trouble_limit_held,
-    trouble_memory_of_failed, trouble_runs_retried;
+    trouble_memory_of_failed, trouble_runs_retried, trouble_function_left,
+    trouble_behind_left;
 
 /* The statuses of the tasks that may count as failed. */
 #define TROUBLE_FAILED_STATUSES "FAILED,TIMEOUT,EXPIRED"

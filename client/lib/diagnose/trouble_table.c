@@ -13,6 +13,8 @@ enum { WARNING, FAULT };
 
 #define REDIS "Redis[ at {shard}]"
 #define MOST  "[; {name} has {n} of {of}]"
+#define STAND_BACK                                                             \
+    ". Some workers stand back from {name}, because it keeps failing there"
 #define FIND_TASKS                                                             \
     "`stint groups` shows which group holds the tasks. `stint backlog` names " \
     "the functions of a flood, `stint errors` the failed tasks, and "          \
@@ -113,7 +115,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "remove the cause; `stint workers` shows all problems of a worker"},
     [TROUBLE_WORKER_STANDS_BACK] = {"worker_stands_back", WARNING, "workers",
         "a function keeps failing on some workers, while others complete it",
-        "{subject} keeps failing on {detail}, while other workers complete it. Only trials run there",
+        "{subject} keeps failing on {detail}, while other workers complete it. They get its tasks, apart from trials",
         "compare the release, the settings and the host with those of the other workers. `stint errors --function {word}` shows the errors. A successful trial, a reload or a restart ends this"},
     [TROUBLE_WORKER_DEAD] = {"worker_dead", WARNING, "workers",
         "a worker has died",
@@ -301,6 +303,12 @@ const struct trouble_words trouble_beat_unserved = {NULL,
 const struct trouble_words trouble_function_busy = {
     "{of} tasks of group {group} have waited for up to {time} for a free process that has their function" MOST,
     "start more workers with that function. If `stint why ID` says that its processes fail to start, fix that first"};
+const struct trouble_words trouble_function_left = {
+    "{of} tasks of group {group} have waited for up to {time} for a free process that has their function" MOST STAND_BACK,
+    "`stint why ID` names those workers, and `stint errors --function {word}` shows the errors. The tasks start when another worker has room, when a trial "
+    "succeeds, or after ten minutes in which no run has completed. If those workers are sound, `stint group {group} --stand-back off` ends it now"};
+const struct trouble_words trouble_behind_left = {
+    "{of} tasks of group {group} wait for a free worker, for up to {time}[; {name} has about {n}]" STAND_BACK, NULL};
 const struct trouble_words trouble_behind_limits = {
     "group {group} has too few workers: about {of} tasks wait for them, for up to {time}[; the next are mostly of {name}]",
     "start more workers. The limits would let these tasks through, but the tasks that have their slots wait for a worker"};

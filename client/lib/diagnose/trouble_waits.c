@@ -27,6 +27,7 @@ struct wait {
     /* The function or key with the most tasks, or "". */
     char name[LIMIT_TEXT_CAP];
     int64_t tasks_of_name, wait_of_name_ms;
+    bool is_left;    /* A worker stands back from that function. */
     int64_t late_ms; /* From this wait on, a limit's tasks count as late. */
 };
 
@@ -63,6 +64,7 @@ static int wait_keep(const struct stint_late *row, void *arg)
             snprintf(w->name, sizeof(w->name), "%s", row->name);
             w->tasks_of_name = row->tasks;
             w->wait_of_name_ms = row->wait_ms;
+            w->is_left = row->has_standing_back;
         }
     }
     return 0;
@@ -156,11 +158,12 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
             (struct stint_search_options){.kind = "due", .limit_key = f.name};
         trouble_tell_flood(l, f);
     } else if (behind_limits(&g->stats) == 0) {
+        f.words = w->is_left ? &trouble_behind_left : NULL;
         f.filter = (struct stint_search_options){.waits_for = "worker",
                                                  .function = f.name};
         trouble_tell_flood(l, f);
     } else {
-        f.words = &trouble_behind_limits;
+        f.words = w->is_left ? &trouble_behind_left : &trouble_behind_limits;
         f.filter.kind = "due";
         trouble_tell(l, &f);
     }
@@ -247,7 +250,7 @@ static void functions_judge(struct trouble_look *l,
     f.filter.function = f.name;
     f.filter.waits_for = "function";
     if (g->stats.unknown == 0) {
-        f.words = &trouble_function_busy;
+        f.words = w->is_left ? &trouble_function_left : &trouble_function_busy;
         wait_judge(l, f);
         return;
     }

@@ -70,6 +70,17 @@ static void function_note(struct backlog *b, const char *text)
     }
 }
 
+/* Takes a function from which a worker stands back, after the rows that it has. */
+static void standing_note(struct backlog *b, const char *function)
+{
+    for (size_t i = 0; i < b->n; i++) {
+        struct row *row = &b->rows[i];
+        if (strcmp(reasons[row->reason], "limit") != 0 &&
+            strcmp(row->name, function) == 0)
+            row->pub.has_standing_back = 1;
+    }
+}
+
 static int part_add(stint *s, struct backlog *b, const char *part,
                     struct stint_err *err)
 {
@@ -87,6 +98,8 @@ static int part_add(stint *s, struct backlog *b, const char *part,
         struct row *row;
         if (strcmp(reply_str(r, i, &len), "mostly") == 0)
             function_note(b, reply_str(r, i + 1, &len));
+        if (strcmp(reply_str(r, i, &len), "back") == 0)
+            standing_note(b, reply_str(r, i + 1, &len));
         rc =
             row_find(b, reply_str(r, i, &len), reply_str(r, i + 1, &len), &row);
         if (row == NULL)

@@ -146,4 +146,18 @@ function standing.workers_of(base, fn, now)
     return found
 end
 
+-- Returns a table that is true for each function from which some worker stands back. Such members
+-- end within a lease and a heartbeat, so they are among the first. A monitor may call this.
+function standing.functions(base, now)
+    local found = {}
+    for _, member in ipairs(redis.call('ZRANGE', base .. keys.FAILING, '(' .. num(now), '+inf', 'BYSCORE',
+                                       'LIMIT', '0', num(WORKERS_READ))) do
+        local fn, word = string.match(member, '^(%S+) (%S+)')
+        if word == STANDS then
+            found[fn] = true
+        end
+    end
+    return found
+end
+
 return standing

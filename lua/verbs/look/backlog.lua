@@ -6,9 +6,10 @@
 --   ARGV[3] held       With 1, only limits that hold tasks back get rows. Otherwise so do those
 --                      whose tasks only lack workers.
 --   ARGV[4] functions  With 1, a row `mostly` with the name `FUNCTION LIMIT` may follow that of a
---                      limit. A sample of its tasks has mostly that function.
--- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent|mostly> <name> <tasks>
---        <wait> <age> <complete:0|1>]...
+--                      limit. A sample of its tasks has mostly that function. A row `back`
+--                      follows those of a function from which a worker stands back.
+-- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent|mostly|back> <name>
+--        <tasks> <wait> <age> <complete:0|1>]...
 --   reason    What the tasks wait for: a free worker, the end of a pause, a worker that can run
 --             their function, a breaker, a limit, or their parents.
 --   name      A function, the NAME of a limit with all its keys, or NAME/KEY. It is empty for the
@@ -27,6 +28,7 @@ local protocol = require 'base.protocol'
 local texts = require 'base.texts'
 local reads = require 'base.reads'
 local priorities = require 'task.priorities'
+local standing = require 'features.fleet.standing'
 local breaker = require 'features.limits.breaker'
 local demand = require 'features.limits.demand'
 local limit_totals = require 'features.limits.limit_totals'
@@ -270,6 +272,17 @@ local function add_limits(rows, base, now, c, n_startable, wants_held, wants_fun
     end
 end
 
+-- Adds a row for each function of `rows` whose tasks wait while a worker stands back from it.
+local function add_standing(rows, base, now)
+    local is_left = standing.functions(base, now)
+    for i = 1, #rows do
+        local row = rows[i]
+        if is_left[row.name] and (row.reason == 'worker' or row.reason == 'function') then
+            add(rows, 'back', row.name, row.tasks, row.wait)
+        end
+    end
+end
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
@@ -288,6 +301,9 @@ return function(KEYS, ARGV)
         add(rows, 'paused', '', c.due - n_startable, c.wait)
     end
     add_set(rows, 'parent', base .. keys.WAITING, now)
+    if ARGV[4] == '1' then
+        add_standing(rows, base, now)
+    end
     local is_complete = {
         ['function'] = has_all_parked, breaker = has_all_parked,
         limit = is_finished and c.n_totals < limit_totals.NAMES_MAX,
