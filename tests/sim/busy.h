@@ -113,6 +113,8 @@ void busy_fill(struct sim_life *life);
 int busy_could_run(const struct sim *s, int slot, const struct busy_task *t);
 /* Returns 1 if the worker that can run every task has been there for a while. */
 int busy_is_served(const struct sim *s);
+/* Returns 1 if workers may not stand back in this one of the named groups. */
+int busy_forbids_standing(const struct sim *s, int named);
 int busy_has_free_slot(const struct busy_worker *w);
 void busy_fleet_end(struct sim *s);
 

@@ -86,6 +86,13 @@ static int64_t run_length(struct sim *s, const struct busy_task *t)
                        : sim_between(s, 3000, 8000);
 }
 
+/* In half of the seeds, the broken worker has to go on in one of its groups. */
+int busy_forbids_standing(const struct sim *s, int named)
+{
+    return s->faults & FAULT_BROKEN &&
+           (int)(s->seed % (2 * SIM_NAMED)) == named;
+}
+
 /* Redis counts a dead worker until its lease ends, and a "no" holds for a second. */
 static int may_stand_back(const struct sim_life *life)
 {
@@ -106,7 +113,8 @@ static void executor_start(struct executor *base, struct run *run)
     int is_broken =
         strcmp(t->cause, "backlog") == 0 && sim_is_broken(life, run->function);
     *r = (struct busy_run){s->busy->runs, life, t, run, is_broken};
-    if (t->function == ALPHA)
+    if (t->function == ALPHA &&
+        !(is_broken && busy_forbids_standing(s, t->named)))
         sim_standing_count_victim(life, is_broken && may_stand_back(life));
     s->busy->runs = run->slot = r;
     sim_trace(s, "%s: runs %s of %s in %s (%s)", life->worker.name, t->id,

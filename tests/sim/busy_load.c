@@ -7,6 +7,7 @@
 
 #include "busy.h"
 #include "err.h"
+#include "groups/stand_back.h"
 
 #define LENGTH_MS 60000
 #define FIXED_MS  10000 /* when MAIL is fixed */
@@ -397,6 +398,12 @@ static void groups_set_up(struct sim_client *c)
          &err);
     if (b->has_breakers) /* Single tasks fail, too, but never so often. */
         must(c, stint_set_breaker(&c->s, group, 8, 30, &err), &err);
+    for (int i = 0; i < SIM_NAMED; i++)
+        if (busy_forbids_standing(c->sim, i))
+            must(
+                c,
+                stint_private_set_stand_back(&c->s, sim_groups[i], false, &err),
+                &err);
 }
 
 static void act_begin(struct sim_client *c)

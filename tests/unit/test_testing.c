@@ -280,6 +280,18 @@ TEST(test_steps)
     EXPECT_RAN("true@4000 ");
 }
 
+/* In production, it would leave the function to the other after five failures. */
+TEST(test_a_worker_does_not_stand_back)
+{
+    stint_worker *other = worker_make("w2", "main");
+    OK(stint_testing_run(s, other, NULL, &err));
+    for (int i = 0; i < 10; i++) {
+        queue("{\"function\":\"fail\"}");
+        assert_int_equal(run_due(), 1);
+    }
+    stint_worker_free(other);
+}
+
 TEST(test_due_tasks_run)
 {
     queue("{\"function\":\"note\",\"id\":\"a\"}");

@@ -139,38 +139,41 @@ static void token_write(const struct worker *w, char *text, size_t cap)
     snprintf(text, cap, "%012" PRIx64, token & 0xffffffffffff);
 }
 
-char *args_add_functions(struct args *a, const struct worker *w,
+char *args_add_functions(struct args *a, const struct worker_group *g,
                          const struct task_type *types, int n_types, int least)
 {
     for (int i = 0; i < n_types; i++)
-        if (types[i].room >= least)
+        if (type_room(&types[i], g) >= least)
             args_add_str(a, types[i].name);
-    char *sealed = sealed_names(w, types, n_types);
+    char *sealed = sealed_names(g->worker, types, n_types);
     int at = 0; /* For each key, the names go through all functions in order. */
     for (char *name = sealed; name && *name; name += strlen(name) + 1)
-        if (types[at++ % n_types].room >= least)
+        if (type_room(&types[at++ % n_types], g) >= least)
             args_add_str(a, name);
     return sealed;
 }
 
 /* Does what args_add_functions does, by the difference to our list in Redis. That
  * has the functions whose room is at least 0. The caller frees the result. */
-static char *args_add_list(struct args *a, const struct worker *w,
-                           const char *list, int least)
+static char *args_add_list(struct args *a, const struct worker_group *g,
+                           int least)
 {
+    const struct worker *w = g->worker;
     const struct config *c = w->config;
     struct buf words;
     int n = c->n_types, differs = 0;
     for (int i = 0; i < n; i++)
-        differs |= (c->types[i].room >= least) != (c->types[i].room >= 0);
+        differs |= (type_room(&c->types[i], g) >= least) !=
+                   (type_room(&c->types[i], g) >= 0);
     char *sealed = differs ? sealed_names(w, c->types, n) : NULL;
     buf_init(&words, (size_t)FUNCTION_NAMES_MAX * 2 * STINT_NAME_LEN);
-    check(buf_printf(&words, "!list:%s ", list) == 0);
+    check(buf_printf(&words, "!list:%s ", group_list(g)) == 0);
     const char *name = sealed;
     for (int at = 0; differs && (at < n || (name && *name)); at++) {
         const struct task_type *t = &c->types[at % n];
-        if ((t->room >= least) != (t->room >= 0))
-            check(buf_printf(&words, "%s%s ", t->room >= 0 ? "!not:" : "",
+        if ((type_room(t, g) >= least) != (type_room(t, g) >= 0))
+            check(buf_printf(&words, "%s%s ",
+                             type_room(t, g) >= 0 ? "!not:" : "",
                              at < n ? t->name : name) == 0);
         if (at >= n)
             name += strlen(name) + 1;
@@ -182,11 +185,12 @@ static char *args_add_list(struct args *a, const struct worker *w,
 }
 
 /* Returns 1 if the assign names most of our functions. */
-static int names_most(const struct config *c, int least)
+static int names_most(const struct worker_group *g, int least)
 {
+    const struct config *c = g->worker->config;
     int n = 0;
     for (int i = 0; i < c->n_types; i++)
-        n += c->types[i].room >= least;
+        n += type_room(&c->types[i], g) >= least;
     return 2 * n > c->n_types;
 }
 
@@ -198,19 +202,20 @@ static int type_must_wait(const struct task_type *t, int n)
 /* If not all of the n tasks to run could begin at once, adds the words that say
  * how many could. Beyond these, Redis leaves a task ASSIGNED if it depends on the
  * moment of its start, or needs a further process. The caller frees the result. */
-static char *args_add_ready(struct args *a, const struct worker *w, int n,
+static char *args_add_ready(struct args *a, const struct worker_group *g, int n,
                             int n_prefetch, int least)
 {
+    const struct worker *w = g->worker;
     const struct config *c = w->config;
     int asked = worker_asked_slots(w) - n - n_prefetch; /* by earlier calls */
     int ready = c->concurrency - worker_used_slots(w) - worker_surplus(w);
     size_t cap = sizeof("!ready:2147483647");
     int all_wait = 1;
     for (const struct task_type *t = c->types; t < c->types + c->n_types; t++) {
-        if (t->room >= least && c->n_pools > 0)
+        if (type_room(t, g) >= least && c->n_pools > 0)
             ready = MIN(ready, t->ready);
-        all_wait &= t->room < least || type_must_wait(t, n + asked);
-        if (t->room >= least && t->may_grow)
+        all_wait &= type_room(t, g) < least || type_must_wait(t, n + asked);
+        if (type_room(t, g) >= least && t->may_grow)
             cap += sizeof("!wait:") + strlen(t->name);
     }
     if (n == 0 || ready - asked >= n)
@@ -220,7 +225,8 @@ static char *args_add_ready(struct args *a, const struct worker *w, int n,
     if (all_wait)
         args_add_str(a, "!wait:*");
     for (const struct task_type *t = c->types; t < c->types + c->n_types; t++)
-        if (!all_wait && t->room >= least && type_must_wait(t, n + asked)) {
+        if (!all_wait && type_room(t, g) >= least &&
+            type_must_wait(t, n + asked)) {
             int len =
                 snprintf(at, cap - (size_t)(at - words), "!wait:%s", t->name);
             args_add_str(a, at);
@@ -249,9 +255,9 @@ static void assign_send(struct worker_group *g, const char *slots,
     args_add_str(&a, slots);
     args_add_i64(&a, n_prefetch);
     int collects = g->asks[g->assigning - 1].gathering != NULL;
-    char *names = !collects && group_list(g) && names_most(w->config, least)
-                      ? args_add_list(&a, w, group_list(g), least)
-                      : args_add_functions(&a, w, types, n_types, least);
+    char *names = !collects && group_list(g) && names_most(g, least)
+                      ? args_add_list(&a, g, least)
+                      : args_add_functions(&a, g, types, n_types, least);
     if (zones_are_avoided(w))
         args_add_str(&a, "!zone");
     char *ready = NULL;
@@ -259,7 +265,7 @@ static void assign_send(struct worker_group *g, const char *slots,
         args_add_str(&a, "!wait:*");
         args_add_str(&a, "!ready:0");
     } else {
-        ready = args_add_ready(&a, w, g->asks[g->assigning - 1].n - n_prefetch,
+        ready = args_add_ready(&a, g, g->asks[g->assigning - 1].n - n_prefetch,
                                n_prefetch, least);
     }
     g->asks[g->assigning - 1].sent_mono_ms = w->clock.mono_ms();

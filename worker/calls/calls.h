@@ -44,9 +44,9 @@ int assigned_take(struct worker_group *g, struct config *config,
 /* Call it when an ASSIGNED task of the group goes back to its queue. The task does
  * not count against the group's share. */
 void assigned_lose(struct worker_group *g);
-/* Adds the names of the functions that have at least this room, also with each
- * of our encryption keys. The caller frees the result after the call. */
-char *args_add_functions(struct args *a, const struct worker *w,
+/* Adds the names of the functions that have at least this room in the part, also
+ * with each of our encryption keys. The caller frees the result after the call. */
+char *args_add_functions(struct args *a, const struct worker_group *g,
                          const struct task_type *types, int n_types, int least);
 /* Tells Redis that the first n prefetched tasks begin, and begins them. It skips
  * those that cannot start now. Returns how many it has sent. */

@@ -231,7 +231,8 @@ static int may_start(const struct worker *w, const struct held *h)
     return !h->group->must_list && !h->group->is_listing &&
            !(h->type->pool != NULL && held_needs_ready(w, h) &&
              h->type->ready == 0) &&
-           !(w->rooms.is_tight && h->config == w->config && h->type->room <= 0);
+           !(w->rooms.is_tight && h->config == w->config &&
+             type_room(h->type, h->group) <= 0);
 }
 
 /* Starts the tasks of the group that are among the first n that may start.

@@ -91,7 +91,7 @@ static void offer_send(struct worker *w, struct worker_group *g, int64_t number)
     if (list != NULL) {
         snprintf(word, sizeof(word), "!list:%s", list);
     } else {
-        sealed = args_add_functions(&a, w, c->types, c->n_types, 0);
+        sealed = args_add_functions(&a, g, c->types, c->n_types, 0);
         snprintf(word, sizeof(word), "!slots:%d", c->concurrency);
     }
     if (list != NULL || !g->offer.has_functions)

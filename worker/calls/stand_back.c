@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Asks whether the worker may stand back from a function (held/standing.c). It
- * would do so in all parts of all its groups, so it asks each of them. */
+ * asks each part of all its groups, and each decides for itself. */
 #include "calls/calls.h"
 
 #include <inttypes.h>
@@ -64,13 +64,10 @@ static void on_stand_back(const struct redisReply *reply,
     if (reply == NULL) {
         failure_log(q->group, err);
         s->answers.n_lost++;
-    } else if (reply_i64(reply, 1) == 1) {
-        s->answers.n_yes++;
     } else {
-        s->answers.n_no++;
+        standing_hear_part(q->group, q->type, reply_i64(reply, 1) == 1);
     }
     s->answers.completed += reply_i64(reply, 2);
-    s->is_listed |= s->answers.n_yes > 0;
     answer_count(q->group->worker, q->config, q->type);
     q->config->n_uses--; /* Only the loop frees unused configurations. */
     free(q);

@@ -338,17 +338,19 @@ static void keys_add_wake(struct keys *k, const struct worker_wait *wait,
  * could only put such a marker back, and would then take it again. Returns 1 if
  * it has left any out. */
 static int keys_add_parked(struct keys *k, const struct worker_wait *wait,
-                           const char *group, const char *sealed)
+                           const struct worker_group *g, const char *sealed)
 {
     const struct worker *w = wait->worker;
     int n = w->config->n_types, is_partial = 0;
     /* For each key, the sealed names go through all functions in order. */
     for (int at = 0; at < n || (sealed != NULL && *sealed != '\0'); at++) {
         struct task_type *t = &w->config->types[at % n];
-        if (w->rooms.is_tight && t->room <= 0)
-            is_partial = t->is_omitted = 1;
-        else
-            keys_add_wake(k, wait, group, at < n ? t->name : sealed);
+        if (w->rooms.is_tight && type_room(t, g) <= 0) {
+            type_omit(t, g);
+            is_partial = 1;
+        } else {
+            keys_add_wake(k, wait, g->name, at < n ? t->name : sealed);
+        }
         if (at >= n)
             sealed += strlen(sealed) + 1;
     }
@@ -376,7 +378,7 @@ static int keys_add_work(struct keys *k, struct worker_wait *wait)
         if (has_all && group_list(g) != NULL)
             keys_add_wake(k, wait, g->name, group_list(g));
         else
-            is_partial |= keys_add_parked(k, wait, g->name, sealed);
+            is_partial |= keys_add_parked(k, wait, g, sealed);
     }
     free(sealed);
     return is_partial;

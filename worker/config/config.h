@@ -46,6 +46,9 @@ struct task_type {
     struct standing standing;
     /* The rest is for decide/rooms.c. */
     int room; /* how many runs can start now, or ROOM_BACK or ROOM_DOWN */
+    /* The same for the parts in which the worker stands back. It is less than
+     * `room` only while the worker goes on in others. See type_room. */
+    int back_room;
     /* How many of these a loaded process can begin at once, or INT_MAX. */
     int ready;
     int may_grow;   /* Some of the room needs a further process. */

@@ -7,6 +7,7 @@
  * marker instead would spin while tasks of other functions are due. */
 #include "decide/decide.h"
 #include "held/gathering.h"
+#include "held/standing.h"
 
 #define LOOK_MS 250
 
@@ -21,7 +22,7 @@ static int gathering_may_grow(const struct worker *w, const struct gathering *g)
 {
     return !g->is_closed && !worker_rests(w) && w->redis.is_connected &&
            g->config == w->config && w->held.n < HELD_MAX &&
-           g->type->standing.stage != STANDING_BACK;
+           !standing_is_back(g->type, g->head);
 }
 
 /* Returns 1 if the look waits for a reply. */

@@ -71,14 +71,15 @@ static void ready_note(struct worker *w, struct task_type *t,
 static void room_note(struct worker *w, struct task_type *t)
 {
     struct worker_rooms *r = &w->rooms;
-    r->is_tight |= t->room != INT_MAX;
+    int least = t->back_room > 0 ? t->back_room : t->room;
+    r->is_tight |= t->back_room != INT_MAX;
     r->ready = MIN(r->ready, t->ready);
-    r->n_full += t->room == 0;
+    r->n_full += t->room == 0 || t->back_room == 0;
     r->n_down += t->room == ROOM_DOWN;
     if (t->room > r->widest)
         r->widest = t->room;
-    if (t->room > 0 && (r->narrowest == 0 || t->room < r->narrowest))
-        r->narrowest = t->room;
+    if (least > 0 && (r->narrowest == 0 || least < r->narrowest))
+        r->narrowest = least;
     if (!t->is_omitted || t->room <= 0)
         return;
     t->is_omitted = 0;
@@ -92,9 +93,15 @@ static void prefetched_release(struct worker *w)
 {
     for (struct held *h = w->held.in[HELD_ASSIGNED].first, *next; h; h = next) {
         next = h->next;
-        if (h->config == w->config && h->type->room < 0)
+        if (h->config == w->config && type_room(h->type, h->group) < 0)
             held_move(&w->held, h, HELD_DONE);
     }
+}
+
+/* Returns a number that changes if we name the function to other parts. */
+static int naming_of(const struct task_type *t)
+{
+    return (t->room >= 0) + (t->back_room >= 0);
 }
 
 /* Sets the worker's trouble if the answer names one, and returns 1 then. */
@@ -156,7 +163,7 @@ void rooms_look(struct worker *w)
     }
     for (int i = 0; i < c->n_types && may_be_tight; i++) {
         struct task_type *t = &c->types[i];
-        int was_named = t->room >= 0;
+        int naming = naming_of(t);
         t->room = t->ready = INT_MAX;
         t->has_marker &= has_marker;
         if (room_ask(w, t, &q)) {
@@ -170,7 +177,7 @@ void rooms_look(struct worker *w)
             has_trouble = has_trouble || trouble_note(w, &q);
         }
         standing_limit_room(w, t);
-        if (was_named != (t->room >= 0)) /* See functions_name. */
+        if (naming != naming_of(t)) /* See functions_name. */
             for (int k = 0; k < w->groups.n; k++)
                 w->groups.at[k].offer.has_functions = 0;
         room_note(w, t);
@@ -250,10 +257,11 @@ int rooms_choose(struct worker *w, int slots)
     return r->n_wide > 0 || slots < narrow ? slots : narrow;
 }
 
-static int would_omit_marked(const struct worker *w, int least)
+static int would_omit_marked(const struct worker_group *g, int least)
 {
-    for (int i = 0; i < w->config->n_types; i++)
-        if (w->config->types[i].has_marker && w->config->types[i].room < least)
+    const struct config *c = g->worker->config;
+    for (int i = 0; i < c->n_types; i++)
+        if (c->types[i].has_marker && type_room(&c->types[i], g) < least)
             return 1;
     return 0;
 }
@@ -269,7 +277,7 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
     }
     if (n == 0)
         least = 0;
-    if (g->has_function_marker && would_omit_marked(w, least)) {
+    if (g->has_function_marker && would_omit_marked(g, least)) {
         /* Only an assign that names the marker's function passes the marker
          * on. */
         least = ROOM_DOWN;
@@ -279,7 +287,8 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
         n = n_prefetch = 0;
     }
     for (int i = 0; i < w->config->n_types; i++)
-        w->config->types[i].is_omitted |= w->config->types[i].room < least;
+        if (type_room(&w->config->types[i], g) < least)
+            type_omit(&w->config->types[i], g);
     r->least = least;
     call_assign(w, g, n, n_prefetch);
     r->least = ROOM_DOWN;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The timing of standing back (held/standing.c): when the worker asks Redis, when
  * a trial is due, and what room a function has meanwhile. */
+#include <limits.h>
 #include <sys/param.h>
 
 #include "decide/decide.h"
@@ -67,20 +68,22 @@ int64_t standing_tick(struct worker *w, int64_t now_ms)
 static bool is_starting(const struct worker *w, const struct task_type *t)
 {
     for (const struct held *h = w->held.in[HELD_STARTING].first; h; h = h->next)
-        if (h->type == t && !h->is_cast)
+        if (h->type == t && !h->is_cast && standing_is_back(t, h->group))
             return true;
     return false;
 }
 
 void standing_limit_room(const struct worker *w, struct task_type *t)
 {
-    const struct standing *s = &t->standing;
-    if (s->stage == STANDING_IN)
-        return;
-    int most = s->stage == STANDING_ASKING ? 0
-               : !s->may_try               ? ROOM_BACK
-               : is_starting(w, t)         ? 0
-                                           : 1;
-    t->room = MIN(t->room, most);
-    t->is_omitted |= most <= 0;
+    struct standing *s = &t->standing;
+    int most = s->stage == STANDING_IN       ? INT_MAX
+               : s->stage == STANDING_ASKING ? 0
+               : !s->may_try                 ? ROOM_BACK
+               : is_starting(w, t)           ? 0
+                                             : 1;
+    t->back_room = MIN(t->room, most);
+    if (s->stage != STANDING_BACK || s->n_refusing == 0)
+        t->room = t->back_room;
+    t->is_omitted |= most > 0 ? s->has_left_tasks : t->room <= 0;
+    s->has_left_tasks = most <= 0;
 }

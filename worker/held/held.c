@@ -232,7 +232,7 @@ struct held *held_new(struct worker *w, struct worker_group *g,
     held_unseal(w, h);
     held_read_options(h);
     held_read_settings(w, h);
-    w->rooms.took_wide = h->type->room >= w->rooms.widest;
+    w->rooms.took_wide = type_room(h->type, g) >= w->rooms.widest;
     h->is_cast = strchr(h->run.id, '@') != NULL;
     w->held.casts += h->is_cast;
     if (h->is_cast && h->record.next_ms > g->cast_ms)

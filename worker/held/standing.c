@@ -2,8 +2,8 @@
 /* A worker that fails a function at once is the fastest one, and would take most
  * of its tasks. So after a *row* of failures with one error it *stands back*: it
  * leaves the function to the other workers, and takes only *trials*, at a falling
- * pace. Redis forbids that if most workers have had the same row
- * (lua/features/fleet/standing.lua).
+ * pace. Each part of a group forbids that if most of its workers have had the same
+ * row (lua/features/fleet/standing.lua), and the worker goes on in such a part.
  *
  * This file follows the runs and the answers. decide/standing.c says when to ask
  * and how much room is left, and calls/stand_back.c asks.
@@ -32,6 +32,12 @@ static struct task_type *type_of(const struct worker *w, const struct held *h)
     return h->config != w->config || h->is_cast || w->config->standings.is_off
                ? NULL
                : &w->config->types[h->type - w->config->types];
+}
+
+bool standing_is_back(const struct task_type *t, const struct worker_group *g)
+{
+    return t->standing.stage == STANDING_BACK &&
+           !group_refuses(g, &t->standing);
 }
 
 static void trial_put_off(const struct worker *w, struct standing *s)
@@ -78,7 +84,7 @@ void standing_end(struct worker *w, struct task_type *t, const char *why)
 
 static void row_forget(struct standing *s)
 {
-    s->row = s->n_failed_trials = 0;
+    s->row = 0;
     s->pause_ms = s->stalled_mono_ms = 0;
 }
 
@@ -92,7 +98,7 @@ void standing_note_begin(struct worker *w, const struct held *h)
     if (s->stalled_mono_ms != 0 &&
         w->clock.mono_ms() > s->stalled_mono_ms + IDLE_MS)
         row_forget(s);
-    if (!s->may_try)
+    if (!s->may_try || !standing_is_back(t, h->group))
         return;
     if (s->tried_mono_ms == 0)
         s->tried_mono_ms = h->run_mono_ms;
@@ -116,6 +122,9 @@ static void failure_note(struct worker *w, struct standing *s,
                          const struct held *h, const char *digest)
 {
     int64_t now_ms = w->clock.mono_ms();
+    /* This is no trial. It must not put off those in the other parts. */
+    if (s->stage == STANDING_BACK && group_refuses(h->group, s))
+        return;
     if (strncmp(s->digest, digest, ERROR_DIGEST_LEN) != 0) {
         snprintf(s->digest, sizeof(s->digest), "%s", digest);
         s->row = 0;
@@ -127,7 +136,7 @@ static void failure_note(struct worker *w, struct standing *s,
     if (s->stalled_mono_ms != 0)
         s->stalled_mono_ms = now_ms;
     if (s->tried_mono_ms != 0 && h->run_mono_ms >= s->tried_mono_ms) {
-        s->n_failed_trials++;
+        s->has_failed_trial = true;
         snprintf(s->trial_id, sizeof(s->trial_id), "%s", h->run.id);
         s->trial_group = h->group->shown;
         s->pause_ms = MIN(2 * s->pause_ms, STANDING_LONG_MS);
@@ -165,10 +174,43 @@ static void standing_begin(struct worker *w, struct task_type *t)
     w->config->standings.n_back++;
     s->was_refused = false;
     s->pause_ms = MAX(s->pause_ms, PAUSE_MIN_MS);
-    s->n_failed_trials = 0;
-    s->completed_before = s->completed;
+    s->has_failed_trial = false;
+    s->n_counted_trials = 0;
+    s->completed_before = s->completed_at_trial = s->completed;
     s->completed_mono_ms = w->clock.mono_ms();
     trial_put_off(w, s);
+}
+
+/* A failed trial says something about this worker only if others have completed
+ * the function since the trial before. */
+static void trials_judge(struct worker *w, struct task_type *t)
+{
+    struct standing *s = &t->standing;
+    if (s->has_failed_trial) {
+        s->n_counted_trials += s->completed > s->completed_at_trial;
+        s->completed_at_trial = s->completed;
+        s->has_failed_trial = false;
+    }
+    if (s->n_counted_trials >= PROBLEM_TRIALS &&
+        s->completed >= s->completed_before + STANDING_ROW)
+        problem_set(w, t, true);
+}
+
+void standing_hear_part(struct worker_group *g, struct task_type *t,
+                        bool is_allowed)
+{
+    struct standing *s = &t->standing;
+    size_t at = (size_t)(g - g->worker->groups.at);
+    s->answers.n_yes += is_allowed;
+    s->is_listed |= is_allowed;
+    if (group_refuses(g, s) != is_allowed)
+        return; /* It has said the same before. */
+    s->refusing[at / 8] ^= (uint8_t)(1 << at % 8);
+    s->n_refusing += is_allowed ? -1 : 1;
+    if (s->stage == STANDING_BACK) { /* We name other functions to it now. */
+        g->offer.has_functions = 0;
+        g->is_hungry = 1;
+    }
 }
 
 void standing_hear(struct worker *w, struct task_type *t)
@@ -185,8 +227,8 @@ void standing_hear(struct worker *w, struct task_type *t)
     if (s->stage == STANDING_IN && s->row < STANDING_ROW)
         return; /* The row has ended meanwhile. */
     /* A part that does not answer keeps the worker where it is. */
-    if (a->n_no > 0 || s->stalled_mono_ms != 0 ||
-        (s->stage != STANDING_BACK && (a->n_lost > 0 || a->n_yes == 0))) {
+    bool is_allowed = a->n_lost > 0 ? s->stage == STANDING_BACK : a->n_yes > 0;
+    if (!is_allowed || s->stalled_mono_ms != 0) {
         standing_end(w, t, "too few other workers are sound, or it is off");
         s->was_refused = true;
         s->ask_mono_ms =
@@ -195,8 +237,6 @@ void standing_hear(struct worker *w, struct task_type *t)
     }
     if (s->stage != STANDING_BACK)
         standing_begin(w, t);
-    if (s->n_failed_trials >= PROBLEM_TRIALS &&
-        s->completed >= s->completed_before + STANDING_ROW)
-        problem_set(w, t, true);
+    trials_judge(w, t);
     s->ask_mono_ms = now_ms + w->times.heartbeat_ms;
 }

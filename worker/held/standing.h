@@ -14,6 +14,11 @@
 void standing_note_begin(struct worker *w, const struct held *h);
 void standing_note_end(struct worker *w, const struct held *h,
                        const struct run_result *r);
+/* Returns true if the worker stands back from the function in this part. */
+bool standing_is_back(const struct task_type *t, const struct worker_group *g);
+/* Call it with each part's answer to the question about this function. */
+void standing_hear_part(struct worker_group *g, struct task_type *t,
+                        bool is_allowed);
 /* Call it when all parts have answered the question about this function. */
 void standing_hear(struct worker *w, struct task_type *t);
 /* Ends standing back, if the worker does. `why` is for the log. */

@@ -651,6 +651,30 @@ static inline const char *group_list(const struct worker_group *g)
                : NULL;
 }
 
+/* Returns true if the part has not allowed us to stand back from the function. */
+static inline bool group_refuses(const struct worker_group *g,
+                                 const struct standing *s)
+{
+    size_t at = (size_t)(g - g->worker->groups.at);
+    return s->refusing[at / 8] >> at % 8 & 1;
+}
+
+/* Returns the room that the function has for the tasks of this part. */
+static inline int type_room(const struct task_type *t,
+                            const struct worker_group *g)
+{
+    return t->back_room < t->room && !group_refuses(g, &t->standing)
+               ? t->back_room
+               : t->room;
+}
+
+/* Notes that a call to the part leaves the function out. If only standing back
+ * takes its room there, standing_limit_room notices when it has some again. */
+static inline void type_omit(struct task_type *t, const struct worker_group *g)
+{
+    t->is_omitted |= t->room <= 0 || type_room(t, g) > 0;
+}
+
 /* Returns 1 if Redis has the options of our functions, so that we may take
  * tasks. */
 static inline int group_knows_functions(const struct worker_group *g)

@@ -105,11 +105,13 @@ drain plain
 
 # ---- why names the rule; a reload ends it --------------------------------------------
 touch held.bad held.hold
-queue 60 held
+queue 60 held '"start_time":"-10m"'
 stands_back bad held
 id=$(tail -n 1 held.ids)
 contains "why names the rule" "stands back from held" "$("$STINT" why "$id")"
 contains "and the worker" "Worker bad." "$("$STINT" why "$id")"
+is_explained() { [[ $("$STINT" doctor --json) = *"Some workers stand back from held"* ]]; }
+until_true 30 "doctor names the rule, too" is_explained
 rm held.bad
 kill -HUP "$bad"
 until_true 30 "a reload or a trial ends it" logged bad held "it is over"
@@ -171,15 +173,12 @@ serve both --group wide --group own
 serve wide --group wide
 until_true 30 "two workers serve the last part" has_workers 2 "wide~2"
 touch spread.both spread.hold
-queue 40 spread '"group_name":"wide"'
-has_failed_rest() { [ "$(count spread FAILED)" -ge 36 ]; }
-until_true 60 "the only worker of a group goes on" has_failed_rest
-serve own --group own
-until_true 30 "that group gets another worker" has_workers 2 own
-is_spared() {
-    logged both spread "keeps failing" || { queue 3 spread '"group_name":"wide"' >/dev/null; false; }
-}
-until_true 60 "then the first one stands back" is_spared
+queue 60 spread '"group_name":"wide"'
+stands_back both spread
+has_failed_own() { [ "$("$STINT" list --group own --status FAILED --limit 0 --json | grep -c .)" = 40 ]; }
+queue 40 spread '"group_name":"own"'
+until_true 60 "it goes on in the group that it serves alone" has_failed_own
+under "failed tasks of 60 in the other group" 30 $(($(count spread FAILED) - 40))
 rm spread.hold
 drain spread
 
