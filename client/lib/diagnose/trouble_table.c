@@ -280,7 +280,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_PATCH_MISSING] = {"patch_missing", WARNING, "workflows",
         "workflows wait for code that has a patch",
         "{detail} for code that has the patch {subject}",
-        "finish the deployment, or after a rollback deploy that code again. To let a workflow take the old way as well, "
+        "finish the deployment, or after a rollback deploy that code again, which repeats nothing. As a last resort, a workflow "
+        "takes the old way as well, and all steps behind the patch run again: "
         "run `stint stop-task --now {command}`, and then `stint requeue {command} --from-step[ {word}]`"},
 
     [TROUBLE_UNCHECKED] = {"unchecked", WARNING, "data",

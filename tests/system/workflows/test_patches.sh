@@ -68,6 +68,7 @@ exits "doctor" 0 "$STINT" doctor
 [[ $out =~ 3\ workflows,\ such\ as\ main/[0-9a-z-]+,\ wait\ for\ code\ that\ has\ the\ patch\ new\ provider ]] ||
     fail "doctor does not name the workflows: $out"
 contains "it gives the way out" "--from-step 'patched:new provider'" "$out"
+contains "and what that repeats" "all steps behind the patch run again" "$out"
 contains "why names the patch" "patch new provider" "$("$STINT" why a)"
 RELEASE=old "$STINT" worker --python shop --processes 1 >old.log 2>&1 &
 pids+=("$!")
