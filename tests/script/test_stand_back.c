@@ -78,7 +78,7 @@ TEST(test_an_error_of_most_workers_counts_for_ten_minutes)
     rules_now += 1;
     assert_true(stands_back("w3", "f", NETWORK));
     REDIS("3", "ZCARD " G ":failing");
-    assert_string_not_equal(rules_redis("PTTL " G ":failing"), "-1");
+    assert_string_not_equal(rules_redis("TTL " G ":failing"), "-1");
 }
 
 TEST(test_a_row_of_another_function_does_not_count)
