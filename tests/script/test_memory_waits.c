@@ -97,6 +97,18 @@ TEST(test_a_prefetched_workflow_waits_too)
     assert_string_equal(rules_field("b", "putoff"), "");
 }
 
+TEST(test_an_archiver_writes_at_once_after_large_values_have_ended)
+{
+    ASK("set_archive", "1");
+    heavy_make();
+    rules_bring("small", "COMPLETED", "");
+    EXPECT("", "large_values", "unarchived");
+    assert_string_equal(rules_report("a", "FAILED"), "OK");
+    EXPECT("f 4", "large_values", "unarchived");
+    ASK("set_archive", "0");
+    EXPECT("", "large_values", "unarchived");
+}
+
 TEST(test_why_names_memory_and_the_function)
 {
     rules_bring("parent", "RUNNING", "");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a full Redis takes: the children of workflows that hold memory, and
- * signals. */
+/* What a full Redis takes: the children of workflows that hold memory,
+ * requeues and signals. */
 #include "rules.h"
 
 #define DIGEST                 "1111111111111111111111111111111111111111"
@@ -62,6 +62,19 @@ TEST(test_the_workflow_may_be_in_another_group)
            "3", "0", "f", "=abc");
     rules_group = "other";
     TAKES("k", rules);
+}
+
+TEST(test_a_failed_workflow_is_requeued_and_stopped)
+{
+    rules_bring("a", "RUNNING", "");
+    EXPECT("OK", "put_piece", "a", rules_ticket("a"), "s", DIGEST, "0", "1",
+           "3", "0", "f", "=abc");
+    assert_string_equal(rules_report("a", "FAILED"), "OK");
+    FULL();
+    EXPECT("OK", "requeue_task", "a", "0");
+    assert_string_equal(rules_status("a"), "QUEUED");
+    ASK("stop_task", "a");
+    assert_string_equal(rules_status("a"), "STOPPED");
 }
 
 TEST(test_a_signal_is_taken_even_before_its_wait)

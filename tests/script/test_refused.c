@@ -133,7 +133,7 @@ TEST(test_no_memory)
         }
         ASK("heartbeat", "w9", "1000", "0"); /* fsck looks */
     }
-    assert_int_equal(n_refused, 8);
+    assert_int_equal(n_refused, 7);
 }
 
 /* Row 37: what is there drains. */

@@ -55,6 +55,7 @@ const char cmd_archive_usage[] =
 enum {
     PASS_MS = 10000, /* between two passes, if the first has left nothing */
     RETRY_MS = 100,  /* with --once, while another archiver has a part */
+    ASK_MS = 300,    /* between two questions whether a pass is urgent */
     LEASE_MS = 15000,
     /* A file is finished at the first of these. */
     FILE_MS = 5000,
@@ -62,11 +63,11 @@ enum {
     FILE_BYTES = 64 << 20
 };
 
-/* The tasks or the rounds of a part that may have ends to write. */
+/* The tasks or the rounds of a part that has an archive, or ends to write. */
 struct source {
     char group[STINT_NAME_LEN + 1];
     int part;
-    bool of_rounds;
+    bool of_rounds, has_ends;
     size_t first, n; /* its ends in `ends` */
     bool has_lease;
 };
@@ -119,14 +120,17 @@ static int group_note(const struct stint_stats *t, void *arg)
 {
     struct archiver *a = arg;
     a->n_waiting += t->unarchived;
-    for (int k = 0; t->unarchived > 0 && k < 2 * t->parts; k++) {
+    if (!t->has_archive && t->unarchived == 0)
+        return 0;
+    for (int k = 0; k < 2 * t->parts; k++) {
         if (a->n_sources == a->sources_room) {
             a->sources_room = 2 * a->sources_room + 8;
             a->sources =
                 memory_grow(a->sources, a->sources_room, sizeof *a->sources);
         }
         struct source *to = &a->sources[a->n_sources++];
-        *to = (struct source){.part = k / 2, .of_rounds = k % 2};
+        *to = (struct source){
+            .part = k / 2, .of_rounds = k % 2, .has_ends = t->unarchived > 0};
         snprintf(to->group, sizeof to->group, "%s", t->group);
     }
     return 0;
@@ -244,6 +248,8 @@ static void source_read(struct archiver *a, struct source *from)
 {
     struct archive_reader *r = &a->reader;
     struct stint_err err = {0};
+    if (!from->has_ends)
+        return;
     *r = reader_of(a, from);
     from->first = a->n_ends;
     int n = source_begin(a, &err);
@@ -310,6 +316,26 @@ static void rest(int64_t ms)
         nanosleep(&(struct timespec){.tv_nsec = RETRY_MS * 1000000L}, NULL);
 }
 
+static bool is_urgent(const struct archiver *a)
+{
+    for (size_t i = 0; i < a->n_sources && !is_ending; i++) {
+        const struct source *from = &a->sources[i];
+        if (!from->of_rounds &&
+            stint_private_archive_is_urgent(a->s, from->group, from->part))
+            return true;
+    }
+    return false;
+}
+
+/* Waits until the next pass is due, or large values make it urgent. */
+static void pass_await(const struct archiver *a)
+{
+    int64_t due_ms = clock_mono_ms() + PASS_MS;
+    do
+        rest(ASK_MS);
+    while (!is_ending && clock_mono_ms() < due_ms && !is_urgent(a));
+}
+
 /* Prints what has gone wrong in the pass. Returns the exit status, or -1 to go
  * on: a service waits for Redis, and for room on the disk. */
 static int pass_judge(const struct archiver *a)
@@ -353,8 +379,12 @@ static int passes_run(struct archiver *a)
             continue;
         if (a->once && !a->has_left && !is_ending)
             status = a->has_met_locked ? EXIT_FAILED : EXIT_DONE;
+        else if (a->once)
+            rest(has_moved ? 0 : RETRY_MS);
+        else if (a->disk_error != 0)
+            rest(PASS_MS);
         else
-            rest(!a->once ? PASS_MS : has_moved ? 0 : RETRY_MS);
+            pass_await(a);
     }
     progress_end(&bar);
     if (status < 0 && a->once)

@@ -180,6 +180,21 @@ int stint_private_archive_done(stint *s, const struct archive_reader *r,
     return 0;
 }
 
+bool stint_private_archive_is_urgent(stint *s, const char *group, int k)
+{
+    struct stint_err err = {0};
+    group_name part;
+    struct args a;
+    part_name(part, group, k);
+    args_init(&a);
+    args_add_str(&a, "unarchived");
+    struct redisReply *r = client_call(s, SCRIPT_LARGE_VALUES, part, &a, &err);
+    bool is_urgent = r != NULL && reply_n(r) > 1;
+    args_close(&a);
+    client_reply_free(r);
+    return is_urgent;
+}
+
 static int part_set(stint *s, const char *group, int k, bool is_on,
                     struct stint_err *err)
 {

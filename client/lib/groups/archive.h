@@ -69,6 +69,10 @@ STINT_API int stint_private_archive_done(stint *s,
                                          const struct archive_reader *r,
                                          const struct archive_end *ends,
                                          size_t n, struct stint_err *err);
+/* Returns true if an archiver has to write the tasks of this part at once, because
+ * their large values would fill Redis. Returns false after any error. */
+STINT_API bool stint_private_archive_is_urgent(stint *s, const char *group,
+                                               int k);
 /* Switches the archive of a group on or off. */
 STINT_API int stint_private_set_archive(stint *s, const char *group, bool is_on,
                                         struct stint_err *err);

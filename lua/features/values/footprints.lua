@@ -29,9 +29,26 @@ function footprints.read(base, fn, now)
     return f
 end
 
-function footprints.is_heavy(base, f)
+-- Returns true if `bytes` are more than the part's share of one `nth` of maxmemory, which is `limit`.
+local function exceeds(base, bytes, nth, limit)
     local parts = max(tonumber(redis.call('GET', base .. keys.PARTS) or 1) or 1, 1)
-    return f.limit > 0 and 2 * parts * f.bytes > f.limit
+    return limit > 0 and nth * parts * bytes > limit
+end
+
+function footprints.is_heavy(base, f)
+    return exceeds(base, f.bytes, 2, f.limit)
+end
+
+-- Returns true if the tasks of these functions that have ended just now hold over 2 % of maxmemory. They
+-- are about to leave the footprints, so an archiver must not keep them from being deleted. At a lower
+-- rate, at most a fifth of maxmemory gathers in the ten seconds between its passes.
+function footprints.end_quickly(base, functions, now)
+    local bytes, limit = 0, 0
+    for _, fn in ipairs(functions) do
+        local f = footprints.read(base, fn, now)
+        bytes, limit = bytes + f.latest + f.earlier, max(limit, f.limit)
+    end
+    return exceeds(base, bytes, 50, limit)
 end
 
 -- Returns the call's change of a footprint. The caller adds to its `open` and `ended`, and may set its

@@ -13,7 +13,7 @@
 -- members are requeued with it and the batch fails again, the task fails, too.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
--- FLAGS:
+-- FLAGS: allow-oom
 -- Arguments: <id> <reset> [<mark> [<rule> [<parent>]...]]
 --   ARGV[3] id      The id of a task.
 --   ARGV[4] reset   `0`, `1` or `=STEP`. With 1, the task's successful runs are counted anew,

@@ -1,7 +1,8 @@
--- requeue_tasks: works like change_tasks, for the actions that a full Redis has to refuse.
+-- requeue_tasks: works like change_tasks, for the actions requeue and resume. A full Redis takes them,
+-- because they add no task, and a failed workflow frees its values only if it can go on.
 --
 -- begin generated: call
--- FLAGS:
+-- FLAGS: allow-oom
 -- Arguments: <state> [<words>]...
 --   ARGV[3] state  What the earlier calls have decided. It is empty in the first call.
 --   ARGV[4] words  The request, and then each answer. Each of these lists begins with its length.

@@ -4,7 +4,7 @@
 -- (features/ending/stopping.lua).
 --
 -- begin generated: call
--- FLAGS:
+-- FLAGS: allow-oom
 -- Arguments: <id> [<mark>]
 --   ARGV[3] id    The id of a task.
 --   ARGV[4] mark  A random number, by which the verb recognizes a repeated call, even if the task

@@ -14,7 +14,9 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, nullcontext
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import redis
@@ -23,6 +25,7 @@ from stint import Blob, current_run, task
 
 MIB = 1 << 20
 ITEMS = 256  # of a map, which takes two calls to queue
+OUTAGE = "outage"  # While this file exists, `check` fails.
 
 
 def document(size: int = MIB) -> str:
@@ -59,6 +62,19 @@ def ingest(waits: bool) -> int:
 
 
 @task
+def check(blob: Blob[str]) -> int:
+    if os.path.exists(OUTAGE):
+        raise ValueError("the service is down")
+    return len(blob.get())
+
+
+@task
+def fragile(waits: bool) -> int:
+    run = current_run()
+    return end(run.call("check", check, run.blob("download", document)), waits)
+
+
+@task
 def step(waits: bool) -> int:
     return end(len(current_run().step("download", document)), waits)
 
@@ -86,6 +102,8 @@ class Backlog(NamedTuple):
     waits: bool = False
     is_bounded: bool = False  # Each workflow has one large value, in a step.
     has_cache: bool = False
+    has_archive: bool = False
+    fails: bool = False  # All workflows fail at first, and are requeued.
 
 
 BACKLOGS = {
@@ -99,6 +117,8 @@ BACKLOGS = {
     "nested": Backlog("nested"),
     "maps": Backlog("mapped"),
     "cache": Backlog("ingest", True, True, has_cache=True),
+    "archive": Backlog("blob", is_bounded=True, has_archive=True),
+    "failures": Backlog("fragile", fails=True),
     "node-wait": Backlog("node.ingest", True, True)}
 
 
@@ -112,6 +132,17 @@ def until(what: str, is_there: Callable[[], Any]) -> None:
 def program(*words: str) -> str:
     return subprocess.run([os.environ["STINT"], *words], text=True, check=False,
                           stdout=subprocess.PIPE).stdout
+
+
+@contextmanager
+def archiving() -> Iterator[None]:
+    program("group", "main", "--archive", "on")
+    with subprocess.Popen([os.environ["STINT"], "archive", "archive"]) as child:
+        try:
+            yield
+        finally:
+            child.terminate()
+    program("group", "main", "--archive", "off")
 
 
 class Trial:
@@ -153,13 +184,27 @@ class Trial:
             f"of {name} in main take" in line and "new workflows wait" in line
             for line in program("doctor").splitlines()))
 
+    def drain(self) -> None:
+        until("the backlog drains", lambda: not any(
+            self.client.stats()[0][name]
+            for name in ("queued", "waiting", "assigned", "running")))
+
+    def requeue(self, ids: list[str]) -> None:
+        self.drain()
+        assert self.server.info("memory")["used_memory"] > self.limit
+        os.remove(OUTAGE)
+        self.client.requeue_task(ids[0])
+        program("requeue-task", "--matching", "--status", "FAILED",
+                "--function", self.backlog.function, "--yes")
+
     def run(self, n: int) -> None:
         backlog, client = self.backlog, self.client
         policy = "volatile-lru" if backlog.has_cache else "noeviction"
         self.server.config_set("maxmemory-policy", policy)
         self.feed_cache(self.limit // 16384 * backlog.has_cache)
         threading.Thread(target=self.watch, daemon=True).start()
-        before = client.stats()[0]
+        if backlog.fails:
+            Path(OUTAGE).touch()
         ids = client.queue_tasks([{"function": backlog.function,
                                    "args": [backlog.waits]}] * n)
         if backlog.waits and backlog.is_bounded:
@@ -169,18 +214,19 @@ class Trial:
                   lambda: "signal go" in json.dumps(client.why(ids[0])))
         for id in ids * backlog.waits:
             client.signal_task(id, name="go")
-        until("the backlog drains", lambda: not any(
-            client.stats()[0][name]
-            for name in ("queued", "waiting", "assigned", "running")))
+        if backlog.fails:
+            self.requeue(ids)
+        self.drain()
         self.done.set()
-        n_failed = client.stats()[0]["failed"]
-        assert n_failed == before["failed"], program("errors")
+        failed = program("list", "--status", "FAILED", "--json")
+        assert not failed, failed
 
 
 def main(limit: int, slots: int, times: int, names: list[str]) -> None:
     for name in BACKLOGS if names == ["all"] else names:
         trial, began = Trial(BACKLOGS[name], limit), time.monotonic()
-        trial.run(n := times * limit // MIB)
+        with archiving() if trial.backlog.has_archive else nullcontext():
+            trial.run(n := times * limit // MIB)
         print(f"{name}: {n} workflows in {time.monotonic() - began:.0f} s,",
               f"peak {trial.peak / MIB:.0f} MiB of {limit // MIB}", flush=True)
         assert (not trial.backlog.is_bounded

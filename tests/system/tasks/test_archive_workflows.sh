@@ -121,8 +121,15 @@ refuses() {
     contains "with a reason" "both.json:2: $2" "$errout"
     equal "and nothing is queued" "" "$out"
 }
-exits "a file of the archive has children" 2 "$STINT" queue-task --from-archive "$file"
-contains "which are refused" "is the child of a workflow" "$errout"
+sed 's/"end_time":"2/"end_time":"3/; s/1\.5/2.5/' whole.json | cat whole.json - whole.json >ends.json
+exits "a task with several ends" 0 "$STINT" queue-task --from-archive ends.json --dry-run
+equal "is queued once, as it was last" "1 1" "$(wc -l <<<"$out") $(grep -c '2\.5' <<<"$out")"
+rm "${hours[0]}/0-cut.jsonl.zst"
+cat a/*/*.jsonl.zst >all.jsonl.zst
+exits "a file of the archive has children" 0 "$STINT" queue-task --from-archive all.jsonl.zst --dry-run
+equal "and only their workflows are queued" "60 60" "$(wc -l <<<"$out") $(grep -c '"function":"flow"' <<<"$out")"
+refuses "a child without its workflow" "is the child of a workflow" \
+    <("$STINT" archive a --tag flows | grep '"workflow_id":"f1"')
 for options in --no-values "--hide pin"; do
     S queue-task echo --id "lacks${#options}" --vars '{"pin": 7}' --wait
     # shellcheck disable=SC2086
@@ -200,4 +207,14 @@ python3 forget.py customer:acme || fail "forget.py"
 equal "a customer's values and rows go, and only those" "4 l3" "$(n_files archive 'value-*') $(in_parquet)"
 exits "and so do the lines" 1 "$STINT" archive archive --find l5
 contains "from files that stay whole" "no such line" "$errout"
+S queue-task echo --id l6 --tag customer:acme --wait
+S archive archive --once
+equal "Parquet gets another task of the customer" "l3 l6" "$(in_parquet)"
+mv archive/*/*.jsonl.zst away
+python3 forget.py customer:acme || fail "forget.py without files"
+equal "which goes although all files were moved away" l3 "$(in_parquet)"
+"$STINT" worker --python parquet_tasks --processes 1 >parquet.log 2>&1 </dev/null &
+pids+=("$!")
+has_schedule() { [[ $("$STINT" schedules) == *make_parquet* ]]; }
+until_true 30 "a worker makes the conversion a schedule" has_schedule
 passed

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Turns the lines of an archive into a file of tasks, which queue_file.c checks
  * and queues. Each task stands on the line of its source, so that all messages
- * name the user's lines. */
+ * name the user's lines. Of several lines of one task, the latest end counts. A
+ * child gets no task, because its workflow calls it anew. */
 #include "queue_archived.h"
 
 #include <errno.h>
@@ -18,8 +19,9 @@ enum { BAD_SHOWN = 20 };
 struct converter {
     const char *name; /* of the file, for messages */
     FILE *out;
-    size_t n_lines; /* in `out` */
-    json_t *seen;
+    /* GROUP/ID -> its line's `number` and `end`, and either its new `task` as
+     * text or the GROUP/ID of its `workflow`. They are in the order of the lines. */
+    json_t *entries;
     size_t n_bad;
 };
 
@@ -58,6 +60,17 @@ static json_t *task_of(const json_t *line)
     return task;
 }
 
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "";
+}
+
+static bool is_child(const json_t *line)
+{
+    return json_is_string(json_object_get(line, "workflow_id"));
+}
+
 /* Returns why the line cannot be queued, or NULL. */
 static const char *line_obstacle(const json_t *line, json_t *task)
 {
@@ -66,12 +79,44 @@ static const char *line_obstacle(const json_t *line, json_t *task)
     if (json_is_true(json_object_get(line, "round")))
         return "lacks values: it is a round of a schedule, which has no "
                "arguments. Use run-now";
-    if (json_is_string(json_object_get(line, "workflow_id")))
-        return "is the child of a workflow. Queue the workflow instead";
+    if (is_child(line))
+        return NULL;
     if (json_is_null(json_object_get(line, "args")) ||
         json_object_get(line, "args") == NULL)
         return "lacks values: it was written with --no-values";
     return value_obstacle(task);
+}
+
+static void line_refuse(struct converter *c, size_t number, const char *why)
+{
+    if (c->n_bad++ < BAD_SHOWN)
+        message("%s:%zu: %s", c->name, number, why);
+}
+
+/* Returns GROUP/ID, made of these two members. */
+static json_t *ref_of(const json_t *line, const char *group, const char *id)
+{
+    json_t *ref =
+        json_sprintf("%s/%s", text_of(line, group), text_of(line, id));
+    check(ref != NULL);
+    return ref;
+}
+
+static json_t *entry_of(const json_t *line, const json_t *task, size_t number)
+{
+    json_t *entry = json_new_object();
+    json_put(entry, "number", json_integer((json_int_t)number));
+    json_put(entry, "end", json_incref(json_object_get(line, "end_time")));
+    if (is_child(line)) {
+        json_put(entry, "workflow",
+                 ref_of(line, "workflow_group", "workflow_id"));
+        return entry;
+    }
+    char *written = json_write(task, JSON_COMPACT);
+    check(written != NULL);
+    json_put(entry, "task", json_string_nocheck(written));
+    free(written);
+    return entry;
 }
 
 /* An archive_text_fn. */
@@ -80,18 +125,40 @@ static void line_convert(const char *text, size_t len, size_t number, void *arg)
     struct converter *c = arg;
     json_t *line = archive_lines_parse(text, len), *task = task_of(line);
     const char *why = line_obstacle(line, task);
-    if (why != NULL && c->n_bad++ < BAD_SHOWN)
-        message("%s:%zu: %s", c->name, number, why);
-    if (c->n_bad == 0 && !archive_lines_repeats(c->seen, line)) {
-        char *written = json_write(task, JSON_COMPACT);
-        check(written != NULL);
-        for (; c->n_lines + 1 < number; c->n_lines++)
-            fputc('\n', c->out);
-        fputs(written, c->out);
-        free(written);
+    json_t *ref = ref_of(line, "group_name", "id");
+    const char *key = json_string_value(ref);
+    if (why != NULL)
+        line_refuse(c, number, why);
+    /* All times have the same form, so they sort as strings. */
+    if (line != NULL &&
+        strcmp(text_of(line, "end_time"),
+               text_of(json_object_get(c->entries, key), "end")) >= 0) {
+        json_object_del(c->entries, key);
+        json_put(c->entries, key, entry_of(line, task, number));
     }
+    json_decref(ref);
     json_decref(task);
     json_decref(line);
+}
+
+/* Writes the tasks, and refuses each child whose workflow has no line. */
+static void entries_write(struct converter *c)
+{
+    const char *key;
+    json_t *entry;
+    size_t at = 1;
+    json_object_foreach (c->entries, key, entry) {
+        const char *workflow = text_of(entry, "workflow");
+        size_t number =
+            (size_t)json_integer_value(json_object_get(entry, "number"));
+        if (*workflow != '\0' && json_object_get(c->entries, workflow) == NULL)
+            line_refuse(c, number,
+                        "is the child of a workflow that has no line here. "
+                        "Queue the workflow instead");
+        for (; at < number; at++)
+            fputc('\n', c->out);
+        fputs(text_of(entry, "task"), c->out);
+    }
 }
 
 /* Makes the tasks the standard input. Returns the exit status. */
@@ -100,6 +167,8 @@ static int file_convert(struct converter *c, FILE *in)
     const char *fault = archive_lines_read(in, line_convert, c);
     if (fault != NULL)
         message("%s: %s", c->name, fault);
+    else
+        entries_write(c);
     if (c->n_bad > BAD_SHOWN)
         message("%s: %zu more bad lines", c->name, c->n_bad - BAD_SHOWN);
     if (fault != NULL || c->n_bad > 0)
@@ -116,7 +185,7 @@ int queue_archived_run(const struct common *common, const struct queue_file *f)
 {
     bool is_stdin = strcmp(f->path, "-") == 0;
     struct converter c = {.name = is_stdin ? "stdin" : f->path,
-                          .seen = json_new_object()};
+                          .entries = json_new_object()};
     int status = EXIT_USAGE;
     FILE *in = is_stdin ? stdin : fopen(f->path, "re");
     c.out = in != NULL ? tmpfile() : NULL;
@@ -129,7 +198,7 @@ int queue_archived_run(const struct common *common, const struct queue_file *f)
     }
     if (in != NULL && !is_stdin)
         fclose(in);
-    json_decref(c.seen);
+    json_decref(c.entries);
     if (status != EXIT_DONE) {
         message("%s: nothing was queued", c.name);
         return status;

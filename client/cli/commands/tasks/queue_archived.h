@@ -5,7 +5,7 @@
 
 #include "queue_file.h"
 
-/* Queues a new task for each end in the file f->path, which has lines of an
+/* Queues a new task for each task in the file f->path, which has lines of an
  * archive. Returns the exit status. */
 int queue_archived_run(const struct common *common, const struct queue_file *f);
 
