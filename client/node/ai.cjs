@@ -95,15 +95,15 @@ function toolWrap(name, tool, isStep, stepsGet) {
         execute: (input, options) => stepsGet()?.tool(name, tool, isStep, input, options) ?? tool.execute(input, options)};
 }
 
-/** Returns the options by which the SDK tells of its timeouts, and asks for the id of an approval. A model
- * has no part in either.
+/** Returns the options by which the SDK tells of its timeouts and retries, and asks for the id of an approval.
+ * A model has no part in these.
  * @param {StepsGet} stepsGet */
 function hooksOf(stepsGet) {
     return {
-        experimental_onStart({timeout, callId}) { // Only the SDK 7 has a callId.
+        experimental_onStart({timeout, maxRetries, callId}) { // Only the SDK 7 has a callId.
             const steps = stepsGet(), {chunkMs, firstChunkMs} = timeout ?? {};
             if (steps)
-                steps.timeouts = {chunkMs, firstChunkMs, countsOnlyOutput: callId !== undefined};
+                steps.sdkOptions = {chunkMs, firstChunkMs, maxRetries, countsOnlyOutput: callId !== undefined};
         },
         _internal: {generateId: () => `aitxt-${stepsGet()?.nextId() ?? randomBytes(12).toString('hex')}`}};
 }

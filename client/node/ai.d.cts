@@ -22,6 +22,7 @@ export interface DurableOptions<Model, Tools> {
 
 /** Wraps a model and tools of the Vercel AI SDK. Within a task, each of their calls is a step, and
  * the model's text goes to the task's stream. Spread the result into the options of `streamText`,
- * `generateText` or an agent. It also sets `experimental_onStart`, by which it learns of `chunkMs`. */
+ * `generateText` or an agent. It also sets `experimental_onStart`, by which it learns of `chunkMs`
+ * and `maxRetries`. */
 export function durable<Model extends object, Tools extends object = {}>(
     options: DurableOptions<Model, Tools>): {model: Model; tools: Tools};

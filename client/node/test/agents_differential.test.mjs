@@ -13,7 +13,8 @@ import {deploy, failureOf, flow, outputOf, queue, runsOf} from './scenario.mjs';
 import {Provider} from './scripted_provider.mjs';
 
 const require = createRequire(import.meta.url); // Only it looks in NODE_PATH.
-const {ToolLoopAgent, generateText, jsonSchema, stepCountIs, streamText, tool} = require('ai');
+const {z} = require('zod');
+const {APICallError, ToolLoopAgent, generateText, jsonSchema, stepCountIs, streamText, tool} = require('ai');
 const IS_OLD = require('ai/package.json').version.startsWith('6.');
 globalThis.AI_SDK_LOG_WARNINGS = false;
 
@@ -85,6 +86,12 @@ class Account {
     login = {user: 'ann', password: 'open sesame'};
 }
 
+class NotFound extends Error {
+    toString() {
+        return 'HTTP 404';
+    }
+}
+
 class Price {
     cents = 150;
 
@@ -101,6 +108,42 @@ each('tools, and their errors', (own, ask) => compare(calling('look', 'refuse', 
         refuse: toolOf(() => Promise.reject(new RangeError('no such order'))),
         nothing: toolOf(() => {})}}),
     prompt: 'order'})));
+
+each("an error with a toString of its own", (own, ask) => compare(calling('parse', 'own', 'inherited', 'node'), ({wrap}) => ask({
+    ...wrap({model: own, tools: {
+        parse: toolOf(() => z.object({order: z.number()}).parse({})),
+        own: toolOf(() => Promise.reject(Object.assign(new Error('gone'), {toString: () => 'HTTP 410'}))),
+        inherited: toolOf(() => Promise.reject(new NotFound('gone'))),
+        node: toolOf(() => Buffer.alloc(-1))}}),
+    prompt: 'order'})));
+
+test("a field of a tool's value that is undefined", () => compare(calling('look'), ({wrap}) => WAYS.generate({
+    ...wrap({model, tools: {look: toolOf(() => ({$stint: 1, n: NaN, b: undefined, c: {d: undefined}}), {
+        toModelOutput: ({output: {b = 'none', c: {d = 'none'}}}) => ({type: 'text', value: `${b} ${d}`})})}}),
+    prompt: 'order'})));
+
+each('a model that prepareStep takes from a second durable', async (own, ask) => {
+    const script = (one) => one.turn < 3 ? {calls: ['look'], id: one.said[0] + one.turn} : echo(one);
+    for (const turn of [0, 1, 3])
+        await compare(script, ({wrap, nth, note}) => {
+            const load = loader(['a', 'b'], nth);
+            return Promise.all(['a', 'b'].map(async (one) => {
+                const prompt = await load(one), big = wrap({model: own, name: 'big'}).model;
+                return ask({...wrap({model: own, tools: {look: toolOf(() => note(one) && one)}}), prompt,
+                            prepareStep: ({stepNumber}) => stepNumber === turn ? {model: big} : {}});
+            }));
+        });
+});
+
+each("without retry_failed, a call has the SDK's retries", async (own, ask) => {
+    const fault = {status: 500, headers: {'retry-after-ms': '1'}};
+    for (const [maxRetries, nFaults, outcome] of [[undefined, 2, 'hello'], [undefined, 3, 'failed'], [3, 3, 'hello'], [0, 1, 'failed']])
+        assert.equal(outcome, await compare(first(...Array(nFaults).fill(fault)), ({wrap}) =>
+            Promise.resolve(ask({...wrap({model: own}), maxRetries, prompt: 'hello'})).catch(() => 'failed')));
+});
+
+test('the SDK knows the error of a call', () => compare(first({status: 400}), ({wrap}) =>
+    WAYS.generate({...wrap({model}), prompt: 'go'}).catch((err) => APICallError.isInstance(err instanceof StepFailed ? err.cause : err))));
 
 each("the JSON of a tool's value", (own, ask) => compare(calling('look'), ({wrap}) => ask({
     ...wrap({model: own, tools: {look: toolOf(() => ({
@@ -303,6 +346,23 @@ for (const [name, [fault, gaps]] of Object.entries(FAULTS))
                     assert.equal((t.now - START) / 1000, gaps.reduce((a, b) => a + b, 0));
                 }, {retry_failed: 1});
     });
+
+test("retry_failed replaces the SDK's retries, which wait 2 and 4 seconds", async () => {
+    for (const [options, nRequests, seconds] of [[{}, 3, 6], [{retry_failed: 0}, 1, 0], [{retry_failed: 1}, 2, 10]])
+        await withStint(() => ({status: 500}), () => generateText({...durable({model}), prompt: 'go'}), async (job, t) => {
+            assert.match((await failureOf(job)).message, /not now/);
+            assert.deepEqual([provider.requests.length, (t.now - START) / 1000], [nRequests, seconds]);
+        }, options);
+});
+
+test("a call that the SDK's timeout has ended is not tried again", async () => {
+    let nCalls = 0;
+    const slow = {...durable({model}).model, doGenerate: ({abortSignal}) => sleep(60_000, nCalls++, {signal: abortSignal})};
+    await withStint(echo, () => WAYS.generate({...durable({model: slow}), timeout: 20, prompt: 'go'}), async (job) => {
+        await failureOf(job);
+        assert.equal(nCalls, 1);
+    }, {retry_failed: 2});
+});
 
 each('a failure in the second call can be caught', (own, _, way) => withStint(
     (one) => one.turn === 0 ? calling('look')(one) : {status: 400},

@@ -13,6 +13,7 @@ const BEFORE = `
 import {createOpenAICompatible} from '@ai-sdk/openai-compatible';
 import {z} from 'zod';
 const model = createOpenAICompatible({name: 'none', baseURL: 'http://127.0.0.1:1'})('m');
+const bigModel = model;
 const tools = {findOrder: tool({inputSchema: z.object({order: z.number()}), execute: () => 'sent'})};
 const payBack = (order: number) => 'refunded';
 `;

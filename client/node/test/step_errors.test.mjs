@@ -217,3 +217,18 @@ scenario('the copy of an error is an instance of its classes', async () => {
     });
     assert.deepEqual(done, Array(2).fill([[true, true, true, false, false], [4, 2]]).flat());
 });
+
+scenario('the fields of a copy hide none of its methods', async () => {
+    class Lazy extends Error { // as zod writes its errors
+        get toString() { return () => 'SECRET'; }
+        get format() { return () => this.message; }
+    }
+    const job = await queue(async (run) => {
+        const {cause} = await run.step('parse', () => {
+            throw Object.assign(new Lazy('bad'), {hasOwnProperty: () => false});
+        }).catch((err) => err);
+        return [String(cause), cause.hasOwnProperty('stack'), cause instanceof Lazy && cause.format()];
+    });
+    assert.deepEqual(await job.result(), ['Error: bad', true, 'bad']);
+    assert.doesNotMatch(await outputOf(job), /lacks the field/);
+});

@@ -50,7 +50,25 @@ const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
 const PROBED = ['cause', 'errors', 'then', 'toJSON']; // JavaScript and this package look for these
 
 /** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
- *      stack?: string, is_function?: boolean} | {value?: unknown}} Cause */
+ *      stack?: string, is_function?: boolean, marks?: string[], text?: string} | {value?: unknown}} Cause */
+
+const shown = new WeakSet();
+
+/** Says that the copy of an error must have the same `toString()`. That text may show credentials, so
+ * it is stored only on request.
+ * @template T @param {T} thrown @returns {T} */
+function markShown(thrown) {
+    if (isError(thrown))
+        shown.add(Object(thrown));
+    return thrown;
+}
+
+/** Returns the keys of the global symbols by which a library knows its errors, as the AI SDK does.
+ * @param {object} error */
+function marksOf(error) {
+    return Object.getOwnPropertySymbols(error).filter((one) => Object.getOwnPropertyDescriptor(error, one).value === true)
+        .flatMap((one) => Symbol.keyFor(one) ?? []).slice(0, CLASSES_MAX).map((key) => cut(key, HEADER_CHARS_MAX));
+}
 
 /** Returns plain data as JSON can keep it, and throws for anything else.
  * @param {any} v @param {number} depth @param {boolean} isAnswer @returns {unknown} */
@@ -200,12 +218,15 @@ class Writer {
             return {value: this.#field({value: thrown}, 'value')};
         const names = [...Object.getOwnPropertyNames(thrown), ...gettersOf(thrown)]
             .filter((one) => !NO_FIELDS.includes(one));
+        const marks = marksOf(thrown);
         return {classes: classesOf(Object.getPrototypeOf(thrown)),
                 name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
                 stack: cut(String(thrown.stack ?? ''), STACK_BYTES_MAX),
                 fields: this.#fields(thrown, names, (name) => this.#field(thrown, name)),
                 ...isFunctionClass(thrown.constructor) && {is_function: true},
+                ...marks.length > 0 && {marks},
+                ...shown.has(thrown) && {text: cut(String(thrown), TEXT_BYTES_MAX)},
                 ...nCauses > 0 && thrown.cause !== undefined &&
                     {cause: this.cause(thrown.cause, nCauses - 1)}};
     }
@@ -242,7 +263,18 @@ function watched(known, onMiss) {
     }});
 }
 
-/** Gives stored fields to an object. Those that are not stored are not enumerable.
+/** Returns the method that an object has from its class, or undefined. A getter may make it.
+ * @param {object} owner @param {string} name */
+function methodOf(owner, name) {
+    try {
+        const found = Reflect.get(Object.getPrototypeOf(owner), name, owner);
+        return typeof found === 'function' ? found : undefined;
+    } catch { // the getter needs what the copy lacks
+        return undefined;
+    }
+}
+
+/** Gives stored fields to an object. Those that are not stored are not enumerable, and hide no method.
  * @param {object} owner @param {object} fields @param {OnMiss} onMiss */
 function fieldsDefine(owner, fields, onMiss) {
     const define = (name, value, enumerable = true) =>
@@ -250,7 +282,7 @@ function fieldsDefine(owner, fields, onMiss) {
     for (const [name, data] of Object.entries(fields)) {
         const onInnerMiss = (key) => onMiss(`${name}.${key}`);
         if (data?.[TAG] === false)
-            Object.defineProperty(owner, name, {get: () => onMiss(name), configurable: true,
+            Object.defineProperty(owner, name, {get: () => methodOf(owner, name) ?? onMiss(name), configurable: true,
                                                 set: (value) => { define(name, value); }});
         else if (data?.[TAG] === true) // A handler may ask whether the error has a request.
             define(name, watched({}, onInnerMiss), false);
@@ -325,7 +357,7 @@ function prototypeFind(names) {
 /** Until `instanceof` has asked, the error has the nearest built-in class.
  * @param {any} stored a Cause @param {OnMiss} onMiss @returns {unknown} */
 function causeBuilt(stored, onMiss) {
-    const {classes, name, message, stack, fields, value, cause, is_function: isFunction} = stored;
+    const {classes, name, message, stack, fields, value, cause, is_function: isFunction, marks = [], text} = stored;
     if (classes === undefined)
         return valueOf(value, onMiss);
     const err = classes.includes('DOMException') ? new globalThis['DOMException'](message, name)
@@ -335,6 +367,10 @@ function causeBuilt(stored, onMiss) {
     if (cause)
         Object.defineProperty(err, 'cause', own(causeBuilt(cause, onMiss)));
     fieldsDefine(err, fields, onMiss);
+    for (const key of marks)
+        Object.defineProperty(err, Symbol.for(key), own(true));
+    if (text !== undefined)
+        Object.defineProperty(err, 'toString', own(() => text));
     if (isFunction && !classes.includes('DOMException'))
         Reflect.setPrototypeOf(err, prototypeFind(classes) ?? Object.getPrototypeOf(err));
     if (classes.some((one) => /^\$?ZodError$/.test(one))) // zod 4 answers `instanceof` by this.
@@ -384,4 +420,4 @@ function firstMiss(onMiss) {
 }
 
 module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, errorJson,
-                  firstMiss, headersBuilt, headersOf, isCopy, isError, storedOf, withoutSecrets};
+                  firstMiss, headersBuilt, headersOf, isCopy, isError, markShown, storedOf, withoutSecrets};

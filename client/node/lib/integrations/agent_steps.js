@@ -4,17 +4,20 @@
 const {AsyncLocalStorage} = require('node:async_hooks');
 
 const {StepFailed} = require('../base/errors.js');
+const {isError, markShown} = require('../base/stored_error.js');
+const {markFinal} = require('../runs/outcome.js');
 const {Run} = require('../worker/run.js');
 const {Trouble} = require('../workflows/journal/journal.js');
 const {stepKey} = require('../workflows/steps/keys.js');
 const {rulesRead} = require('../workflows/steps/retries.js');
 const {refusal, warn} = require('../workflows/warn.js');
 const {abortable} = require('./agent_answers.js');
-const {advised} = require('./agent_errors.js');
+const {advised, ownDelayOf} = require('./agent_errors.js');
 const {Agents, digestsOf, fitted, numbered} = require('./agent_runs.js');
 const {packed, unpacked} = require('./agent_values.js');
 
 /** @typedef {import('./agent_runs.js').Note} Note */
+/** @typedef {import('./agent_answers.js').Timeouts & {maxRetries?: number}} SdkOptions */
 /** @typedef {{name: string, place: number, madeIn?: WeakRef<object>, limits?: string[] | ((run: any) => string[]),
  *     costs?: Record<string, number>}} Settings */
 
@@ -47,14 +50,14 @@ async function lastOf(output) {
 }
 
 class AgentSteps {
-    /** @type {import('./agent_answers.js').Timeouts} those of the run that has started last */
-    timeouts = {};
+    /** @type {SdkOptions} those of the run that has started last */
+    sdkOptions = {};
     #run;
     #settings;
     #name;
     /** @type {import('./agent_runs.js').Member} */
     #member;
-    /** @type {{calls: string, prompt: string, note: Note, timeouts: object}[]} answers with open tool calls */
+    /** @type {{calls: string, prompt: string, note: Note, sdkOptions: SdkOptions}[]} answers with open tool calls */
     #open = [];
     #ids = {step: '', n: 0};
     #hasWarned = false;
@@ -99,10 +102,13 @@ class AgentSteps {
     async model(model, options, answer) {
         const run = this.#run, agents = this.#agents, {costs} = this.#settings, limits = limitsOf(this.#settings, run);
         const digests = digestsOf(model, options), last = this.#followedTake(options.prompt, digests.prompt);
-        const {timeouts} = last ?? this;
+        const {sdkOptions} = last ?? this;
         const work = async (/** @type {any} */ {signal}) => {
-            const response = await answer(run, model, abortable(options, signal), timeouts).catch((err) => {
-                throw advised(err, limits?.[0]);
+            const response = await answer(run, model, abortable(options, signal), sdkOptions).catch((err) => {
+                const nth = Run.flowOf(run)?.currentTry()?.number;
+                if (options.abortSignal?.aborted && !signal.aborted) // The caller has given up, as with `timeout`.
+                    throw markFinal(isError(err) ? err : new Error(String(err)));
+                throw advised(err, limits?.[0], ownDelayOf(run.task, nth, sdkOptions.maxRetries));
             });
             const {inputTokens, outputTokens} = response.usage ?? {};
             const used = Math.ceil((inputTokens?.total ?? 0) + (outputTokens?.total ?? 0));
@@ -122,7 +128,7 @@ class AgentSteps {
             'step', name, (counted, timers) => flow.step(counted, work, undefined, rules, timers), undefined, note.count));
         const calls = callsIn(response.parts ?? response.content);
         if (calls !== '')
-            this.#open.push({calls, prompt: digests.prompt, note, timeouts});
+            this.#open.push({calls, prompt: digests.prompt, note, sdkOptions});
         this.#ids = {step: `${name}#${note.count}`, n: 0};
         return response;
     }
@@ -146,11 +152,16 @@ class AgentSteps {
             return outerCall.run(name, () => lastOf(tool.execute(input, options)));
         const onInstance = tool.toModelOutput && ((instance) => this.#instanceWarn(toolName, instance));
         // The model gets a tool's error, and decides whether to call the tool again.
-        return this.#run.step(fitted(name), async ({signal}) =>
-            packed(await lastOf(tool.execute(input, abortable(options, signal))), onInstance), {retry_on: []})
-            .then(unpacked, (err) => {
-                throw err instanceof StepFailed ? err.cause ?? err : err;
-            });
+        const work = async (/** @type {any} */ {signal}) => {
+            try {
+                return packed(await lastOf(tool.execute(input, abortable(options, signal))), onInstance);
+            } catch (err) {
+                throw markShown(err);
+            }
+        };
+        return this.#run.step(fitted(name), work, {retry_on: []}).then(unpacked, (err) => {
+            throw err instanceof StepFailed ? err.cause ?? err : err;
+        });
     }
 
     /** @param {string} toolName @param {object} instance */

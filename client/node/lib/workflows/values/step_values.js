@@ -77,8 +77,11 @@ function withTags(given) {
         return {[TAG]: [typeof one, SCALARS[typeof one][0](one)]};
     if (one === null || typeof one !== 'object' || lossOf(one) !== undefined)
         return one;
-    return Object.hasOwn(one, TAG) ? {[TAG]: ['pairs', withTags(Object.entries(one))]}
-                                   : eachMember(one, withTags);
+    if (!Object.hasOwn(one, TAG))
+        return eachMember(one, withTags);
+    // JSON leaves such a field out of an object, but would write null into a pair.
+    const pairs = Object.entries(one).filter(([, member]) => !['undefined', 'function', 'symbol'].includes(typeof member));
+    return {[TAG]: ['pairs', withTags(pairs)]};
 }
 
 /** @param {any} json @returns {unknown} */
