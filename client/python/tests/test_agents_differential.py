@@ -11,14 +11,15 @@ import unittest
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from functools import partial
 from typing import Any
 
 from anthropic import AsyncAnthropic
 from openai import AsyncOpenAI
 from pydantic import BaseModel, Field
 from pydantic_ai import (Agent, BinaryContent, DeferredToolRequests,
-                         DeferredToolResults, ModelHTTPError, ModelRetry, Tool,
-                         exceptions)
+                         DeferredToolResults, ModelHTTPError, ModelRetry,
+                         RunContext, Tool, UsageLimits, exceptions)
 from pydantic_ai.capabilities import AbstractCapability, ModelFallback
 from pydantic_ai.models.anthropic import AnthropicModel
 from pydantic_ai.models.fallback import FallbackModel
@@ -134,6 +135,30 @@ async def ask_streamed(agent: Any) -> Any:
         return await result.get_output()
 
 
+async def in_a_task(agent: Any, prompt: str) -> Any:
+    return await asyncio.create_task(ask(agent, prompt))
+
+
+async def in_a_gather(agent: Any, prompt: str) -> Any:
+    return (await asyncio.gather(in_a_task(agent, prompt)))[0]
+
+
+async def in_a_group(agent: Any, prompt: str) -> Any:
+    async with asyncio.TaskGroup() as group:
+        task = group.create_task(ask(agent, prompt))
+    return task.result()
+
+
+async def shielded(agent: Any, prompt: str) -> Any:
+    return await asyncio.shield(ask(agent, prompt))
+
+
+async def by_events(agent: Any, prompt: str) -> Any:
+    async with agent.run_stream_events(prompt) as events:
+        return [one async for one in events][-1].result.output
+
+
+IN_OWN_TASKS = in_a_task, in_a_gather, in_a_group, shielded, by_events
 OPENAI = OpenAIProvider(openai_client=AsyncOpenAI(
     base_url=provider.url + "/v1", api_key="none", max_retries=0))
 ANTHROPIC = AnthropicProvider(anthropic_client=AsyncAnthropic(
@@ -190,6 +215,35 @@ class OpenAI(WithModel):
         for tool, wanted in (refuse, "on hi"), (crash, "raises"):
             provider.script = calling(tool.__name__)
             self.assertEqual(self.same(ask, tools=[tool]), wanted)
+
+    def test_the_usage_of_delegates(self) -> None:
+        async def delegate(ctx: RunContext[Any]) -> Any:
+            said = await inner.run("inner", usage=ctx.usage)
+            self.assertEqual(said.usage, ctx.usage)
+            return said.output
+
+        async def crash(ctx: RunContext[Any]) -> None:
+            raise KeyError(await delegate(ctx))
+
+        class Forgiving(AbstractCapability[Any]):
+            async def on_tool_execute_error(self, *_: Any, **__: Any) -> str:
+                return "failed"
+
+        async def flow(agent: Any) -> Any:
+            try:
+                return (await agent.run("hi", usage_limits=UsageLimits(
+                    request_limit=limit))).usage
+            except exceptions.UsageLimitExceeded:
+                return "exceeded"
+
+        inner = self.agent(name="b", is_bare=True)
+        provider.script = lambda request: (
+            echo(request) if request.prompt == "inner" or request.turn == 2
+            else Say("", ["delegate", "crash", "delegate"]))
+        limit, tools = 9, [delegate, crash]
+        self.assertEqual(self.same(flow, Forgiving(), tools=tools).requests, 9)
+        limit = 8
+        self.assertEqual(self.same(flow, Forgiving(), tools=tools), "exceeded")
 
     def test_an_approval(self) -> None:
         async def flow(agent: Any) -> Any:
@@ -266,10 +320,11 @@ class Anthropic(OpenAI):
 
 
 class Retries(WithModel):
-    def refused(self, refusal: Refuse, **options: Any) -> int:
+    def refused(self, refusal: Refuse, model: Any = None,
+                **options: Any) -> int:
         """Returns how many requests a provider sees that always refuses."""
         provider.script = lambda _: refusal
-        agent = self.agent(own={"limits": ["llm"]})
+        agent = self.agent(model=model, own={"limits": ["llm"]})
         self.assertIsInstance(self.played(lambda: ask(agent), **options),
                               stint.TaskFailed)
         return len(seen())
@@ -292,6 +347,30 @@ class Retries(WithModel):
             self.assertEqual(self.refused(refusal, retry_failed=1), 2)
             self.assertEqual(self.took, timedelta(seconds=seconds))
         self.assertEqual(self.refused(refusal), 1)
+
+    def test_all_models_of_a_fallback_model_refuse(self) -> None:
+        both = FallbackModel(self.model(), self.model("spare"))
+        for status, n_tries in (400, 1), (500, 3):
+            self.assertEqual(self.refused(Refuse(status), both, retry_failed=2),
+                             2 * n_tries)
+        provider.script = lambda request: (
+            echo(request) if len(provider.requests) > 6 else Refuse(429))
+        agent = self.agent(model=both, own={"limits": ["llm"]})
+        self.assertEqual(self.played(lambda: ask(agent), retry_failed=0),
+                         "on hi")
+
+    def test_hooks_get_the_429s_of_a_fallback_model(self) -> None:
+        class Hooks(AbstractCapability[Any]):
+            async def on_run_error(self, *_: Any, error: Any) -> Any:
+                got.append([one.status_code for one in error.exceptions])
+                raise error
+
+        got: list[Any] = []
+        provider.script = lambda _: Refuse(429)
+        agent = self.agent(Hooks(), model=FallbackModel(self.model(),
+                                                        self.model("spare")))
+        self.played(lambda: ask(agent), retry_failed=0)
+        self.assertEqual(got[-1], [429, 429])
 
     def test_a_fallback_follows_the_last_try(self) -> None:
         provider.script = lambda request: (
@@ -438,6 +517,58 @@ class Runs(WithModel):
             load, got = Loads(2), list[Any]()
             self.assertIn("do not tell", str(self.played(flow, replay=False)))
             self.assertEqual(len(got), 2)  # The replay has used no answer.
+
+    def race(self, load: Flow, run: Callable[[Any, str], Awaitable[Any]],
+             is_stamped: bool = False) -> None:
+        """The loads of the replay end at once, so that no timing helps."""
+        async def branch() -> Any:
+            await load()
+            got.append(await run(self.a, "same %d" % (
+                is_stamped and next(self.clock))))
+
+        async def flow() -> None:
+            await asyncio.gather(branch(), branch())
+            await stint.current_run().sleep("nap", 1)
+
+        got: list[Any] = []
+        self.assertIn("do not tell", str(self.played(flow, replay=False)))
+        self.assertEqual(len(got), 2)
+
+    def test_a_task_inherits_the_detour_of_its_branch(self) -> None:
+        for run, is_stamped in itertools.product(IN_OWN_TASKS, (False, True)):
+            with self.subTest(run=run.__name__, is_stamped=is_stamped):
+                self.race(lambda: asyncio.sleep(0.001), run, is_stamped)
+
+    def test_a_branch_inherits_the_detour_of_its_task(self) -> None:
+        for start in asyncio.create_task, asyncio.gather:
+            with self.subTest(start=start.__name__):
+                self.race(lambda s=start: s(asyncio.sleep(0.001)), ask)
+
+    def test_a_detour_that_runs_share_is_no_race(self) -> None:
+        async def branch(doc: str, run: Any) -> Any:
+            await load()
+            return [*await asyncio.gather(run(self.a, doc), run(self.a, doc)),
+                    await run(self.a, doc), await ask(self.a, doc)]
+
+        async def flow(run: Any) -> Any:
+            said = await asyncio.gather(branch("a", run), branch("b", run))
+            await stint.current_run().sleep("nap", 1)
+            return said
+
+        for run in ask, in_a_task, by_events:
+            with self.subTest(run=run.__name__):
+                load = Loads(2)
+                self.assertEqual(self.played(partial(flow, run), replay=False),
+                                 [["on a"] * 4, ["on b"] * 4])
+                self.assertEqual(len(seen()), 8)
+
+    def test_a_lone_agent_with_a_timestamp_in_tasks(self) -> None:
+        async def branch() -> Any:
+            await asyncio.sleep(0.001)
+            return [await asyncio.create_task(self.stamped(one))
+                    for one in "ab"]
+
+        self.check(lambda: asyncio.create_task(branch()), list("ab"))
 
     def test_a_run_that_has_taken_the_answer_of_a_later_one_fails(self) -> None:
         async def flow() -> None:

@@ -20,25 +20,51 @@ _PASSING = (408, 409)  # the errors of a client that a retry can fix
 _FAILURE = "_stint_failure"
 
 
+def _status(error: Exception) -> int:
+    return (int(error.status_code)
+            if isinstance(error, exceptions.ModelHTTPError) else 0)
+
+
+def _is_of_quota(error: Exception) -> bool:
+    return isinstance(error, exceptions.ModelQuotaExceededError) or (
+        _status(error) == 429 and "insufficient_quota" in str(error))
+
+
+def _is_of_rate(error: Exception) -> bool:
+    return not _is_of_quota(error) and (
+        _status(error) == 429
+        or isinstance(error, exceptions.ModelRateLimitError))
+
+
+def _is_final(error: Exception) -> bool:
+    if _is_of_rate(error):
+        return "Request too large" in str(error)  # for OpenAI's whole rate
+    return not _is_of_quota(error) and (
+        durable_exec.is_non_retryable(error)
+        or 400 <= _status(error) < 500 and _status(error) not in _PASSING)
+
+
+def _of_each_model(error: Exception) -> list[Exception]:
+    if isinstance(error, exceptions.FallbackExceptionGroup):
+        return [one for part in error.exceptions
+                for one in _of_each_model(part)]
+    return [error]
+
+
 def advised(error: Exception, limits: Sequence[str]) -> Exception:
-    """Returns the error that says whether and when to try a step again."""
-    status = (error.status_code
-              if isinstance(error, exceptions.ModelHTTPError) else 0)
-    after = durable_exec.model_error_retry_after(error, maximum=_DELAY_MAX_S)
-    if isinstance(error, exceptions.ModelQuotaExceededError) or (
-            status == 429 and "insufficient_quota" in str(error)):
-        return error
-    if status == 429 or isinstance(error, exceptions.ModelRateLimitError):
-        if "Request too large" in str(error):  # for OpenAI's whole rate
-            return outcome.final(error)
-        retry = Retry(str(error), after=after or _HOLD_S,
+    """Returns the error that says whether and when to try a step again. Of the
+    models of a FallbackModel, those decide that may answer another time."""
+    passing = [one for one in _of_each_model(error) if not _is_final(one)]
+    if not passing:
+        return outcome.final(error)
+    afters = [0 if _is_of_quota(one) else durable_exec.model_error_retry_after(
+        one, maximum=_DELAY_MAX_S) or 0 for one in passing]
+    if all(map(_is_of_rate, passing)):
+        retry = Retry(str(error), after=min(one or _HOLD_S for one in afters),
                       limit=limits[0] if limits else None)
         retry.__cause__ = error
         return retry
-    if durable_exec.is_non_retryable(error) or (
-            400 <= status < 500 and status not in _PASSING):
-        return outcome.final(error)
-    return delayed(error, after) if after else error
+    return delayed(error, min(afters)) if all(afters) else error
 
 
 def _with_own_class(copy: Any) -> Any:
@@ -73,8 +99,8 @@ def cause_of(failure: StepFailed) -> Exception:
     cause: Any = failure.cause
     if cause is None:  # a timeout or a crash
         return failure
-    if isinstance(cause, Retry) and isinstance(cause.__cause__,
-                                               exceptions.ModelAPIError):
+    if isinstance(cause, Retry) and isinstance(cause.__cause__, (
+            exceptions.ModelAPIError, exceptions.FallbackExceptionGroup)):
         cause = cause.__cause__
     error: Exception = _with_own_class(cause)
     vars(error)[_FAILURE] = failure

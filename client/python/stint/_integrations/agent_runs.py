@@ -68,10 +68,15 @@ class _Start:
     prompt: str
     after: str
     n_begun: int  # steps before it
-    is_late: bool  # Its branch has awaited something that is no step.
+    way: detours.Way
     #: While it waits: the branches that will come in their usual order.
     punctual: set[Task] = field(default_factory=set)
     note: Note | None = None
+
+    def races(self, other: _Start) -> bool:
+        """Tells whether something that is no step has decided their order."""
+        return (detours.lags(self.way, other.way)
+                or detours.lags(other.way, self.way))
 
 
 def _is_of_old_release(agent: str, step: Step) -> bool:
@@ -120,7 +125,7 @@ class AgentRuns:
         is_branch = weakref.ref(branch) in self.flow.run._started
         note = await own.start(_Start(
             branch, prompt, self._latest.get(branch, "") if is_branch else "",
-            self.flow.names.n_begun, branch in detours.made), is_beside)
+            self.flow.names.n_begun, detours.way_of(branch)), is_beside)
         self._latest[branch] = note.name
         return note
 
@@ -148,7 +153,8 @@ class _Agent:
         branches = {one for one in self._flow._branches.tasks()
                     if one not in self._runs.ignored and is_beside(one)}
         late = {one for one in branches
-                if one in detours.made or detours.is_away(one)}
+                if one in detours.made or detours.is_away(one)
+                or detours.lags(detours.way_of(one), new.way)}
         if not (late or self._waiting):
             return self._take(new)
         new.punctual = branches - late
@@ -165,13 +171,13 @@ class _Agent:
 
     def _check_takers(self, new: _Start, alike: list[Note]) -> None:
         """Raises if an earlier run may have taken the stored run of `new`."""
-        born = self._flow.run._started.get(weakref.ref(new.branch), math.inf)
         for taker in self._takers.get(new.prompt, ()):
             if taker.prompt != new.prompt:
                 if not alike:
                     raise self._refusal(_MIXED_UP)
-            elif (taker.branch is not new.branch and born <= taker.n_begun
-                  and (taker.is_late or new.is_late)):
+            elif (taker.branch is not new.branch and new.races(taker)
+                  and any(one.n_begun <= taker.n_begun for one, _
+                          in detours.own_part(new.way, taker.way))):
                 raise self._refusal(_RACE)
 
     async def _after_others(self, new: _Start, late: set[Task]) -> Note:
@@ -207,10 +213,11 @@ class _Agent:
                       if self._next_for(one) in self._free]
             pairs = list(itertools.combinations(takers, 2))
             # A branch behind a semaphore cannot come to its stored run.
-            if any(one.is_late for one in takers) and any(
-                    map(detours.is_locked_out, late)):
+            if any(detours.lags(one.way, detours.way_of(other))
+                   for other in filter(detours.is_locked_out, late)
+                   for one in takers):
                 raise self._refusal(_RACE)
-        if any(first.is_late or second.branch not in first.punctual
+        if any(first.races(second) or second.branch not in first.punctual
                for first, second in pairs):
             raise self._refusal(_RACE)
         for one in known or self._waiting.copy():

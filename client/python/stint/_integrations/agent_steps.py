@@ -3,8 +3,10 @@
 their steps by the names that this file makes, so those must not change."""
 from __future__ import annotations
 
+import copy
 from collections.abc import Sequence
 from contextvars import ContextVar
+from dataclasses import replace
 from functools import cache, partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -14,10 +16,13 @@ from pydantic_ai import durable_exec
 from .._base.errors import StepFailed
 from .._runs import outcome
 from .._runs.run import current_run
+from .._workflows.journal.journal import Manner
 from .._workflows.steps.retries import NONE, Rules
 from .._workflows.steps.work import do_step
+from .._workflows.workflow import Workflow
 from . import agent_errors, agent_text
 from .agent_runs import Note, fitted
+from .agent_usage import Share
 
 if TYPE_CHECKING:
     from ..pydantic_ai import StintDurability
@@ -77,15 +82,37 @@ class _Operation:
         rules = (durability._rules(params.run_context) if self._is_model
                  else NONE)
         flow = current_run()._steps._flow
+        notes = {"agent": list(here.note)} if here.note else {}
+        if isinstance(self._id, durable_exec.ToolsetCallToolId):
+            params = replace(params, ctx=copy.copy(params.ctx))
+            params.ctx.usage = Share(params.ctx.usage)
+            step = partial(self._tool_step, flow, params, notes)
+        else:
+            step = partial(do_step, flow, partial(self._work, params, rules),
+                           (), {}, rules=rules, notes=notes)
         try:
             return self._loaded(await flow.begin(
-                "step", fitted(self._name(here.name)),
-                partial(do_step, flow, partial(self._work, params, rules), (),
-                        {}, rules=rules,
-                        notes=here.note and {"agent": list(here.note)}), True))
+                "step", fitted(self._name(here.name)), step, True))
         except StepFailed as failure:
             cause = agent_errors.cause_of(failure)
         raise cause
+
+    async def _tool_step(self, flow: Workflow, params: Any,
+                         notes: dict[str, Any], manner: Manner, name: str
+                         ) -> Any:
+        """Keeps what the tool adds to the usage in the member `usage`."""
+        share = params.ctx.usage
+
+        async def work() -> Any:
+            try:
+                return await self._work(params, NONE)
+            finally:
+                if added := share.stored():
+                    notes["usage"] = added
+
+        share.restore(flow.journal.steps.get(name, {}).get("usage"))
+        return await do_step(flow, work, (), {}, manner, name, NONE,
+                             notes=notes)
 
     def _loaded(self, stored: Any) -> Any:
         if self._is_model and not self._id.streaming:

@@ -239,6 +239,8 @@ def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
         if run is not None:
             _note(run, task)
             _tasks.add(task)
+            if (n_begun := run._started.get(weakref.ref(task))) is not None:
+                detours.note_start(task, n_begun)
             detours.follow(task)
             if run._flow is not None:
                 run._flow.note_task(task)
