@@ -48,7 +48,7 @@ void doubts_see_row(struct doubts *d, const struct entries *in)
     if (in->form != ENTRIES_CSV)
         return;
     const char *cell = in->csv.text;
-    d->has_second_cell |= in->csv.cells > 1;
+    d->has_single_cell |= in->csv.cells == 1;
     uint64_t numbers = 0, words = 0;
     bool is_first_word = true; /* Empty cells may stand before "Total". */
     for (size_t i = 0; i < in->csv.cells && i < 64;
@@ -95,15 +95,14 @@ static void options_see(struct doubts *d, json_t *options, size_t tasks)
     }
 }
 
-/* Returns true if an export may as well be a list of names. The first of these
- * may have a comma, and so look like the header of two columns. */
+/* Returns true if an export may as well be a list of names. Some of these may
+ * have commas, and so look like rows of a table. */
 static bool may_be_list(const struct doubts *d, const struct entries *in)
 {
     const char *suffix = strrchr(d->name, '.');
     if (suffix && (!strcasecmp(suffix, ".csv") || !strcasecmp(suffix, ".tsv")))
         return false;
-    return in->head.is_export &&
-           (in->head.n == 1 || (d->rows > 0 && !d->has_second_cell));
+    return in->head.is_export && (in->head.n == 1 || d->has_single_cell);
 }
 
 void doubts_see_file(struct doubts *d, const struct entries *in, size_t tasks)
@@ -111,9 +110,9 @@ void doubts_see_file(struct doubts *d, const struct entries *in, size_t tasks)
     if (may_be_list(d, in))
         doubt_add(
             d, 0,
-            "the rows have one column, so the first one would name it and "
-            "be no task; to queue a task for each line, use --lines "
-            "instead of --file");
+            "a row has one column, as in a list, but the first row would name "
+            "the columns and be no task; to queue a task for each line, use "
+            "--lines instead of --file");
     if (in->doubt)
         doubt_add(d, 0, "%s", in->doubt);
     if (*in->cell_doubt)

@@ -11,7 +11,7 @@
 struct doubts {
     const char *name; /* of the file, for messages */
     bool yes;
-    bool has_second_cell; /* Some row below the first has one. */
+    bool has_single_cell; /* Some row below the first has only one. */
     size_t n;             /* how many doubts there are */
     size_t rows;          /* of an export in CSV, so far */
     size_t first_line;

@@ -109,7 +109,8 @@ contains "says so" "already there" "$errout"
 # ---- Lists -----------------------------------------------------------------
 
 reads=(sh -c 'exec "$@" <"$0"') # FILE, a command that gets it as its input
-for names in 'r/a\nr/b\n' 'r/a\n' 'r/a,1\nr/b\n' 'r/a\nr/b,1\n'; do
+for names in 'r/a\nr/b\n' 'r/a\n' 'r/a,1\nr/b\n' 'r/a\nr/b,1\n' \
+    'Jones, Bob.pdf\nSmith, Ann.pdf\nz.pdf\n' 'a, b\nc\nd, e\n'; do
     printf '%b' "$names" >names.txt
     for file in names.txt -; do
         exits "$names in $file is no table" 2 "${reads[@]}" names.txt "$STINT" queue-task say --file $file --group doubted
@@ -122,6 +123,10 @@ for table in column.CSV column.tsv "column.txt --yes"; do
     exits "$table is a table" 0 "$STINT" queue-task say --dry-run --file $table
     equal "with one column" '{"vars":{"Name":"Ann"},"function":"say"}' "$out"
 done
+printf 'Name,Town\nAnn,Rome\n\n \nBob,\n' >table.txt
+exits "a table with empty cells and lines" 0 "${reads[@]}" table.txt "$STINT" queue-task say --file - --dry-run
+printf 'Name,Town\nAnn,Rome\nBob\n' >short.csv
+exits "a named table with a short row" 0 "$STINT" queue-task say --file short.csv --dry-run
 printf '\xef\xbb\xbfa,b\r\n\r\n \t\n {"é"} \n007' >names.txt
 exits "a list" 0 "${reads[@]}" names.txt "$STINT" queue-task say --lines - --priority 1 --dry-run
 equal "has a task for each line" '{"args":["a,b"],"function":"say","priority":1}
