@@ -75,6 +75,11 @@ class Methods(Case):
         self.assertEqual({one["function"] for one in self.client.list()},
                          {"flow"})
 
+    def test_a_method_that_is_queued_by_name_fails(self):
+        id = self.client.queue_task("send", ["ann", "invoice"])
+        with self.assertRaisesRegex(stint.TaskFailed, "of Mailer.*static"):
+            self.client.results([id])
+
     def test_what_needs_no_object_works(self):
         for fn in (Mailer.static, Mailer().static, Mailer.static_below,
                    Mailer.grouped, bound):

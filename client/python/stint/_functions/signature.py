@@ -195,11 +195,12 @@ class Signature:
             return False
         return True
 
-    def _refuse_method(self, args: Sequence[Any]) -> None:
+    def refuse_method(self, args: Sequence[Any]) -> None:
         """`mailer.send.delay` gets no `mailer`, so its first argument would
         become `self`. The caller may pass an instance there on purpose."""
-        if not (args and any(kind.__qualname__ == self._class
-                             for kind in type(args[0]).__mro__)):
+        if self._class and not (args and any(
+                kind.__qualname__ == self._class
+                for kind in type(args[0]).__mro__)):
             raise WrongCall({"function": "%s is a method of %s, and a task has "
                              "no object to call it on. Put @task on a function "
                              "that calls it, or on a static method"
@@ -209,8 +210,7 @@ class Signature:
                checks: bool = True) -> Arguments:
         """Returns the arguments as they travel. Raises WrongCall. Without
         `checks`, it may leave the refusal of what is no JSON to the caller."""
-        if self._class:
-            self._refuse_method(args)
+        self.refuse_method(args)
         shape = len(args), *vars
         if shape in self._shapes and (
                 not checks or _are_json(*args, *vars.values())):

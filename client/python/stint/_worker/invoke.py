@@ -42,6 +42,7 @@ def _arguments(run: Run, handler: Handler) -> Arguments:
             raise
         raise WrongCall({field: "%s. %s" % (text, CHECKS_AGAIN)
                          for field, text in why.errors.items()}) from None
+    handler.signature.refuse_method(given[0])  # It may be queued by name.
     if given[0] is not run.args:
         run._arguments = given
     return with_handles(given) if "caller" in run.task else given
