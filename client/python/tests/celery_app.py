@@ -175,6 +175,15 @@ def hands_on(self, signature):
     raise self.replace(app.signature(signature))
 
 
+@app.task(name="charges", bind=True)
+def charges(self, key, *_, moves=False):
+    if moves and not self.request.retries:
+        raise self.retry(queue="mail:eu", countdown=0)
+    if not noted("up." + key):
+        raise OSError("down")
+    return note("charged." + key)
+
+
 @app.task(name="evaluates")
 def evaluates(text):
     return eval(text)

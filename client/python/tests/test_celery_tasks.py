@@ -193,10 +193,23 @@ class QueuedByStint(Case):
     def test_the_result_is_the_value(self):
         for text, value in (("{'a': ['x' * 5000], 1: None}",
                              {"a": ["x" * 5000], "1": None}),
-                            ("'None'", "None"), ("b'x'", "b'x'"),
-                            ("float('nan')", "nan")):
+                            ("'None'", "None"),
+                            ("[__import__('decimal').Decimal('1.50')] * 500",
+                             ["1.50"] * 500),
+                            ("__import__('uuid').UUID(int=1)",
+                             str(uuid.UUID(int=1))),
+                            ("(d := __import__('datetime')).datetime("
+                             "2030, 1, 2, tzinfo=d.UTC)",
+                             "2030-01-02T00:00:00Z")):
             self.assertEqual(self.ends(self.queue("evaluates", text))["result"],
                              value)
+
+    def test_a_result_that_cannot_be_stored_makes_its_reader_raise(self):
+        for id in (self.queue("evaluates", "[float('nan')]"),
+                   self.queue("evaluates", "2 ** 70"),
+                   self.replaced_by(shop.evaluates.s("float('inf')"))):
+            with self.assertRaisesRegex(stint.Error, "could not be kept"):
+                client.results([id], WAIT_S, group="celery")
 
     def test_it_gets_the_result_of_its_successor(self):
         add, big = shop.add, "x" * 400_000
@@ -225,7 +238,50 @@ class QueuedByStint(Case):
             self.assertEqual(self.ends(dependent, "FAILED")["runs"], [])
         client.requeue_task(id)
         self.ends(id, "FAILED")
-        self.assertEqual(len(shop.noted("runs." + id)), 2)
+        self.assertEqual(len(shop.noted("runs." + id)), 1)
+
+    def test_the_work_runs_once_however_it_is_requeued(self):
+        def successor_first(id):
+            successor, = ids_with(id) - {id}
+            client.requeue_task(successor)
+            self.ends(successor)
+            client.requeue_task(id)
+
+        requeues = (client.requeue_task, successor_first,
+                    lambda id: client.requeue_task(id, reset=True),
+                    lambda id: client.act("requeue", id_prefix=id))
+        for requeue in requeues:
+            keys = [uuid.uuid4().hex for _ in range(2)]
+            ids = (self.replaced_by(shop.charges.s(keys[0])),
+                   self.queue("charges", keys[1], moves=True))
+            for key, id in zip(keys, ids):
+                self.ends(id, "FAILED")
+                shop.note("up." + key)
+                requeue(id)
+                self.assertEqual(self.ends(id)["result"], 1)
+                successor, = ids_with(id) - {id}
+                self.ends(successor)
+                self.assertEqual(len(shop.noted("charged." + key)), 1)
+
+    def test_a_requeue_goes_on_at_the_failed_step_of_a_chain(self):
+        shop.note("up.first")
+        id = self.replaced_by(shop.charges.si("first")
+                              | shop.charges.si("second") | shop.add.s(1))
+        self.ends(id, "FAILED")
+        shop.note("up.second")
+        client.requeue_task(id)
+        self.assertEqual(self.ends(id)["result"], 2)
+        self.assertEqual(len(shop.noted("charged.first")), 1)
+        client.requeue_task(id)  # It has completed, so it begins anew.
+        self.assertEqual(self.ends(id)["result"], 3)
+
+    def test_a_new_task_with_the_same_id_has_no_successor(self):
+        for runs in 1, 2:
+            client.queue_task("hands_on", [dict(shop.fails.s())],
+                              group="celery", id="reused")
+            self.ends("reused", "FAILED")
+            self.assertEqual(len(shop.noted("runs.reused")), runs)
+            client.delete_task("reused")
 
     def test_it_holds_no_slot_and_is_stopped_with_its_successor(self):
         later = shop.add.s(1).set(countdown=3600)
@@ -249,14 +305,17 @@ class QueuedByStint(Case):
 
     def test_a_workflow_calls_it(self):
         @stint.task
-        def calls_celery():
+        def calls_celery(text):
             return stint.current_run().call("child", {
                 "function": "hands_on", "group": "celery"},
-                dict(shop.evaluates.s("{'a': 'x' * 5000}")))
+                dict(shop.evaluates.s(text))).get("a")
 
         with stint.Worker(url=URL, program=STINT):
-            id = client.queue_task("calls_celery")
-            self.assertEqual(self.ends(id)["result"], {"a": "x" * 5000})
+            id = client.queue_task("calls_celery", ["{'a': 'x' * 5000}"])
+            self.assertEqual(self.ends(id)["result"], "x" * 5000)
+            id = client.queue_task("calls_celery", ["{'a': float('nan')}"],
+                                   retry_failed=0)
+            self.assertIn("not stored", self.ends(id, "FAILED")["error"])
 
     def test_it_fails_if_stint_does_not_serve_the_successor(self):
         worker = Worker("--group", "own", settings=repr(

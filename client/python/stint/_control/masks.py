@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Node.js stores a mask for a credential within a result, and another for a
-result that JSON cannot hold. Reading either raises."""
+result that JSON cannot hold. Celery's tasks get the second, too. Reading either
+raises."""
 from __future__ import annotations
 
 import marshal
@@ -54,14 +55,25 @@ def _may_have_mask(result: Any) -> bool:
         return True
 
 
+def lost(why: str) -> dict[str, Any]:
+    """Returns the mask for a whole result. `why` stands behind "it"."""
+    return {TAG: ["lost", why]}
+
+
+def loss_of(result: Any) -> str | None:
+    """Returns why the result could not be kept, or None if it was."""
+    tag = result.get(TAG) if isinstance(result, dict) else None
+    is_lost = isinstance(tag, list) and tag[:1] == ["lost"]
+    return str(tag[-1]) if tag and is_lost else None
+
+
 def result_guarded(id: str, result: Any) -> Any:
     """Returns a result whose masks raise. Raises Error if it is lost."""
     if not isinstance(result, (dict, list)):
         return result
-    tag = result.get(TAG) if isinstance(result, dict) else None
-    if isinstance(tag, list) and tag[:1] == ["lost"]:
+    if loss := loss_of(result):
         raise Error("task %s has completed, but its result could not be "
-                    "kept: it %s" % (id, tag[-1]), "INVALID")
+                    "kept: it %s" % (id, loss), "INVALID")
     return _guarded(id, result) if _may_have_mask(result) else result
 
 

@@ -22,6 +22,7 @@ The saved state has these keys, all optional:
 from __future__ import annotations
 
 import contextlib
+import datetime
 import functools
 import json
 import logging
@@ -29,9 +30,11 @@ import os
 import signal
 import time
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Set
+from decimal import Decimal
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn
+from uuid import UUID
 
 from billiard.exceptions import WorkerLostError
 
@@ -43,6 +46,8 @@ from celery.worker import state as worker_state
 from .. import Again, Cancelled, NoRetry, Retry, Run
 from .._base import json as _json
 from .._base.generated import LARGE_BYTES_MAX
+from .._control import masks
+from .._functions.untyped_values import json_of
 from .._runs import outcome
 from . import (
     _bodies,
@@ -97,13 +102,30 @@ def _shown(text: str | None) -> str | None:
     return text[:10_000].replace("\0", "").encode("utf-8", "replace").decode()
 
 
-def _stored(value: Any, shown: str | None) -> Any:
-    """Returns the value if JSON can hold it, or else its repr."""
-    with contextlib.suppress(TypeError, ValueError, RecursionError):
-        data = json.loads(json.dumps(value))  # It makes strings of keys.
-        if outcome.size_of(_json.dumps(data)) <= LARGE_BYTES_MAX:
+def _plain(value: Any) -> Any:
+    """Returns the JSON that Stint's own tasks have for such a value. The usual
+    ones need no pydantic here, because Celery needs none."""
+    if isinstance(value, (datetime.date, datetime.time)):
+        return value.isoformat().replace("+00:00", "Z")
+    if isinstance(value, (Decimal, UUID)):
+        return str(value)
+    data = json_of(value, lambda one: not isinstance(one, Set))
+    _json.check(data)
+    return data
+
+
+def _stored(value: Any) -> Any:
+    """Returns the value as JSON, or else the mask at which its readers raise.
+    The task completes either way, because Celery has told of its success."""
+    try:  # It makes strings of keys, as Celery does.
+        data = json.loads(json.dumps(value, default=_plain))
+        if (size := outcome.size_of(_json.dumps(data))) <= LARGE_BYTES_MAX:
             return data
-    return _shown(shown)
+        return masks.lost(outcome.TOO_LARGE % size)
+    except _json.Unfit as why:
+        return masks.lost(str(why))
+    except Exception as why:  # A value may refer to itself, or run code.
+        return masks.lost("is no JSON (%s)" % outcome.clean(_text_of(why), 200))
 
 
 def _chord_warning(request: Any) -> str | None:
@@ -368,7 +390,7 @@ class Delivery:
     def _await_successor(self, waiter: Waiter) -> Any:
         run = self.run
         found = patiently(
-            lambda: _successors.outcome_for(self.node.broker, waiter))
+            lambda: _successors.outcome_for(self.node.broker, run, waiter))
         if found is None:  # A signal comes just before its sender has ended.
             pause = (WAIT_S_MIN if run.signal_data
                      else min(2 * self.state.get("pause", 0.5), WAIT_S_MAX))
@@ -378,7 +400,7 @@ class Delivery:
             return found["result"]
         if found["status"] != "STOPPED":
             self._fail(found["error"])
-        run.save({})  # A requeue calls the function again.
+        run.save({})  # A requeue resumes the successor.
         raise Skipped(found["error"])
 
     def _wake_waiter(self, has_failed: bool) -> None:
@@ -482,7 +504,7 @@ class Delivery:
             if self.successor or self.request.ignore_result:
                 return self.successor
             if info is None and self._gives_value():
-                return _stored(value, shown)
+                return _stored(value)
             return _shown(shown)
         self.is_told = True
         if info is None:
@@ -494,6 +516,9 @@ class Delivery:
         state, run = self.state, self.run
         if "waiter" in state:
             return self._await_successor(state["waiter"])
+        if self.is_by_name and (waiter := patiently(
+                lambda: _successors.resume(self.node.broker, run))):
+            return self._await_successor(waiter)
         if "failed" in state or "ended" in state and self._end_of(
                 state["ended"])[0] != "FINAL":
             self.is_told = "told" in state
@@ -527,8 +552,7 @@ class Delivery:
                                         runtime=None)
                 if not self._gives_value():
                     return None
-                value = self.task.backend.get_result(self.request.id)
-                return _stored(value, repr(value))
+                return _stored(self.task.backend.get_result(self.request.id))
             self._save(**{**self.state, "started": run.run_id, "late": False})
         _duplicates.tell_replaced(self.node.broker, self.task.backend,
                                   self.message)

@@ -8,13 +8,19 @@ adds it to the waiter's hash before that run ends:
     GROUP/ID   SUCCESSOR, or EARLIER for a task that only leads to one
     AWAY       the queue of a message that has not gone to Stint
 The waiter reads the statuses of these tasks after a signal, and after growing
-pauses in case that signal is lost. Between these runs it is QUEUED."""
+pauses in case that signal is lost. Between these runs it is QUEUED.
+
+A requeued waiter must not send the work again, because its successor may be
+requeued, too. A requeue may drop the saved state, so a key of its own leads to
+the hash until the waiter has completed."""
 from __future__ import annotations
 
 import contextlib
+import json
 from typing import Any, TypedDict
 
 from .. import Client, Error, NotFound, Run
+from .._control.change_matching import act
 from .._control.status import ENDED, with_result
 from . import _names
 from ._broker import Broker
@@ -121,12 +127,17 @@ def _failure(why: str) -> dict[str, Any]:
     return {"status": "FAILED", "error": why}
 
 
+def _heirs(fields: dict[str, str]) -> list[str]:
+    return [name for name, role in fields.items() if role == SUCCESSOR]
+
+
 def _outcome(broker: Broker, fields: dict[str, str]) -> dict[str, Any] | None:
     if AWAY in fields:
         return _failure("it goes on in the queue %s, which Stint does not "
                         "serve, so its outcome is unknown" % fields[AWAY])
-    heirs = [name for name, role in fields.items() if role == SUCCESSOR]
-    found = _failure("its successor is gone, or was never sent")
+    heirs = _heirs(fields)
+    found = _failure("its successor is gone, or was never sent; to do all the "
+                     "work again, queue a new task")
     for name in heirs or fields:
         try:
             task = broker.client.task_status(name, output=True)
@@ -142,21 +153,51 @@ def _outcome(broker: Broker, fields: dict[str, str]) -> dict[str, Any] | None:
     return found
 
 
-def outcome_for(broker: Broker, waiter: Waiter) -> dict[str, Any] | None:
+def _fields(broker: Broker, waiter: Waiter) -> dict[str, str]:
+    key = _key(broker, waiter)
+    fields, _ = broker.redis.pipeline().hgetall(key).expire(
+        key, KEPT_S).execute()
+    return {name.decode(): role.decode() for name, role in fields.items()}
+
+
+def _waiter_key(broker: Broker, run: Run) -> str:
+    """It differs for a new task with the same id, for the next round of a
+    schedule, and after an edit of the call."""
+    call = [run.task.get(name) for name in (
+        "queued_time", "scheduled_time", "function", "args", "vars")]
+    return broker.key("waiter", "%s/%s/%s" % (
+        run.group, run.id, _names.digest(json.dumps(call, sort_keys=True))))
+
+
+def outcome_for(broker: Broker, run: Run,
+                waiter: Waiter) -> dict[str, Any] | None:
     """Returns the `status` with its `result` or `error`, or None while the work
     goes on. If a chain or chord ends before it has sent the successor, the task
     that has failed there decides."""
-    key = _key(broker, waiter)
-
-    def read() -> dict[str, str]:
-        fields, _ = broker.redis.pipeline().hgetall(key).expire(
-            key, KEPT_S).execute()
-        return {name.decode(): role.decode() for name, role in fields.items()}
-
-    fields = read()
+    key = _waiter_key(broker, run)
+    broker.redis.set(key, json.dumps(waiter), ex=KEPT_S)
+    fields = _fields(broker, waiter)
     found = _outcome(broker, fields)
     # A task may have handed on and ended since the first read.
-    if found is None or AWAY not in fields and read() != fields:
+    if found is None or (AWAY not in fields
+                         and _fields(broker, waiter) != fields):
         return None
-    broker.redis.expire(key, ENDED_S)
+    if found["status"] == "COMPLETED":
+        broker.redis.pipeline().delete(key).expire(
+            _key(broker, waiter), ENDED_S).execute()
     return found
+
+
+def resume(broker: Broker, run: Run) -> Waiter | None:
+    """Returns None unless an earlier run of the task has handed its work on.
+    Then it requeues those tasks that have ended without completing."""
+    text = broker.redis.get(_waiter_key(broker, run))
+    if text is None:
+        return None
+    waiter: Waiter = json.loads(text)
+    fields, client = _fields(broker, waiter), broker.client
+    if AWAY not in fields and (
+            refs := client._refs(None, _heirs(fields) or fields)):
+        # As for a workflow's children, Redis leaves a completed one alone.
+        act(client._link, "requeue", {}, {"children": True}, refs=refs)
+    return waiter

@@ -31,6 +31,7 @@ from ..._connection.routing import Link
 from ..._connection.scripts import Failed
 from ..._control import large_values, status as _status
 from ..._control.change_matching import act
+from ..._control.masks import loss_of
 from ..._functions import unique_key as _unique_key
 from ..._functions.registry import Handler
 from ..._functions.signature import Arguments, Signature, _are_json
@@ -289,7 +290,8 @@ def returned(flow: Workflow, name: str, callee: Callee,
     """Returns what the step returns, or raises ChildFailed. `stored` has each
     outcome with the index of its child."""
     beside = {**step, "tagged": True} if callee.mocked else step
-    results = [decoded(flow, callee.signature.result, name, one[0], beside,
+    results = [decoded(flow, callee.signature.result, name, one[0],
+                       {"lost": loss} if (loss := loss_of(one[0])) else beside,
                        "##%d" % i) if isinstance(one, list) else None
                for i, one in stored]
     # The first stored failure comes first, whatever order a set has here.
