@@ -203,6 +203,7 @@ export const consequences = withWorker(async () => {
     await check(page, 'acts purge');
     await press(dialog(page), 'Cancel');
     await go(page, '#/tasks?group_name=acts', 'Tasks');
+    await rows(page).nth(99).waitFor();
     await use(page.getByLabel('Select this page'));
     await press(await asks(page, 'Stop', 'Stop 100 tasks?', 'undos that they owe. Dependent tasks fail'), 'Cancel');
     await choose(page.locator('select[name=scope]'), 'all');
