@@ -1154,7 +1154,10 @@ export interface LimitValues {
     waiting: number | 'none' | null;
     weight: number | 'none' | null;
 }
-type LimitSettings = Partial<Omit<LimitValues, 'per'>> & {per?: Span | null};
+/** The settings of a limit as you pass them. */
+export interface LimitSettings extends Partial<Omit<LimitValues, 'per'>> {
+    per?: Span | null;
+}
 
 /** Declares a limit beside the tasks. What an operator sets afterwards stays, until a declaration
  * comes that Redis has not seen before. The limit belongs to `group`, or else to the first group in
