@@ -139,7 +139,7 @@ class _Agent:
             runs.stored.get(name, {}).items()))
         self._taken: set[int] = set()
         self._first_untaken = 1
-        #: Who has taken the stored runs, by their stored prompts.
+        #: The runs that have taken stored ones, by the stored prompts.
         self._takers: dict[str, list[_Start]] = {}
         self._changing: set[str] = set()  # prompts that were others before
         self._waiting: list[_Start] = []
