@@ -402,8 +402,8 @@ class Running(ChildCase):
         self.assert_failed(self.d.ask("retry", after=2.5, text="later"),
                            "later", retry=2.5)
         self.assert_failed(self.d.ask("retry", after=-1), "ValueError: after "
-                           "must be a number of seconds >= 0, or the header "
-                           "Retry-After")
+                           "must be a number of seconds >= 0, a span such as "
+                           "5h, a time, or the header Retry-After")
         self.assert_failed(self.d.ask("no_retry"), "broken for good",
                            retry="never")
 
