@@ -95,6 +95,7 @@ static inline const struct declared_key *declared_key(const char *key)
         {"{stint:*}:wake", "group", KEY_KEPT},
         {"{stint:*}:wake:*", "group", KEY_KEPT},
         {"{stint:*}:alarms", "group", KEY_LIVE},
+        {"{stint:*}:queues_next", "group", KEY_LIVE},
         {"{stint:*}:signal:*", "worker", KEY_LIVE},
         {"{stint:*}:stops:*", "worker", KEY_LIVE},
         {"{stint:*}:idle", "group", KEY_LIVE},

@@ -63,8 +63,7 @@ end
 -- Does the work on lines that has become due. It has a writer of its own, so the later phases find
 -- its results in Redis. Sets a.ready if lines may have tasks for the worker.
 function serve.prepare(a)
-    a.badge = line_badge.read(a.base) or old_lines.begin(a.w, a.now)
-    if not a.badge then
+    if not (line_badge.read(a.base) or old_lines.begin(a.w, a.now)) then
         a.has_more = true
         return
     end
@@ -266,9 +265,10 @@ end
 function serve.half_of_room(a)
     local room = a.n_wanted - a.taken
     if room % 2 == 1 then
-        local had_initials
-        a.badge, had_initials = line_badge.flip_initials(a.badge, a.worker)
-        room, a.is_badge_changed = room + (had_initials and -1 or 1), true
+        if a.are_queues_next == nil then
+            a.are_queues_next = redis.call('SISMEMBER', a.base .. keys.QUEUES_NEXT, a.worker) == 1
+        end
+        room, a.are_queues_next = room + (a.are_queues_next and -1 or 1), not a.are_queues_next
     end
     return room / 2
 end
@@ -288,8 +288,8 @@ end
 
 -- Writes what the flush does not.
 function serve.finish(a)
-    if a.is_badge_changed then
-        line_badge.write(a.base, a.badge)
+    if a.are_queues_next ~= nil then
+        redis.call(a.are_queues_next and 'SADD' or 'SREM', a.base .. keys.QUEUES_NEXT, a.worker)
     end
 end
 

@@ -91,6 +91,7 @@ keys.RESTING = ':resting'
 keys.WAKE = ':wake'
 keys.WAKE_OF = ':wake:' -- FUNCTION
 keys.ALARMS = ':alarms'
+keys.QUEUES_NEXT = ':queues_next'
 keys.SIGNAL_OF = ':signal:' -- WORKER
 keys.STOPS_OF = ':stops:' -- WORKER
 keys.IDLE = ':idle'

@@ -55,6 +55,7 @@ known_keys.GROUP = {
     {keys.RESTING, 'zset'},
     {keys.WAKE, 'zset'},
     {keys.ALARMS, 'zset'},
+    {keys.QUEUES_NEXT, 'set'},
     {keys.IDLE, 'zset'},
     {keys.OFFERS, 'hash'},
     {keys.FAILING, 'zset'},

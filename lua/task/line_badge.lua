@@ -1,8 +1,7 @@
 -- The *badge* is the string :gates, which says whether the lines of a group have today's form. In data
 -- up to 0.3, that key is a sorted set. The scripts of 0.4.0 read the string in the same way.
 --
--- Its value is UNCONVERTED until features/limits/old_lines.lua has begun its walks. After that,
--- assigning/serve.lua keeps in it the *initials* of each worker whose next odd start goes to the queues.
+-- Its value is UNCONVERTED until features/limits/old_lines.lua has begun its walks.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -23,14 +22,6 @@ end
 
 function line_badge.write(base, value)
     redis.call('SET', base .. keys.GATES, value)
-end
-
--- Returns the value with the worker's initials added or removed, and whether it had them. They are
--- two hexadecimal digits, so workers may share them.
-function line_badge.flip_initials(value, worker)
-    local initials = string.format(' %.2s', redis.sha1hex(worker))
-    local without, n = string.gsub(value, initials, '')
-    return n > 0 and without or string.format('%s%s', value, initials), n > 0
 end
 
 -- Takes over some entries of the sorted set :gates. The walks of features/limits/old_lines.lua

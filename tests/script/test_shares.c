@@ -135,15 +135,20 @@ TEST(test_a_newcomer_waits_for_one_round)
     assert_in_range(RUN(10)['b'], 4, 5);
 }
 
-TEST(test_workers_that_ask_alternately_each_serve_lines_and_queues)
+TEST(test_workers_that_ask_in_turn_each_serve_lines_and_queues)
 {
-    queue_many("a", 4, "limit=api");
-    queue_many("p", 4, "");
-    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a000");
-    assert_string_equal(rules_assign("w2", 1, 0, "f"), "a001");
-    assert_string_equal(rules_assign("w1", 1, 0, "f"), "p000");
-    assert_string_equal(rules_assign("w2", 1, 0, "f"), "p001");
-    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a002");
+    enum { WORKERS = 60 };
+    queue_many("a", 2 * WORKERS, "limit=api");
+    queue_many("p", 2 * WORKERS, "");
+    for (int i = 0; i < 3 * WORKERS; i++) {
+        char worker[16];
+        snprintf(worker, sizeof(worker), "w%d", i % WORKERS);
+        ASK("heartbeat", worker, "1000000", "0");
+        assert_int_equal(*rules_assign(worker, 1, 0, "f"), "apa"[i / WORKERS]);
+    }
+    REDIS("1", "SISMEMBER {stint:main}:queues_next w7");
+    ASK("heartbeat", "w7", "0", "0");
+    REDIS("0", "SISMEMBER {stint:main}:queues_next w7");
 }
 
 TEST(test_tasks_without_limits_get_half)

@@ -25,8 +25,8 @@ local TASKS_STEP = 40 -- how many tasks and lines a call looks at
 
 local old_lines = {}
 
--- Starts the two walks through all lines, and returns the new value of the badge
--- (task/line_badge.lua). Returns false if the badge needs another call first.
+-- Starts the two walks through all lines. Returns false if the badge (task/line_badge.lua) needs
+-- another call first.
 function old_lines.begin(w, now)
     if not line_badge.ensure(w) then
         return false
@@ -34,7 +34,7 @@ function old_lines.begin(w, now)
         redis.call('ZADD', w.base .. keys.TIMERS, num(now), '*', num(now), '#')
     end
     line_badge.write(w.base, 'lines')
-    return 'lines'
+    return true
 end
 
 -- Converts one task of a line. Versions before 0.3 may have left it a slot while it keeps its

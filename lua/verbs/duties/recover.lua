@@ -172,6 +172,7 @@ local function recover_worker(w, lost, room, now, now_us)
         absences.begin(w, worker, not lost.is_dead and lost.lease_end, now)
         put(w, 'ZREM', base .. keys.WORKERS, worker)
         put(w, 'ZREM', base .. keys.RESTING, worker)
+        put(w, 'SREM', base .. keys.QUEUES_NEXT, worker)
         put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
         put(w, 'UNLINK', base .. keys.STOPS_OF .. worker)
     end

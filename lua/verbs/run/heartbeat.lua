@@ -205,6 +205,7 @@ end
 local function end_lease(w, worker)
     local base = w.base
     put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
+    put(w, 'SREM', base .. keys.QUEUES_NEXT, worker)
     absences.forget(w, worker)
     if redis.call('EXISTS', base .. keys.RUNNING_OF .. worker, base .. keys.ASSIGNED_OF .. worker,
                   base .. keys.CAST_OF .. worker) == 0 then
