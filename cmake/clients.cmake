@@ -27,7 +27,6 @@ install(FILES client/node/package.json client/node/index.cjs
               client/node/index.d.mts client/node/README.md
               client/node/ai.cjs client/node/ai.d.cts
               client/node/nestjs.cjs client/node/nestjs.d.cts
-              client/node/applications.md
               ${stint_lua} ${PROJECT_BINARY_DIR}/lua/lua.cjs
         DESTINATION ${stint_node_dir} COMPONENT node)
 install(PROGRAMS client/node/bin/stint client/node/bin/stint.bin

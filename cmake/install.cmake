@@ -46,11 +46,18 @@ configure_file(cmake/stint.pc.in stint.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/stint.pc
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
 
-install(FILES worker/PROTOCOL.md
-        DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
-install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program
-        FILES_MATCHING PATTERN "*.md"
-        PATTERN examples EXCLUDE PATTERN screenshots EXCLUDE)
+# The manual keeps the layout of the source, so that its links hold.
+file(STRINGS docs/manual.txt manual)
+foreach(entry ${manual})
+  cmake_path(GET entry PARENT_PATH folder)
+  cmake_path(APPEND CMAKE_INSTALL_DOCDIR "${folder}" OUTPUT_VARIABLE folder)
+  if(IS_DIRECTORY ${PROJECT_SOURCE_DIR}/${entry})
+    install(DIRECTORY ${entry} DESTINATION ${folder} COMPONENT program
+            REGEX "/(__pycache__|node_modules|\\.gitignore)$" EXCLUDE)
+  else()
+    install(FILES ${entry} DESTINATION ${folder} COMPONENT program)
+  endif()
+endforeach()
 install(FILES docs/stint.1
         DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT program)
 install(FILES docs/libstint.3
@@ -74,8 +81,6 @@ install(FILES deploy/systemd/stint.sysusers
         DESTINATION lib/sysusers.d RENAME stint.conf COMPONENT program)
 install(FILES deploy/systemd/stint.tmpfiles
         DESTINATION lib/tmpfiles.d RENAME stint.conf COMPONENT program)
-install(FILES deploy/systemd/README.md
-        DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME systemd.md COMPONENT program)
 install(FILES deploy/systemd/stint-worker.json deploy/redis/redis.conf
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT program)
 install(FILES deploy/logrotate/stint RENAME logrotate

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // npm runs this in a checkout, before it packs or installs the package. It writes
-// the Lua files, and builds the program into program/. If the program cannot be
+// the Lua files and manual/, and builds the program into program/. If that cannot be
 // built, it leaves a note there that says why. docs/install.md explains
 // STINT_BUILD_PROGRAM and STINT_BUILD_DIR.
 'use strict';
@@ -13,6 +13,7 @@ const {platformName} = require('./lib/base/files.js');
 
 const ROOT = path.join(__dirname, '../..');
 const PROGRAM = path.join(__dirname, 'program');
+const MANUAL = path.join(__dirname, 'manual');
 const WANTED = process.env.STINT_BUILD_PROGRAM || 'auto';
 
 /** @param {string} text @returns {never} */
@@ -72,6 +73,11 @@ if (!['auto', 'yes', 'no'].includes(WANTED))
 for (const [file, what] of [['library.lua', 'library'], ['testing.lua', 'testing'],
                             ['lua.cjs', 'node']])
     fs.writeFileSync(path.join(__dirname, file), sh('lua/join', what));
+fs.rmSync(MANUAL, {recursive: true, force: true});
+for (const entry of fs.readFileSync(path.join(ROOT, 'docs/manual.txt'), 'utf8').trim().split(/\s+/))
+    fs.cpSync(path.join(ROOT, entry), path.join(MANUAL, entry), {
+        recursive: true,
+        filter: (file) => !['__pycache__', 'node_modules'].includes(path.basename(file))});
 fs.rmSync(PROGRAM, {recursive: true, force: true});
 const why = obstacle() || programBuild();
 if (why && WANTED === 'yes')

@@ -59,6 +59,16 @@ def _library_make(package: Path) -> None:
                            stdout=f, check=True)
 
 
+def _manual_copy(folder: Path) -> None:
+    for entry in (ROOT / "docs" / "manual.txt").read_text().split():
+        (folder / entry).parent.mkdir(parents=True, exist_ok=True)
+        if (ROOT / entry).is_dir():
+            shutil.copytree(ROOT / entry, folder / entry, ignore=(
+                shutil.ignore_patterns("__pycache__", "node_modules")))
+        else:
+            shutil.copy(ROOT / entry, folder / entry)
+
+
 @contextlib.contextmanager
 def _copied() -> Iterator[Path]:
     """Changes into a copy of this folder."""
@@ -70,8 +80,9 @@ def _copied() -> Iterator[Path]:
         for folder in copy, copy / "stint", copy / "stint_program":
             folder.chmod(0o755)
         _library_make(copy / "stint")
-        if IS_CHECKOUT and (ROOT / "LICENSE").exists():
+        if IS_CHECKOUT:
             shutil.copy(ROOT / "LICENSE", copy)
+            _manual_copy(copy / "stint" / "manual")
         os.chdir(copy)
         try:
             yield copy

@@ -45,7 +45,7 @@ cp "$dist"/stint* "$home/dist"
 quietly git clone "$dist/work/checkout" "$home/checkout"
 cp /etc/ssl/certs/ca-certificates.crt "$home/registries.crt"
 sed -n '/^# tasks.py/,/^```/p' "$root/README.md" | sed '$d' >"$home/tasks.py"
-sed -n '/^\/\/ tasks.mjs/,/^```/{/^```/q;p}' "$root/client/node/README.md" >"$home/tasks.mjs"
+sed -n '/^\/\/ tasks.mjs/,/^```/{/^```/q;p}' "$root/docs/packages/node.md" >"$home/tasks.mjs"
 echo '{"private": true}' >"$home/package.json"
 chown -R 1000:1000 "$home"
 user=("${enter[@]}" --userspec=1000:1000 "$bare" env -i -C /home/user

@@ -18,7 +18,7 @@ INTRODUCTION = '''\
 
 This page has everything that the package `stint` exports, with its types for
 TypeScript. [The tutorial](../tutorial/node.md) and
-[Stint for Node.js](../../client/node/README.md) show how to use it.
+[Stint for Node.js](../packages/node.md) show how to use it.
 '''
 # Interfaces whose members have a page of their own.
 PAGES = {'TaskOptions': 'options.md', 'TaskStatus': 'status.md',

@@ -15,7 +15,7 @@ INTRODUCTION = '''\
 
 This page has every public class and function of the package `stint`.
 [The tutorial](../tutorial/python.md) and
-[Stint for Python](../../client/python/README.md) show how to use them.
+[Stint for Python](../packages/python.md) show how to use them.
 `**options` stands for the [options of a task](options.md).
 A *group* is a queue.
 '''

@@ -11,7 +11,7 @@ import {optionsRead} from '../lib/queueing/options.js';
 import {Driver} from './driver.mjs';
 import {Server, libraries} from './server.mjs';
 
-const page = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/packages/node.md', import.meta.url), 'utf8');
 const reference = readFileSync(
     new URL('../../../docs/reference/node.md', import.meta.url), 'utf8');
 const types = readFileSync(new URL('../index.d.cts', import.meta.url), 'utf8');

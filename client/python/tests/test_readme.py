@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The README's examples, with the stint program's worker: end to end."""
+"""The examples of docs/packages/python.md, with a real worker."""
 import os
 import re
 import subprocess
@@ -9,13 +9,13 @@ import unittest
 from test_child import Driver
 from test_client import PROGRAM, Server
 
-README = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..",
-                      "README.md")
+PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)),
+                    "../../../docs/packages/python.md")
 
 
 def blocks():
     """By the names of their files."""
-    with open(README, encoding="utf-8") as f:
+    with open(PAGE, encoding="utf-8") as f:
         found = re.findall(r"<!-- (?:file: (\S+)|run) -->\n```\w+\n(.*?)```",
                            f.read(), re.S)
     return {name or "app.py": text for name, text in found}

@@ -231,7 +231,7 @@ test(`a workflow in a bundle for ${target}`, async (t) => {
 });
 
 test('the manual\'s hooks and schema', async (t) => {
-    const page = readFileSync('node_modules/stint/applications.md', 'utf8');
+    const page = readFileSync('node_modules/stint/manual/docs/packages/node-applications.md', 'utf8');
     const [hooks, , schemas] = [...page.matchAll(/```js\n(.*?)```/gs)].map((m) => m[1]);
     writeFileSync('manual.mjs', `
         import {AsyncLocalStorage} from 'node:async_hooks';

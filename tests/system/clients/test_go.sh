@@ -14,7 +14,7 @@ export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS="-trimpath -modcacherw -buildvcs=
 staticcheck=$("$here/../fetch" staticcheck)/bin/staticcheck || exit
 typescript=$("$here/../fetch" node-tools)/node_modules || exit
 [ -z "${MANY:-}" ] || export CGO_ENABLED=1 CC=gcc GOFLAGS="-race $GOFLAGS"
-doc_start ../client/go/README.md
+doc_start packages/go.md
 doc_clients
 
 # in_package WHAT COMMAND...

@@ -34,7 +34,7 @@ exits "typed values and Sentry" 0 python -B -m unittest \
     test_values test_rows test_sentry
 cd "$tmp" || fail "no directory"
 for file in billing.py inside.py; do
-    sed -n "/^<!-- file: $file/,/^\`\`\`\$/p" "$root/client/python/README.md" |
+    sed -n "/^<!-- file: $file/,/^\`\`\`\$/p" "$root/docs/packages/python.md" |
         sed '1,2d;$d' >$file
 done
 exits "the application of the manual" 0 python inside.py

@@ -18,7 +18,7 @@ done
 mkdir "$tmp/checkout"
 tar c -C "$root" --exclude=__pycache__ --exclude=library.lua --exclude=lua.cjs \
     --exclude='*.egg-info' client lua testing package.json pyproject.toml \
-    README.md LICENSE | tar x -C "$tmp/checkout"
+    -T "$root/docs/manual.txt" | tar x -C "$tmp/checkout"
 G() {
     git -C "$tmp/checkout" -c user.name=test -c user.email=test@localhost "$@" \
         >>"$tmp/git.log" 2>&1 || fail "git $1"

@@ -12,7 +12,7 @@ cached() { # NAME: of the build under test
 build_in() { # SOURCE BUILD
     mkdir -p "$1"
     (cd "$top" && tar cf - CMakeLists.txt core client worker broker reaper testing lua cmake docs \
-        deploy bench LICENSE README.md CHANGELOG.md) | tar xf - -C "$1"
+        deploy bench LICENSE ./*.md) | tar xf - -C "$1"
     { cmake -S "$1" -B "$2" -DBUILD_TESTING=OFF \
         -G "$(cached CMAKE_GENERATOR | cut -d= -f2)" \
         "$(cached CMAKE_C_COMPILER)" "$(cached CMAKE_C_FLAGS)" \
