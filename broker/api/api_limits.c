@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api.h"
+#include "groups/limit_origin.h"
 #include "task/limit_settings.h"
 #include "task/public_json.h"
 #include "text/json_build.h"
@@ -16,6 +17,7 @@ static int limit_add(const struct stint_limit *t, void *arg)
 }
 
 static int limits_answer(stint *s, struct http_call *c, const char *limit,
+                         const struct limit_origin *origin,
                          struct stint_err *err)
 {
     json_t *o = json_new_object(), *limits = json_new_array();
@@ -25,13 +27,28 @@ static int limits_answer(stint *s, struct http_call *c, const char *limit,
         json_decref(o);
         return -1;
     }
+    if (origin != NULL)
+        json_put(o, "origin",
+                 json_pack("{s:b, s:b, s:b}", "declared", origin->is_declared,
+                           "own_hold", origin->has_own_hold, "name_held",
+                           origin->is_name_held));
     call_json(c, 200, o);
     return 0;
 }
 
 int api_limits(stint *s, struct http_call *c, struct stint_err *err)
 {
-    return limits_answer(s, c, call_query(c, "limit"), err);
+    const char *limit = call_query(c, "limit");
+    struct limit_origin origin;
+    int with_origin = 0;
+    if (!query_flag(c, "origin", &with_origin))
+        return 0;
+    if (with_origin && limit == NULL)
+        return input_refuse(c, "limit", "is required with origin"), 0;
+    if (with_origin && stint_private_limit_origin(s, call_segment(c, "group"),
+                                                  limit, &origin, err))
+        return -1;
+    return limits_answer(s, c, limit, with_origin ? &origin : NULL, err);
 }
 
 int api_limit_set(stint *s, struct http_call *c, struct stint_err *err)
@@ -48,7 +65,7 @@ int api_limit_set(stint *s, struct http_call *c, struct stint_err *err)
         return input_refuse(c, "limit", "is required"), 0;
     if (stint_set_limit(s, call_segment(c, "group"), limit, &o, err))
         return -1;
-    return limits_answer(s, c, limit, err);
+    return limits_answer(s, c, limit, NULL, err);
 }
 
 int api_limit_delete(stint *s, struct http_call *c, struct stint_err *err)
@@ -58,7 +75,7 @@ int api_limit_delete(stint *s, struct http_call *c, struct stint_err *err)
         return input_refuse(c, "limit", "is required"), 0;
     if (stint_set_limit(s, call_segment(c, "group"), limit, NULL, err))
         return -1;
-    return limits_answer(s, c, limit, err);
+    return limits_answer(s, c, limit, NULL, err);
 }
 
 static int pause_answer(stint *s, struct http_call *c, bool pauses,
@@ -72,7 +89,7 @@ static int pause_answer(stint *s, struct http_call *c, bool pauses,
     if (pauses ? stint_pause_limit(s, group, limit, err)
                : stint_resume_limit(s, group, limit, err))
         return -1;
-    return limits_answer(s, c, limit, err);
+    return limits_answer(s, c, limit, NULL, err);
 }
 
 int api_limit_pause(stint *s, struct http_call *c, struct stint_err *err)

@@ -36,7 +36,7 @@ const struct route_arguments route_arguments[] = {
     {"DELETE", "/api/v1/groups/{group}/limits", "limit", NULL},
     {"POST", "/api/v1/groups/{group}/limits/pause", "", "limit"},
     {"POST", "/api/v1/groups/{group}/limits/resume", "", "limit"},
-    {"GET", "/api/v1/groups/{group}/limits", "limit", NULL},
+    {"GET", "/api/v1/groups/{group}/limits", "limit origin", NULL},
     {"POST", "/api/v1/groups/{group}/breaker", "", "failures window"},
     {"POST", "/api/v1/groups/{group}/breaker/close", "", "function"},
     {"GET", "/api/v1/groups/{group}/breaker", "", NULL},

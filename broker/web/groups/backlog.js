@@ -62,7 +62,7 @@ export function page(ctx) {
         {label: 'Share', class: 'opt', cell: (l) => share(l, rows)},
         {label: 'Longest wait', class: 'num half', cell: (l) => duration(l.wait_s)},
         {say: 'Actions', class: 'right', cell: (l) => [
-            l.hold && liftButton(l.group_name, l.hold.limit, look), ' ',
+            l.hold && liftButton(l.group_name, l.name, look), ' ',
             (isKey(l) || l.isPaused) && limitButton(l.group_name, l.name, l.isPaused, look, true)]},
     ], {key: keyOf});
     const note = h('p', {class: 'empty'}, 'Counting…');

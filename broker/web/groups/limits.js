@@ -45,12 +45,19 @@ function edit(path, was) {
 }
 
 async function forget(path, {limit}) {
-    const [{paused, held}] = (await get(path, {limit})).limits;
-    const lifted = [paused && 'its pause', held > 0 && 'its hold'].filter(Boolean).join(' and ');
-    if (!await confirm(`Delete the limit ${limit}?`, `${lifted && `This also lifts ${lifted}. `
-    }Tasks that wait for it may start at once.`, 'Delete', {danger: true})) return;
+    const {limits: [{paused}], origin} = await get(path, {limit, origin: true});
+    const name = limit.split('/')[0];
+    const sentences = [
+        name === limit ? `All tasks and all keys of ${name} lose this cap, so those that wait may start at once. `
+            + 'A key keeps only what is set for that key.' : `This key then has only the settings of ${name}.`,
+        paused && 'This also lifts its pause.',
+        origin.own_hold && 'Its hold stays.',
+        origin.declared && 'A worker has declared this limit, but a restart does not bring it back. '
+            + 'To have it again, set it here, or deploy it with other values.'];
+    if (!await confirm(`Delete the limit ${limit}?`, sentences.filter(Boolean).join(' '), 'Delete',
+        {danger: true})) return;
     await remove(path, {limit});
-    toast(`The limit is deleted${lifted && `, with ${lifted}`}.`);
+    toast(`The limit is deleted${paused ? ', with its pause' : ''}.`);
 }
 
 /* Returns the limit with `inForce`: its settings, and those of its name that it does not override. */
@@ -82,7 +89,7 @@ export function limits(ctx, group) {
         counted('Spent', 'tasks_started', 'num opt'),
         counted('Weight', 'weight', 'num opt'),
         {say: 'Actions', cell: (l) => h('div', {class: 'row'},
-            l.state.hold && liftButton(group, l.state.hold.limit, look),
+            l.state.hold && liftButton(group, l.limit, look),
             limitButton(group, l.limit, l.paused, look, true),
             act('Change…', edit, l, {class: 'small'}), act('Delete', forget, l, {class: 'small danger'}))},
     ], {key: (l) => l.limit, shownCaption: true});

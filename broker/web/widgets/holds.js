@@ -16,8 +16,8 @@ export function heldText(end) {
 export const withHeldText = (sentence) =>
     sentence.replace(/held until (\d[\d:.T-]+Z)/, (all, end) => heldText(Date.parse(end)));
 
-/* Takes the limits of a group by name. Returns {isPaused, hold}. A hold is {limit, words}, and its
- * limit is the one to lift. The hold of a NAME holds all its keys, so it comes first. */
+/* Takes the limits of a group by name. Returns {isPaused, hold}. A hold is {limit, words}. The
+ * hold of a NAME holds all its keys, so it comes first. */
 export function stateOf(byName, limit) {
     const holds = [limit.split('/')[0], limit].map((name) => byName.get(name)).filter((l) => l?.held > 0);
     return {isPaused: Boolean(byName.get(limit)?.paused), hold: holds.length > 0

@@ -43,12 +43,22 @@ export function limitButton(group, limit, isPaused, done, isNamed = false) {
     }, done);
 }
 
-export function liftButton(group, limit, done) {
-    const name = short(limit, 40);
-    return remedy('Lift the hold', `of ${name}`, async () => {
-        if (!await confirm(`Lift the hold of ${name}?`, 'Its tasks may start at once. If a service has '
-            + 'asked for this break, it may refuse them again.', 'Lift')) return false;
-        await call('PUT', `/api/v1/groups/${seg(group)}/limits`, {body: {limit, hold: 0}});
+/* Lifts the hold of this limit. For a key that is held only with its NAME, it offers to lift that. */
+export function liftButton(group, shown, done) {
+    return remedy('Lift the hold', `of ${short(shown, 40)}`, async () => {
+        const path = `/groups/${seg(group)}/limits`;
+        const {origin} = await get(path, {limit: shown, origin: true});
+        const plain = shown.split('/')[0];
+        const limit = origin.name_held && !origin.own_hold ? plain : shown;
+        const name = short(limit, 40);
+        const effect = limit === plain
+            ? `${limit === shown ? '' : `${short(shown, 40)} has no hold of its own. `}The tasks of all keys of ${
+                name} may start at once, unless their key is held, too.`
+            : origin.name_held ? `Its tasks still wait, because all of ${plain} is held, too.`
+                : 'Its tasks may start at once.';
+        if (!await confirm(`Lift the hold of ${name}?`, `${effect} If a service has asked for this break, `
+            + 'it may refuse them again.', 'Lift')) return false;
+        await call('PUT', `/api/v1${path}`, {body: {limit, hold: 0}});
         toast(`The hold of ${name} is lifted.`);
         return true;
     }, done);

@@ -10,6 +10,7 @@
 #include "handle/audit.h"
 #include "handle/client.h"
 #include "handle/parts.h"
+#include "limit_origin.h"
 #include "names/key_text.h"
 #include "names/task_name.h"
 #include "redis/part.h"
@@ -304,4 +305,30 @@ int stint_limits(stint *s, const char *group, const char *limit,
     }
     free(l.sums);
     return rc < 0 ? -1 : 0;
+}
+
+int stint_private_limit_origin(stint *s, const char *group, const char *limit,
+                               struct limit_origin *origin,
+                               struct stint_err *err)
+{
+    ERR_OWN(err);
+    group_name part;
+    struct args a;
+    if (s == NULL || limit == NULL || origin == NULL)
+        return err_null(err, "s, limit, origin");
+    if (limit_check(group, limit, err) || parts_refresh(s, group, err) < 0)
+        return -1;
+    limit_route(s, group, limit, part);
+    args_init(&a);
+    args_add_str(&a, "origin");
+    args_add_str(&a, limit);
+    struct redisReply *r = client_call(s, SCRIPT_LIMITS, part, &a, err);
+    args_close(&a);
+    if (r == NULL)
+        return -1;
+    *origin = (struct limit_origin){.is_declared = reply_i64(r, 2) == 1,
+                                    .has_own_hold = reply_i64(r, 3) == 1,
+                                    .is_name_held = reply_i64(r, 4) == 1};
+    client_reply_free(r);
+    return 0;
 }

@@ -8,19 +8,25 @@
 --                   within a day. With `homes`, it lists the declared limits of other groups that
 --                   tasks have needed. With `homes` and a limit, it lists that limit if the group
 --                   has an entry for it. Its homes are then empty if they are not known here.
+--                   With `origin` and a limit, it says where the settings and the hold of that
+--                   limit come from.
 --   ARGV[4] limit   `NAME` or `NAME/KEY`. As an argument, it asks for this limit only. The counts
 --                   of `NAME` include the running and the waiting tasks of all its keys.
 -- Reply: <now_us> <cursor> [<limit> <settings> <slots> <running> <waiting> <started>]...
 --    or: <now_us> 0 [<limit>]...
 --    or: <now_us> 0 [<limit> <homes> <waits:0|1>]...
---   settings  What is set, such as `running=5 rate=100 per=60000`. During a hold, `held=MS` says
---             how long it lasts.
---   slots     How many tasks have a slot.
---   running   How many of the tasks that have a slot are running.
---   waiting   How many tasks wait for the limit.
---   started   What the starts within the last `per` ms have cost together.
---   homes     The groups to which the limit belongs, with commas between them.
---   waits     1 if tasks wait for it here, and 0 if this group has a quota of its own.
+--    or: <now_us> 0 <declared:0|1> <own_hold:0|1> <name_held:0|1>
+--   settings   What is set, such as `running=5 rate=100 per=60000`. During a hold, `held=MS` says
+--              how long it lasts.
+--   slots      How many tasks have a slot.
+--   running    How many of the tasks that have a slot are running.
+--   waiting    How many tasks wait for the limit.
+--   started    What the starts within the last `per` ms have cost together.
+--   homes      The groups to which the limit belongs, with commas between them.
+--   waits      1 if tasks wait for it here, and 0 if this group has a quota of its own.
+--   declared   1 if a worker has declared settings for exactly this limit.
+--   own_hold   1 if exactly this limit is held.
+--   name_held  1 if the limit is `NAME/KEY`, and `NAME` is held.
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
@@ -97,6 +103,17 @@ local function add_home(reply, base, name)
     end
 end
 
+local function has_hold(base, name, now)
+    return tonumber(redis.call('ZSCORE', base .. keys.HOLDS, name) or 0) > now
+end
+
+local function add_origin(reply, base, name, now)
+    local plain_name = limits.plain_name(name)
+    reply[3] = (redis.call('HGET', base .. keys.DECLARED_LIMITS, name) or '') ~= '' and '1' or '0'
+    reply[4] = has_hold(base, name, now) and '1' or '0'
+    reply[5] = name ~= plain_name and has_hold(base, plain_name, now) and '1' or '0'
+end
+
 return function(KEYS, ARGV)
     local base, cursor, name = KEYS[1], ARGV[3], texts.limit_stored(ARGV[4])
     local now, now_us = protocol.enter(ARGV, base)
@@ -110,6 +127,9 @@ return function(KEYS, ARGV)
     local w = hooks.writer(base) -- limits.of() keeps its cache in w. Nothing is written.
     if name and cursor == 'homes' then
         add_home(reply, base, name)
+        return reply
+    elseif name and cursor == 'origin' then
+        add_origin(reply, base, name, now)
         return reply
     elseif name then
         add_limit(reply, w, name, redis.call('HGET', base .. keys.LIMITS, name) or '', now)
