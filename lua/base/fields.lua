@@ -191,10 +191,10 @@ fields.INDEX_BY_NAME = {
 fields.SIMPLE = {
     begin = true, expire = true, queued = true, retry = true, delay = true,
     backoff = true, cap = true, level = true, ttl = true, fttl = true, turn = true,
-    discard = true, crashes = true, inherit = true, unbound = true, retain = true,
-    plural = true, seal = true, parents = true, kids = true, caller = true,
-    callrest = true, detached = true, unique = true, hold = true, since = true,
-    dup = true, batch = true
+    discard = true, crashes = true, inherit = true, taken = true, unbound = true,
+    retain = true, plural = true, seal = true, parents = true, kids = true,
+    caller = true, callrest = true, detached = true, unique = true, hold = true,
+    since = true, dup = true, batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.
