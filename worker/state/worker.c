@@ -2,6 +2,8 @@
 /* Questions about a worker's state. Nothing here changes it. */
 #include "worker.h"
 
+#define QUICK_AHEAD_MIN 8
+
 int worker_rests(const struct worker *w)
 {
     return w->is_disabled || w->stop.n_asked > 0;
@@ -51,6 +53,11 @@ int worker_asked_slots(const struct worker *w)
 int worker_ahead(const struct worker *w)
 {
     return w->slots.is_held_back ? 0 : w->slots.ahead;
+}
+
+int worker_is_quick(const struct worker *w)
+{
+    return w->slots.ahead >= QUICK_AHEAD_MIN;
 }
 
 int worker_surplus(const struct worker *w)

@@ -467,9 +467,9 @@ struct worker_slots {
     /* In the testing mode, tasks wait until the test runs the worker. */
     int never_offers;
     int follow_min; /* FOLLOW_MIN, or fewer in the simulator */
-    /* How many tasks to take beyond the slots, while C functions take only
-     * microseconds. */
+    /* How many tasks to take beyond the slots, while runs end quickly. */
     int ahead;
+    int gathers_long; /* See lull_end_ms in decide/tick.c. */
     /* ASSIGNED tasks wait until they can begin at once. Tasks taken ahead would
      * overtake them, so none are. */
     int is_held_back;
@@ -477,6 +477,7 @@ struct worker_slots {
     int are_slow;
     int64_t rate_mono_ms; /* when n_ended began to count */
     int n_ended;
+    int n_brief; /* those of n_ended that took under half of WAIT_MS */
 };
 
 /* What the executors can start, if that is less than the free slots:
@@ -627,6 +628,9 @@ int worker_offered_slots(const struct worker *w);
 int worker_asked_slots(const struct worker *w);
 /* Returns how many tasks it may take beyond its slots. */
 int worker_ahead(const struct worker *w);
+/* Returns 1 if runs end so fast that it takes many tasks ahead. It prefetches
+ * none then, because each of those would need the verb `start`, too. */
+int worker_is_quick(const struct worker *w);
 /* Returns how many ASSIGNED tasks it has beyond those that it prefetches. */
 int worker_surplus(const struct worker *w);
 /* These return how many tasks, and how many runs of broadcasts, it may ask
