@@ -94,6 +94,8 @@
                                              of all its workflows: it reads
                                              the others from Redis again */
 #define MAP_CHILDREN_MAX    50000         /* children of one `map` */
+#define WARM_MAX            1000          /* workflows that one process keeps
+                                             warm: it drops the oldest */
 
 /* ---- Manual: a worker ----------------------------------------------------- */
 

@@ -660,4 +660,5 @@ static_assert((int64_t)STEP_VALUE_BYTES_MAX == 524288, "STEP_VALUE_BYTES_MAX");
 static_assert((int64_t)STEP_CHILDREN_MAX == 250, "STEP_CHILDREN_MAX");
 static_assert((int64_t)JOURNAL_BYTES_MAX == 16777216, "JOURNAL_BYTES_MAX");
 static_assert((int64_t)MAP_CHILDREN_MAX == 50000, "MAP_CHILDREN_MAX");
+static_assert((int64_t)WARM_MAX == 1000, "WARM_MAX");
 static_assert((int64_t)ASKED_RETRIES_MAX == 20, "ASKED_RETRIES_MAX");
