@@ -85,6 +85,8 @@ export function bytes(n) {
 }
 
 const UNSEEN = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/g;
+/* Emoji and scripts such as Persian need these joiners. Within ASCII they would hide a difference. */
+const JOINS = /(?<=[[\p{L}\p{M}\p{Emoji}]--\p{ASCII}])[\u200c\u200d]/yv;
 
 /* Drops the codes by which a terminal colours text. */
 export const uncoloured = (text) => String(text ?? '').replace(/\u001b\[[\d;:]*[mK]/g, '');
@@ -92,7 +94,9 @@ export const uncoloured = (text) => String(text ?? '').replace(/\u001b\[[\d;:]*[
 /* Text of a task as a reader should see it: what would be invisible, or would
  * turn the text around it, is shown as its number, as JSON would write it. */
 export function visible(text) {
-    return uncoloured(text).replace(UNSEEN, (c) => {
+    return uncoloured(text).replaceAll('\r\n', '\n').replace(UNSEEN, (c, at, all) => {
+        JOINS.lastIndex = at;
+        if (JOINS.test(all)) return c;
         const n = c.codePointAt(0);
         return `\\u${n.toString(16).padStart(4, '0')}`;
     });

@@ -15,10 +15,10 @@ const AGAIN_MS = 5000;     /* until it connects again after an error */
 function pieceOf({id, step = '', value, missed, locked}) {
     const text = missed ? `… ${count(missed)} values are missing …`
         : locked ? `(${locked})` : typeof value === 'string' ? value : JSON.stringify(value);
-    return {id, step, text: visible(text), isLine: typeof value !== 'string'};
+    return {id, step, text, isLine: typeof value !== 'string'};
 }
 
-/* Steps may emit at once, so each has its own paragraph. */
+/* Steps may emit at once, so each has its own paragraph. An emoji or a line end may span two pieces. */
 function textOf(pieces) {
     const steps = new Map();
     for (const {step, text, isLine} of pieces) {
@@ -26,7 +26,7 @@ function textOf(pieces) {
         steps.set(step, {all: all + (isLine ? `${isOpen ? '\n' : ''}${text}\n` : text),
             isOpen: !isLine && !text.endsWith('\n')});
     }
-    return [...steps].map(([step, {all}]) => (step && `Step ${visible(step)}:\n`) + all.trimEnd()).join('\n\n');
+    return visible([...steps].map(([step, {all}]) => (step && `Step ${step}:\n`) + all.trimEnd()).join('\n\n'));
 }
 
 export class Stream {
