@@ -48,7 +48,7 @@ async function forget(path, {limit}) {
     const {limits: [{paused}], origin} = await get(path, {limit, origin: true});
     const name = limit.split('/')[0];
     const sentences = [
-        name === limit ? `All tasks and all keys of ${name} lose this cap, so those that wait may start at once. `
+        name === limit ? `All tasks and all keys of ${name} lose this cap. `
             + 'A key keeps only what is set for that key.' : `This key then has only the settings of ${name}.`,
         paused && 'This also lifts its pause.',
         origin.own_hold && 'Its hold stays.',
