@@ -83,6 +83,12 @@ self_contained() {
     ok "$1 has its libraries and their licences"
 }
 
+# has_manual WHAT FOLDER
+has_manual() {
+    [ -s "$2/docs/examples/client.c" ] || fail "$1 lacks the manual"
+    exits "$1 has the manual, without a dead link" 0 "$PYTHON" -B "$root/tests/lint/links.py" "$2"
+}
+
 # alpine_check WHAT COMMAND...
 alpine_check() {
     unshare -rm true 2>/dev/null || return 0

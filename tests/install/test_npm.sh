@@ -26,6 +26,9 @@ by_npm() {
 
 by_npm "git+file://$checkout"
 application_run "npm with a git URL" own
+has_manual "npm with a git URL" node_modules/stint
+quietly tar xf "$archive" -C "$tmp"
+has_manual "the archive" "$tmp/package/manual"
 
 if [ "$ways" = all ]; then
     by_npm "$checkout/client/node"

@@ -27,6 +27,7 @@ by_pip() {
 by_pip "git+file://$checkout"
 application_run "pip with a git URL" own
 self_contained "pip with a git URL" "$(echo "$venv"/lib/*/site-packages/stint_program)"
+has_manual "pip with a git URL" "$(echo "$venv"/lib/*/site-packages/stint/manual)"
 
 if [ "$ways" = all ]; then
     by_pip "$checkout/client/python"
@@ -40,6 +41,7 @@ client_alone "pip without build tools" "$venv/bin/stint" hiredis
 
 by_pip "$(echo "$dist"/*-any.whl)"
 client_alone "the wheel for other systems" "$venv/bin/stint" "the client alone"
+has_manual "the wheel for other systems" "$(echo "$venv"/lib/*/site-packages/stint/manual)"
 alpine_check "pip's stint" "$venv/bin/stint"
 exits "pip's stint on macOS" 127 "${plainly[@]}" "$venv/bin/python" -c \
     'import sys, stint_program; sys.platform = "darwin"; sys.exit(stint_program.main())'

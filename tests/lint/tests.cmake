@@ -11,6 +11,7 @@ foreach(name layers limits links luacheck rooms rules)
   stint_add_test(lint/${name}
     COMMAND ${python} -B ${tests_dir}/lint/${name}.py ${PROJECT_SOURCE_DIR})
 endforeach()
+stint_add_test(lint/site COMMAND ${PROJECT_SOURCE_DIR}/tools/site)
 stint_add_test(lint/dashboard COMMAND bash ${tests_dir}/browser/lint.sh)
 stint_add_test(lint/generated
   COMMAND ${python} -B ${PROJECT_SOURCE_DIR}/tools/generate --check)

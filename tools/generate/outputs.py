@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The table of everything that the generator writes."""
 import acl
+import attributes
 import c_actions
 import c_options
 import c_record
@@ -171,3 +172,4 @@ OUTPUTS: list[Output] = [
     Output('docs/reference/worker.md', docs_man.configuration,
            origin='docs/stint-worker.json.5'),
 ]
+OUTPUTS.append(Output('.gitattributes', attributes.writer(OUTPUTS), 'files'))

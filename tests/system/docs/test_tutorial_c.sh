@@ -16,6 +16,9 @@ while read -r line; do
     eval "${line//\$HOME/$tmp}" >install.log 2>&1 || fail "$line"
 done < <(grep -E '^    (cmake --install|export)' "$doc")
 contains "step 1 has installed the program" "$tmp/.local/" "$(command -v stint)"
+manual=$tmp/.local/share/doc/stint
+exits "and the manual" 0 cmp "$doc" "$manual/docs/tutorial/c.md"
+exits "which has no dead link" 0 "$PYTHON" -B "$here/../lint/links.py" "$manual"
 
 export CFLAGS="-Wall -Werror"
 doc_pause=0 # the page waits for what it starts
