@@ -359,8 +359,11 @@ function lone.report(base, worker, argv, now, now_us)
         return nil
     end
     local time, now_text = clock_texts(now_us)
+    -- A workflow that has called tasks ends as any other, unless a call is still open.
+    local life = find(old, ' life=', from, true) and match(old, ' bytes=%d+( life=%d+)$', from)
+    life = life and redis.pcall('HSTRLEN', base .. keys.JOURNAL_OF .. id, 'calls') == 0 and life
     local text, rules, start, unique_key, line, has_state =
-        simple.ended(old, from, 'COMPLETED', now, now_text)
+        simple.ended(life and sub(old, 1, -#life - 1) or old, from, 'COMPLETED', now, now_text)
     local names = line and limits.names(line)
     if not text or unique_key or rules.batch or rules.has_children
         or names and limit_work.are_awaited(base, names) then
@@ -374,6 +377,7 @@ function lone.report(base, worker, argv, now, now_us)
     if not complete(base, k, worker, id, outcome, now + (rules.result_ttl or DAY)) then
         return nil
     end
+    text = life and format('%s%s', text, life) or text
     text = waiter and text .. ' woke=' .. waiter or text
     redis.call('HSET', k.STATE, id, text)
     if has_state then

@@ -1,5 +1,6 @@
--- The shortcut of complete_step for a step that succeeds at its first try. A workflow waits for
--- each of its steps, so this edits the text of the record, and does without base/writer.lua.
+-- The shortcut of complete_step for a step that succeeds at its first try, and for the only open
+-- call. A workflow waits for each of its steps, so this edits the text of the record, and does
+-- without base/writer.lua.
 --
 -- new_step.complete either does the whole call, or returns nil and has changed nothing. It leaves
 -- the same data as the general path: see tests/system/source/test_fast_paths.sh.
@@ -83,7 +84,23 @@ local function read_running(text, ticket)
     return sub(text, 1, at - 1), index and shape_of(sub(text, at, position - 1) .. after), index, offset
 end
 
--- Adds a COMPLETED step whose value is not encrypted. Returns the reply of complete_step.
+-- Completes a WAITING call, if it is the only open one and has neither a deadline nor a signal.
+-- `text` is its field =NAME, and `last` the index of a step that has ended in this ms, or 0. Returns
+-- the call's new text, its index, and the length of its old value.
+local function end_call(key, name, text, value, now, last)
+    local index, start = match(text, '^(%d+) call WAITING 1 (%d+) 0 0$')
+    local found = index and start + 0 <= now and index + 0 >= last
+        and redis.call('HMGET', key, 'calls', index, 'v' .. index)
+    if not found or found[1] ~= index .. ' o 0 \n' or match(found[2] or '', ' (.*)') ~= name then
+        return nil
+    end
+    text = format('%s call COMPLETED 1 %s %d 0', index, start, now)
+    redis.call('HSET', key, 'v' .. index, value, '=' .. name, text, 'last', format('%d %s', now, index))
+    redis.call('HDEL', key, 'calls')
+    return text, index, #(found[3] or '')
+end
+
+-- Completes a new step or a call, with a value that is not encrypted. Returns the reply of complete_step.
 function new_step.complete(base, argv, now, now_us)
     local id, name, value = argv[3], argv[5], argv[7]
     local ms = #argv == 7 and is_name(name) and read_detail(argv[6])
@@ -98,19 +115,28 @@ function new_step.complete(base, argv, now, now_us)
         return nil
     end
     local found = redis.call('HMGET', key, field, index, 'last')
-    -- The step may be known, a leftover may be in the way, or the last stop may lie ahead.
-    if found[1] or found[2] or found[3] and (match(found[3], '^%d+') or 0) + 0 > now then
+    local stop, last = match(found[3] or '', '^(%d+) (%d+)')
+    -- A leftover may be in the way, or the last stop may lie ahead (journal.set_stop).
+    if found[2] or stop and stop + 0 > now then
         return nil
     end
-    local text = index .. ' step COMPLETED 1 ' .. num(math.max(now - ms, 0)) .. ' ' .. num(now)
-        .. ' 0'
-    redis.call('HSET', key, index, offset .. ' ' .. name, 'v' .. index, value, field, text,
-               'last', num(now) .. ' ' .. index, unpack(index == '0' and FIRST or NONE))
+    local text, call, n_old
+    if not found[1] then
+        text = index .. ' step COMPLETED 1 ' .. num(math.max(now - ms, 0)) .. ' ' .. num(now) .. ' 0'
+        redis.call('HSET', key, index, offset .. ' ' .. name, 'v' .. index, value, field, text,
+                   'last', num(now) .. ' ' .. index, unpack(index == '0' and FIRST or NONE))
+        index = num(index + 1)
+    elseif shape.life then
+        text, call, n_old = end_call(key, name, found[1], value, now, stop and stop + 0 == now and last + 0 or 0)
+    end
+    if not text then
+        return nil
+    end
     local before, after = shape.before, shape.after
-    redis.call('HSET', states, id, head .. before .. ' steps=' .. num(index + 1) .. ' bytes='
-               .. format('%d', bytes) .. after)
+    redis.call('HSET', states, id, head .. before .. ' steps=' .. index .. ' bytes='
+               .. format('%d', call and offset - n_old + #value or bytes) .. after)
     return {format('%d', now_us), 'OK', text .. ' ' .. name, '', '',
-            shape.life and callers.word(base, id, {life = shape.life}) or ''}
+            shape.life and callers.word(base, id, shape, call) or ''}
 end
 
 return new_step

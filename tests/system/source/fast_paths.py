@@ -203,7 +203,7 @@ class Trial:
                  self.often('{"result":1}', "", '{"sealed":"2.AA"}')),
                 ("fail_step", "3", '{"error":"x"}'), ("open_call", "", ""),
                 ("sleep_step", "+0", ""), ("sleep_step", "+50", ""))
-            name = pick(["a", "b c", "d#%d" % self.dice.randrange(99)])
+            name = pick(["a", "b c", "c", "d#%d" % self.dice.randrange(99)])
             self.call(verb, task, self.often(ticket, "1 old"),
                       "s" + name if verb == "sleep_step" else
                       "c" if verb == "open_call" else name, detail, value)
@@ -310,6 +310,35 @@ class Trial:
             assert len(workflows) == 2, rules
             report(workflows, "COMPLETED @g", "{}")
 
+    def calls_end_by_shortcuts(self):
+        """Each letter opens a call, and its capital completes it. A dot is a
+        step, and a blank lets time pass. The two counts say how often the
+        shortcuts complete something, and report."""
+        for plan, detail, counts in [
+                ("aA", "", (1, 1)), (". a A.b B", "", (4, 1)),
+                ("aAA", "", (1, 1)), ("abAB", "", (1, 1)),
+                ("a.A", "", (1, 1)), ("a. A", "", (2, 1)),
+                ("aAb", "", (1, 0)), ("aA", "+900", (0, 1)),
+                ("aA", " until=x#", (0, 1))]:
+            for opened in "", '{"child":"main/x"}':
+                self.ids.append(task := "c%04d" % len(self.ids))
+                self.call("queue_task", 0, task, "g", "+0", "", "", "g {}")
+                record = self.call("assign", "w", "a1", 1, 0, "g")[4]
+                held = task, " ".join(record.split()[1:3])
+                self.redis.call("DEL", "used")
+                for i, letter in enumerate(plan):
+                    if letter == " ":
+                        self.now += 1
+                    elif letter.islower():
+                        self.call("open_call", *held, letter, detail, opened)
+                    else:
+                        name = f"s{i}" if letter == "." else letter.lower()
+                        self.call("complete_step", *held, name, 0, "{}")
+                self.call("report", "w", *held, "COMPLETED @g", "{}")
+                used = self.redis.call("HMGET", "used", "new_step.complete",
+                                       "lone.report")
+                assert tuple(int(n or 0) for n in used) == counts, (plan, used)
+
     def inherited_and_awaited(self):
         """Tasks have each rule from their function, and a client may wait."""
         for rules in ON_FUNCTION:
@@ -339,6 +368,8 @@ def main():
         Trial(redis, seed).inherited_and_awaited()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
         Trial(redis, seed).called_tasks_take_shortcuts()
+        redis.call("DEL", "used", *redis.call("KEYS", "{*"))
+        Trial(redis, seed).calls_end_by_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
         Trial(redis, seed).options_take_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
