@@ -1,17 +1,21 @@
--- Does an action to one task, by calling the action's verb, and tells the client what has come of it.
+-- Does an action to one task, mostly by calling the action's verb, and tells the client what has come of it.
 -- The verb change_tasks lists the rows that it tells.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
+local writer = require 'base.writer'
 local kind_of = require('task.kind').of
+local deleting = require 'features.ending.deleting'
+local hooks = require 'features.hooks'
 local candidates = require 'finding.candidates'
 local selection = require 'acting.selection'
 
 local format, match = string.format, string.match
 
 -- What takes how many us. A task that has others to tell takes the rest of a call.
-local CHANGE_US, LIMITS_US, LINKS_US, BYTES_PER_US = 35, 60, 1000, 200
+local CHANGE_US, SHARED_US, LIMITS_US, LINKS_US, BYTES_PER_US = 35, 15, 60, 1000, 200
+local OK = {'', 'OK'}
 
 local applying = {}
 
@@ -56,7 +60,7 @@ function applying.conclude(c, e, r, reply)
 end
 
 -- Call it before a task is changed. It tells the task's row, and charges the call for the change.
-function applying.announce(c, row, r)
+function applying.announce(c, row, r, us)
     if c.f.tell == 'found' then
         c.told[#c.told + 1] = {'found', candidates.words(c, row)}
     end
@@ -65,7 +69,7 @@ function applying.announce(c, row, r)
         return
     end
     selection.touch(c)
-    c.spent = c.spent + CHANGE_US + #row.task / BYTES_PER_US + (r.limits and LIMITS_US or 0)
+    c.spent = c.spent + (us or CHANGE_US) + #row.task / BYTES_PER_US + (r.limits and LIMITS_US or 0)
         + ((r.has_children or r.step_count or r.broadcast) and LINKS_US or 0)
 end
 
@@ -79,9 +83,25 @@ function applying.spares(c, e, r)
     return c.name == 'delete' and not applying.is_swept(c, e, r) and (c.by_kind or c.f.names_status and ENDED[r.status])
 end
 
+-- Deletes a task that has no ties to others, and that nothing needs. Such tasks share their commands,
+-- which applying.flush() sends.
+function applying.delete(c, e, row, r)
+    c.deletions = c.deletions or hooks.writer(c.base, 'delete_task')
+    applying.announce(c, row, r, SHARED_US)
+    applying.conclude(c, e, r, OK)
+    deleting.note(c.deletions, e.id, r, row.task, c.now, c.now_us)
+end
+
+function applying.flush(c)
+    if c.deletions then
+        writer.flush(c.deletions, c.now)
+        c.deletions = nil
+    end
+end
+
 -- Changes a task, unless something needs it. Returns the verdict of delete_task then.
 function applying.change(c, e, row, r)
-    local f, reply = c.f, {'', 'OK'}
+    local f, reply = c.f, OK
     applying.announce(c, row, r)
     if f.dry_run then
         if c.name == 'requeue' and r.kept_failure and r.status ~= 'COMPLETED' and not f.reset then

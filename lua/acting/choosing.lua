@@ -109,6 +109,12 @@ local function awaits_archiver(c, id, r)
     end
 end
 
+-- Returns true if the deletion of a task without ties takes so little work that it can share a writer.
+local function may_share(c, r)
+    return c.name == 'delete' and not (c.f.dry_run or r.undos or r.watch or r.result_bytes or r.values_bytes
+        or r.owner or c.by_kind and r.status ~= 'QUEUED')
+end
+
 -- Takes a row that fits the filter.
 local function choose(c, row)
     local r = row.record and records.decode(row.record) or records.fresh(row.score, row.task)
@@ -122,7 +128,8 @@ local function choose(c, row)
         and not (c.by_kind and needs.must_stay(c.base, row.id, r, c.now))
         or c.f.dry_run and c.name == 'requeue' and not (r.caller or c.f.dependents) then
         -- Such a task needs no entry, and so a flood is deleted without taking memory.
-        applying.change(c, {id = row.id, status = r.status, role = 'match', index = '0'}, row, r)
+        local change = may_share(c, r) and applying.delete or applying.change
+        change(c, {id = row.id, status = r.status, role = 'match', index = '0'}, row, r)
     else
         choosing.add(c, row.id, r, 'match')
     end
@@ -238,6 +245,7 @@ local function by_filter(c)
         else
             read_page(c)
         end
+        applying.flush(c)
         verdicts = nil
         if s.is_pass_over then
             s.is_pass_over = nil

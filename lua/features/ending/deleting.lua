@@ -30,9 +30,8 @@ local BYTES_PER_UNIT = 32768
 
 local deleting = {}
 
--- Deletes a task that is QUEUED or has ended, and flushes `w`.
-function deleting.delete(w, id, r, task, now, now_us)
-    local base = w.base
+-- Notes the deletion of a task that is QUEUED or has ended. Tasks without ties to others may share `w`.
+function deleting.note(w, id, r, task, now, now_us)
     moves.leave(w, id, r, task)
     if r.limits and not ENDED[r.status] then
         slot_return.free_slots(w, id, r)
@@ -40,11 +39,12 @@ function deleting.delete(w, id, r, task, now, now_us)
     if r.batch and not ENDED[r.status] then
         batches.end_member(w, r, 'DELETED')
     end
-    events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence},
-                payloads.function_of(task))
+    if w.events ~= false then
+        events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, payloads.function_of(task))
+    end
     batches.drop_held(w, id, r)
     if r.life then
-        put(w, 'ZADD', base .. keys.ENDINGS, num(now), callers.deletion_entry(id, r.life))
+        put(w, 'ZADD', w.base .. keys.ENDINGS, num(now), callers.deletion_entry(id, r.life))
         w.deletes_called = true
     end
     -- flush() needs the set of children to tell them of the end, so erase() must not know of it.
@@ -54,8 +54,13 @@ function deleting.delete(w, id, r, task, now, now_us)
     if has_children then
         dependencies.end_life(w, id, ENDED[r.status] and r.status or 'DELETED', now, now_us, true)
     end
+end
+
+-- Deletes a task that is QUEUED or has ended, and flushes `w`.
+function deleting.delete(w, id, r, task, now, now_us)
+    deleting.note(w, id, r, task, now, now_us)
     writer.flush(w, now)
-    redis.call('UNLINK', base .. keys.CHILDREN_OF .. id)
+    redis.call('UNLINK', w.base .. keys.CHILDREN_OF .. id)
 end
 
 -- Leaves an ended task to the archiver, and flushes `w`. The tasks that it has called need not wait. Its
