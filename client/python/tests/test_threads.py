@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Threads get their turns in order, and those that wait to queue go together.
+"""Threads get their turns in order, and those that wait go together.
 The tests hold the turns themselves, so none depends on timing."""
 import os
 import signal
@@ -180,6 +180,42 @@ class Threads(Case):
         self.assertEqual([len(one.result()) for one in futures], [1] * 10)
         self.assertEqual(
             redis.info("commandstats")["cmdstat_function|load"]["calls"], 1)
+
+    def reading(self, *ids):
+        """Returns the futures of reads that stand in line together."""
+        futures = []
+        for id in ids:
+            futures.append(self.pool.submit(
+                self.link.call, "read_stream", "main", id, 0))
+            until(lambda: self.link.caller._trip
+                  and len(self.link.caller._trip._reads) == len(futures))
+        until(lambda: self.line[-1].bell)
+        self.assertEqual(len(self.line), turns.CALLS_MAX + 1)
+        return futures
+
+    def queue_two(self):
+        self.release()
+        ids = echo.delay(1).id, echo.delay(2).id
+        self.client.stop_task(ids[1])
+        self.line += self.held
+        return ids
+
+    def test_reads_share_a_turn_but_no_error(self):
+        waits, stopped = self.queue_two()
+        futures = self.reading("none", waits, "none", stopped)
+        self.release(1)
+        self.assertEqual([type(one.exception()) for one in futures[::2]],
+                         [stint.NotFound] * 2)
+        self.assertEqual([one.result()[2] for one in futures[1::2]],
+                         ["QUEUED", "STOPPED"])
+
+    def test_reads_outlast_their_sender(self):
+        first, second = self.reading(*self.queue_two())
+        with mock.patch.object(self.link.caller, "_pipeline",
+                               side_effect=KeyboardInterrupt):
+            self.release(1)
+            self.assertIsInstance(first.exception(), KeyboardInterrupt)
+            self.assertEqual(second.result()[2], "STOPPED")
 
     def test_a_fork_has_its_own_line(self):
         (waits,) = self.waiting(lambda: echo.delay(1))

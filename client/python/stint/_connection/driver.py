@@ -82,13 +82,20 @@ def client_class() -> Any:
                 pool.release(one)
             return pool.get_connection(*pool_args)
 
+        def _give_back(self) -> None:
+            """Otherwise the pool would open one connection more."""
+            with contextlib.suppress(IndexError):
+                one = self._spare.pop()
+                if one.pid == os.getpid():
+                    self.connection_pool.release(one)
+
+        def pipeline(self, *args: Any, **options: Any) -> Any:
+            self._give_back()
+            return super().pipeline(*args, **options)
+
         def execute_command(self, *command: Any, **options: Any) -> Any:
             if not is_frequent(command):
-                # Otherwise the pool would open one connection more.
-                with contextlib.suppress(IndexError):
-                    one = self._spare.pop()
-                    if one.pid == os.getpid():
-                        self.connection_pool.release(one)
+                self._give_back()
                 return super().execute_command(*command, **options)
             packed, one = pack(command), self._take()
             try:

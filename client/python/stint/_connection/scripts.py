@@ -17,11 +17,11 @@ from .._base import check_mode
 from .._base.errors import Error, error
 from .._base.files import PACKAGE
 from .._base.generated import SCRIPT_LIBRARY
-from . import testing_switch
+from . import shared_reads, testing_switch
 from .deadline import Deadline
 from .evalsha import Scripts
 from .sentinel import Primary
-from .turns import Turns
+from .turns import CALLS_MAX, Turns
 from .verbs import Verb
 
 PROTOCOL = "1"
@@ -166,6 +166,7 @@ class Caller:
         self.deadline = deadline
         self.library = library
         self.turns: Turns | None = None
+        self._trip: shared_reads.Trip | None = None  # the last one
         self._is_loaded = False
         self._load_end = 0.0  # of the last load; the deadline of one under way
         self._reason = ""  # why Redis has not answered since its last reply
@@ -182,11 +183,25 @@ class Caller:
             return self._exchange(testing_switch.active._command, args)
         return self._exchange(self.redis.execute_command, args)
 
-    def _pipeline(self, *commands: tuple[Any, ...]) -> Any:
+    def _command_of(self, verb: str, command: tuple[Any, ...]) -> Any:
+        """Sends a script's command. A read that has to wait shares its turn."""
+        turns, reply = self.turns, None
+        if (turns is not None and len(turns.last_line) >= CALLS_MAX
+                and verb in shared_reads.VERBS and not testing_switch.active):
+            line, last = turns.line(), self._trip
+            if last is not None and last.takes(line):
+                reply = last.join(command, self.deadline.left())
+            else:
+                trip = self._trip = shared_reads.Trip(line, command)
+                reply = trip.lead(lambda: self._exchange(
+                    lambda: self._pipeline(*trip.close(), raises=False), ()))
+        return self.command(*command) if reply is None else reply
+
+    def _pipeline(self, *commands: tuple[Any, ...], raises: bool = True) -> Any:
         pipeline = self.redis.pipeline(transaction=False)
         for one in commands:
             pipeline.execute_command(*one)
-        return pipeline.execute()
+        return pipeline.execute() if raises else pipeline.execute(False)
 
     def together(self, commands: list[tuple[Any, ...]]) -> list[Any]:
         """Tries commands for one server in one round trip. Raises Failed."""
@@ -248,13 +263,14 @@ class Caller:
 
     def _evalsha(self, verb: str, words: tuple[Any, ...]) -> Any:
         assert self._scripts is not None
+        command = ("EVALSHA", self._scripts.sha1(verb), *words)
         try:
-            return self.command("EVALSHA", self._scripts.sha1(verb), *words)
+            return self._command_of(verb, command)
         except Failed as why:
             if why.code != "NOSCRIPT":
                 raise
         self.command("SCRIPT LOAD", self._scripts.text(verb))
-        return self.command("EVALSHA", self._scripts.sha1(verb), *words)
+        return self.command(*command)
 
     def plain_command(self, verb: Verb, group: str,
                       args: Any) -> tuple[Any, ...] | None:
@@ -270,7 +286,7 @@ class Caller:
             reply = self._evalsha(verb, command[2:])
         else:
             try:
-                reply = self.command(*command)
+                reply = self._command_of(verb, command)
             except Failed as why:
                 if testing_switch.active or not self._lacks_functions(why):
                     raise
