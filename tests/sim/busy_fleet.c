@@ -86,10 +86,10 @@ static int64_t run_length(struct sim *s, const struct busy_task *t)
                        : sim_between(s, 3000, 8000);
 }
 
-/* In half of the first seeds, the broken worker has to go on in one group. */
+/* In half of the seeds, the broken worker has to go on in one of its groups. */
 int busy_forbids_standing(const struct sim *s, int named)
 {
-    return s->faults & FAULT_BROKEN && s->seed <= 40 &&
+    return s->faults & FAULT_BROKEN &&
            (int)(s->seed % (2 * SIM_NAMED)) == named;
 }
 

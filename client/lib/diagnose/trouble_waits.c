@@ -29,6 +29,8 @@ struct wait {
     int64_t tasks_of_name, wait_of_name_ms;
     bool is_left;    /* A worker stands back from that function. */
     int64_t late_ms; /* From this wait on, a limit's tasks count as late. */
+    /* The longest wait of those that no worker has left to others. */
+    int64_t any_wait_ms;
 };
 
 /* Returns 1 if `key` is NAME/KEY of the limit `name`. */
@@ -141,8 +143,8 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
         return 0;
     if (stint_rates(l->s, g->name, rate_keep, &rate, l->err))
         return -1;
-    int is_stuck =
-        g->has_room && rate.window_s > 0 && rate.queue_time.count == 0;
+    int is_stuck = g->has_room && (double)w->any_wait_ms >= late_ms(l) / 2 &&
+                   rate.window_s > 0 && rate.queue_time.count == 0;
     int will_be_late =
         rate.window_s > 0 &&
         (rate.time_to_clear_s < 0 || rate.time_to_clear_s >= LATE_S / 2);
@@ -279,7 +281,8 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
         (t->waiting == 0 || !l->o.with_parents))
         return 0;
     waits[LIMIT].late_ms = (int64_t)(late_ms(l) / 2);
-    if (stint_backlog(l->s, g->name, wait_keep, waits, l->err))
+    if (backlog_all(l->s, g->name, wait_keep, waits, &waits[WORKER].any_wait_ms,
+                    l->err))
         return -1;
     waits[WORKER].tasks += behind_limits(t);
     if (behind_limits(t) > 0 && t->oldest_demand_ms > waits[WORKER].wait_ms)

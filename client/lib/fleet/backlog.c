@@ -31,6 +31,7 @@ struct backlog {
     struct row *rows; /* the rows of one group */
     size_t n, cap;
     int wants_held;
+    int64_t any_wait_ms; /* see backlog_all */
     stint_late_fn fn;
     void *arg;
 };
@@ -100,6 +101,9 @@ static int part_add(stint *s, struct backlog *b, const char *part,
             function_note(b, reply_str(r, i + 1, &len));
         if (strcmp(reply_str(r, i, &len), "back") == 0)
             standing_note(b, reply_str(r, i + 1, &len));
+        if (strcmp(reply_str(r, i, &len), "any") == 0 &&
+            reply_i64(r, i + 3) > b->any_wait_ms)
+            b->any_wait_ms = reply_i64(r, i + 3);
         rc =
             row_find(b, reply_str(r, i, &len), reply_str(r, i + 1, &len), &row);
         if (row == NULL)
@@ -155,6 +159,16 @@ int backlog_held(stint *s, const char *group, stint_late_fn fn, void *arg,
 {
     struct backlog b = {.wants_held = 1, .fn = fn, .arg = arg};
     int rc = group_tell(s, group, &b, err);
+    free(b.rows);
+    return rc < 0 ? -1 : 0;
+}
+
+int backlog_all(stint *s, const char *group, stint_late_fn fn, void *arg,
+                int64_t *any_wait_ms, struct stint_err *err)
+{
+    struct backlog b = {.fn = fn, .arg = arg};
+    int rc = group_tell(s, group, &b, err);
+    *any_wait_ms = b.any_wait_ms;
     free(b.rows);
     return rc < 0 ? -1 : 0;
 }

@@ -9,4 +9,9 @@
 int backlog_held(stint *s, const char *group, stint_late_fn fn, void *arg,
                  struct stint_err *err);
 
+/* Works like stint_backlog for such a group. It also sets *any_wait_ms to the
+ * longest wait of the tasks that any free worker would take, or set aside. */
+int backlog_all(stint *s, const char *group, stint_late_fn fn, void *arg,
+                int64_t *any_wait_ms, struct stint_err *err);
+
 #endif

@@ -74,8 +74,8 @@ function demand.only_lacks_workers(base, name, now)
 end
 
 -- Returns how many tasks in lines are startable, how many are behind, and how long the oldest of
--- them has been due. A list follows that has the `key` of some lines, and how many of their first
--- `tasks` are startable.
+-- them has been due. A list follows that has the `key` of some lines, how many of their first `tasks`
+-- are startable, their `wait`, and for the line of a function that `fn`.
 function demand.in_lines(base, now)
     local key = base .. keys.LINES
     local n_lines = redis.call('ZCARD', key)
@@ -85,10 +85,11 @@ function demand.in_lines(base, now)
     local w, lines = {base = base, rooms = {}}, sample_lines(key, n_lines)
     local scale, startable, all, longest, fronts = n_lines / #lines, 0, 0, 0, {}
     for _, name in ipairs(lines) do
-        local n, tasks, wait = count_line(w, limits.parse_line(name), scale, now)
+        local line = limits.parse_line(name)
+        local n, tasks, wait = count_line(w, line, scale, now)
         startable, all, longest = startable + n, all + tasks, max(longest, wait)
-        fronts[#fronts + 1] = n > 0 and {key = base .. keys.LINE_OF .. name, tasks = math.ceil(n)}
-            or nil
+        fronts[#fronts + 1] = n > 0
+            and {key = base .. keys.LINE_OF .. name, tasks = math.ceil(n), wait = wait, fn = line.fn} or nil
     end
     startable = floor(startable * scale + 0.001)
     return startable, floor(all * scale + 0.001) - startable, longest, fronts

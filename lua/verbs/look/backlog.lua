@@ -7,8 +7,10 @@
 --                      whose tasks only lack workers.
 --   ARGV[4] functions  With 1, a row `mostly` with the name `FUNCTION LIMIT` may follow that of a
 --                      limit. A sample of its tasks has mostly that function. A row `back`
---                      follows those of a function from which a worker stands back.
--- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent|mostly|back> <name>
+--                      follows those of a function from which a worker stands back. The row `any`
+--                      has only a `wait`: that of the tasks that could start, and that no worker
+--                      has left to those with their function.
+-- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent|mostly|back|any> <name>
 --        <tasks> <wait> <age> <complete:0|1>]...
 --   reason    What the tasks wait for: a free worker, the end of a pause, a worker that can run
 --             their function, a breaker, a limit, or their parents.
@@ -150,7 +152,8 @@ local function add_functions(rows, base, now, reason, queues, total)
     add_largest(rows, sample)
 end
 
--- Adds the tasks that any worker may take. `reason` is 'worker' or 'paused'.
+-- Adds the tasks that any worker may take, and returns their longest wait. `reason` is 'worker' or
+-- 'paused'.
 local function add_queues(rows, base, now, reason)
     local names, levels = {keys.QUEUED, keys.SUSPECTS, keys.BROADCAST}, priorities.levels_of(base)
     for i = 1, #levels, 2 do
@@ -166,6 +169,7 @@ local function add_queues(rows, base, now, reason)
     if total > 0 then
         add_functions(rows, base, now, reason, queues, total)
     end
+    return total > 0 and rows[string.format('%s ', reason)].wait or 0
 end
 
 -- Adds the parked tasks (task/priorities.lua), by function. Returns false if it has left some out.
@@ -287,7 +291,7 @@ return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
     local rows, queue_reason = {}, reads.paused_since(base) and 'paused' or 'worker'
-    add_queues(rows, base, now, queue_reason)
+    local any_wait = add_queues(rows, base, now, queue_reason)
     local has_all_parked = add_parked(rows, base, now, queue_reason)
     local c, is_finished = limit_totals.read(base, now)
     local n_startable, _, wait, fronts = demand.in_lines(base, now)
@@ -303,6 +307,10 @@ return function(KEYS, ARGV)
     add_set(rows, 'parent', base .. keys.WAITING, now)
     if ARGV[4] == '1' then
         add_standing(rows, base, now)
+        for _, front in ipairs(fronts) do
+            any_wait = front.fn and any_wait or max(any_wait, front.wait)
+        end
+        add(rows, 'any', '', 0, any_wait)
     end
     local is_complete = {
         ['function'] = has_all_parked, breaker = has_all_parked,
