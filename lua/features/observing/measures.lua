@@ -13,8 +13,8 @@
 --                schedule went on to its next run. No count of ended tasks has these
 --   aF aT        runs that were FAILED or TIMEOUT, and are tried again
 --   bF bT        the same for a step of a workflow that is retried for the first time, or whose
---                timeout or crash the workflow gets as StepFailed. A healthy workflow with many
---                steps has some of these, so the samples and the spans leave them out
+--                timeout or crash the workflow gets as StepFailed, and for a run that holds a limit
+--                at no cost. A healthy fleet has some of these, so the samples and the spans leave them out
 --   qs, rs       the sums of all waits and of all durations, in ms
 --
 -- The hash has four more kinds of fields:
@@ -118,8 +118,8 @@ function measures.tally_requeued(w, r, fn, status)
 end
 
 -- Takes the place of tally_requeued for a run of the tally `t` that counts as bF or bT.
-function measures.tally_step_failure(w, t)
-    t.n_of_steps = (t.n_of_steps or 0) + 1
+function measures.tally_harmless(w, t)
+    t.n_harmless = (t.n_harmless or 0) + 1
     tally_untimed(w, 'b' .. t.kind, t.fn)
 end
 
@@ -227,8 +227,8 @@ local function count_tally(key, t, now, totals)
             n = n + t.earlier[i]
         end
     end
-    if fn and (kind == 'F' or kind == 'T') and n ~= t.n_of_steps then
-        note_failures(key, fn, n - (t.n_of_steps or 0), now)
+    if fn and (kind == 'F' or kind == 'T') and n ~= t.n_harmless then
+        note_failures(key, fn, n - (t.n_harmless or 0), now)
     end
     if fn and t.sum > 0 then
         count(key, kind == 'q' and 'qs' or 'rs', fn, t.sum, totals)

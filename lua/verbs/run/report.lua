@@ -191,7 +191,7 @@ local function run_again(c, id, r, result, outcome, due)
     end
     events.tell_failed(w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
     if r.retry_at and result.has_failed and series.failures(r) == 1 then
-        measures.tally_step_failure(w, result)
+        measures.tally_harmless(w, result)
     else
         measures.tally_requeued(w, r, result.fn, result.status)
     end
@@ -211,7 +211,7 @@ local function replay(c, id, r, result, outcome)
     measures.tally(result, r.start, c.now)
     moves.add_to_history(c.w, id, r, result.status, c.now, outcome)
     events.tell_failed(c.w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
-    measures.tally_step_failure(c.w, result)
+    measures.tally_harmless(c.w, result)
     r.stop = c.now
     moves.requeue(c.w, id, r, (workflows.go_on(c.w, id, r, result, c.now)), nil, c.turn)
 end
@@ -225,7 +225,7 @@ local function hold_limit(c, id, r, result, outcome)
         return false
     end
     measures.tally(result, r.start, c.now)
-    measures.tally_requeued(w, r, result.fn, result.status)
+    measures.tally_harmless(w, result)
     moves.add_to_history(w, id, r, result.status, c.now, outcome)
     r.times_held, r.has_held, r.trial, r.stop = num(n_held + 1), true, nil, c.now
     -- A step that has held its own limit asks for it again, and waits for the hold then.
