@@ -26,8 +26,8 @@ enum {
 struct fleet {
     struct trouble_look *look;
     size_t n_dead, n_loading;
-    /* For each list of groups, how many ms ago the youngest worker started that
-     * serves them and has outlived its start. */
+    /* For each group, how many ms ago the youngest worker started that serves it
+     * and has outlived its start. */
     json_t *youngest;
     json_t *unloaded;     /* Its keys are GROUP+RELEASE of each load_failing. */
     json_t *standings;    /* for trouble_standing.c */
@@ -87,12 +87,41 @@ static int is_awaited(const struct trouble_look *l,
            w->heartbeat_age_ms > l->uptime_ms;
 }
 
-/* Returns the age in ms of the youngest worker with the same groups. */
-static double youngest_of(const struct fleet *fleet,
-                          const struct stint_worker_status *w)
+/* Takes the next name from a list with commas. Returns false at its end. */
+static bool group_next(const char **list, group_name name)
 {
-    const json_t *age = json_object_get(fleet->youngest, w->groups);
+    size_t len = strcspn(*list, ",");
+    snprintf(name, sizeof(group_name), "%.*s", (int)len, *list);
+    *list += len + ((*list)[len] == ',');
+    return len > 0;
+}
+
+/* Returns the age in ms of the group's youngest worker. */
+static double youngest_of(const struct fleet *fleet, const char *group)
+{
+    const json_t *age = json_object_get(fleet->youngest, group);
     return age != NULL ? json_real_value(age) : HUGE_VAL;
+}
+
+/* Without memory for this, a death stays a trouble. */
+static void youngest_note(struct fleet *fleet, const char *groups,
+                          double age_ms)
+{
+    for (group_name name; group_next(&groups, name);)
+        if (age_ms < youngest_of(fleet, name))
+            json_object_set_new(fleet->youngest, name, json_real(age_ms));
+}
+
+/* Returns true if each group of a dead worker has had a worker that started after
+ * its last heartbeat. */
+static bool has_successors(const struct fleet *fleet,
+                           const struct stint_worker_status *w)
+{
+    const char *groups = w->groups;
+    for (group_name name; group_next(&groups, name);)
+        if (youngest_of(fleet, name) > (double)w->heartbeat_age_ms)
+            return false;
+    return true;
 }
 
 int trouble_is_beat_group(const char *name)
@@ -115,7 +144,7 @@ static int death_judge(const struct stint_worker_status *w, void *arg)
     struct fleet *fleet = arg;
     struct trouble_look *l = fleet->look;
     if (strcmp(w->status, "DEAD") == 0 && !is_ticker(w) && !w->was_replaced &&
-        youngest_of(fleet, w) > (double)w->heartbeat_age_ms)
+        !has_successors(fleet, w))
         worker_tell(l, w,
                     (struct trouble_facts){TROUBLE_WORKER_DEAD,
                                            .time_ms = w->heartbeat_age_ms,
@@ -140,9 +169,8 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
     int is_dead = strcmp(w->status, "DEAD") == 0;
     double age_ms = age_of(l, w);
     double ran_ms = age_ms - (is_dead ? (double)w->heartbeat_age_ms : 0);
-    /* Without memory for this, the death stays a trouble. */
-    if (!w->is_loading && ran_ms >= START_MS && age_ms < youngest_of(fleet, w))
-        json_object_set_new(fleet->youngest, w->groups, json_real(age_ms));
+    if (!w->is_loading && ran_ms >= START_MS)
+        youngest_note(fleet, w->groups, age_ms);
     if (is_dead) {
         fleet->n_dead++;
         l->n_awaited += (size_t)is_awaited(l, w);

@@ -119,6 +119,17 @@ local function keep_load_error(base, worker, description, now)
     note_release(base, worker, now)
 end
 
+-- Returns true if the JSON list `groups` has all groups of the worker's record.
+local function has_groups_of(groups, record)
+    local theirs = registry.member(record, 'groups', '^%s*(%b[])')
+    for name in string.gmatch(theirs or '', '"[^"]*"') do
+        if not string.find(groups, name, 1, true) then
+            return false
+        end
+    end
+    return theirs ~= nil
+end
+
 -- Called for a worker that leaves. Marks the dead workers whose place it has taken, so that their
 -- deaths do not become problems again. One that comes back overwrites its mark.
 local function mark_replaced(base, worker, now)
@@ -135,7 +146,7 @@ local function mark_replaced(base, worker, now)
     for i = 1, #dead, 2 do
         local record = bytes < bounds.ROOM and redis.call('HGET', key, dead[i]) or ''
         bytes = bytes + #record
-        if groups and registry.member(record, 'groups', '^%s*(%b[])') == groups
+        if groups and has_groups_of(groups, record)
             and dead[i + 1] - (registry.number(record, 'lease_ms') or 0) <= started
             and not match(record, '^{"replaced":') then
             redis.call('HSET', key, dead[i], '{"replaced":true,' .. string.sub(record, 2))
