@@ -8,6 +8,7 @@
 
 #include "doctor.h"
 #include "fleet/large_values.h"
+#include "text/plural.h"
 #include "text/time_text.h"
 #include "trouble.h"
 
@@ -76,8 +77,9 @@ static void workers_say(const struct doctor *d, const struct trouble_look *l,
 {
     (void)d;
     if (l->n_active > 0)
-        finding_say(f, OK, NULL, "%zu workers take tasks, %zu do not",
-                    l->n_active, l->n_resting);
+        finding_say(f, OK, NULL, "%zu %s tasks, %zu %s not", l->n_active,
+                    plural(l->n_active, "worker takes", "workers take"),
+                    l->n_resting, plural(l->n_resting, "does", "do"));
 }
 
 static void groups_say(const struct doctor *d, const struct trouble_look *l,
@@ -92,9 +94,9 @@ static void groups_say(const struct doctor *d, const struct trouble_look *l,
     }
     if (l->n_groups > 0 || !l->is_partial)
         finding_say(f, OK, NULL,
-                    "%zu groups, %" PRId64
-                    " tasks queued; the oldest is due for %s",
-                    l->n_groups, queued,
+                    "%zu %s, %" PRId64 " %s queued; the oldest is due for %s",
+                    l->n_groups, plural(l->n_groups, "group", "groups"), queued,
+                    plural(queued, "task", "tasks"),
                     time_text_span(oldest_ms, (char[TIME_TEXT_LEN]){0}));
 }
 

@@ -8,6 +8,7 @@
 
 #include "err.h"
 #include "fsck.h"
+#include "text/plural.h"
 
 /* The walks, in their order. Each gives a number for each batch. */
 enum { VERSION, COUNTED, FOUND, FOUND_AGAIN, VERSION_AFTER, WALKS };
@@ -64,9 +65,10 @@ static int batch_judge(struct fsck *f, const char *base, const char *name,
         n[VERSION] != n[VERSION_AFTER])
         return 0;
     snprintf(fault, sizeof(fault),
-             "batch %.64s: counts %lld tasks that have not ended, and there "
-             "are %lld",
-             name, (long long)n[COUNTED], (long long)n[FOUND]);
+             "batch %.64s: counts %lld %s not ended, and there %s %lld", name,
+             (long long)n[COUNTED],
+             plural(n[COUNTED], "task that has", "tasks that have"),
+             plural(n[FOUND], "is", "are"), (long long)n[FOUND]);
     if (f->o->is_dry) {
         fsck_tell(f, f->group, fault, NULL);
         return 0;

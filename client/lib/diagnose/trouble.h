@@ -115,7 +115,8 @@ struct trouble_facts {
  * {detail}, {command}, {n}, {of} and {time} stand for the facts, and {word} for
  * the name in a command. {filter} stands for the options of a command that name
  * the filter, and is unknown without an action. A part between [ and ]
- * is left out if one of its facts is unknown or 0. */
+ * is left out if one of its facts is unknown or 0. <ONE|MANY> stands for ONE if
+ * the last {n} or {of} before it is 1, and otherwise for MANY. */
 void trouble_write(char *to, size_t cap, const char *template,
                    const struct trouble_facts *f);
 

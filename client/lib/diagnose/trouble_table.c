@@ -56,7 +56,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "wait; the tasks go on by themselves"},
     [TROUBLE_REPLICAS_MISSING] = {"replicas_missing", FAULT, "replicas",
         "Redis refuses writes, because it lacks replicas",
-        "{n}[ of {of}] replicas are there, so " REDIS " refuses writes (NOREPLICAS)",
+        "{n} <replica is|replicas are> there[ instead of {of}], so " REDIS " refuses writes (NOREPLICAS)",
         "start its replicas, or lower min-replicas-to-write"},
     [TROUBLE_DISK_FAILING] = {"disk_failing", FAULT, "disk",
         "Redis cannot write to its disk",
@@ -88,7 +88,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "raise maxmemory, or keep less: give tasks with large results a short result_ttl"},
     [TROUBLE_CONNECTIONS_HIGH] = {"connections_high", WARNING, "connections",
         "Redis has nearly as many connections as it allows",
-        REDIS " has {n} connections of maxclients {of}",
+        REDIS " has {n} <connection|connections> of maxclients {of}",
         "raise maxclients; a worker has three connections and one for each group"},
     [TROUBLE_DATA_LOST] = {"data_lost", FAULT, "data",
         "Redis has lost its data",
@@ -97,17 +97,17 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "problem clears when the workers restart. Queue the lost tasks again, and check persistence with `stint doctor`"},
     [TROUBLE_PARTS_UNEVEN] = {"parts_uneven", WARNING, "cluster",
         "a shard has more than its share of a group's parts",
-        "{name} has {n} of the {of} parts of group {group}, and so bounds its rate. An even share is {detail}",
+        "{name} has {n} of the {of} <part|parts> of group {group}, and so bounds its rate. An even share is {detail}",
         "move the hash slots of some parts, whose tasks wait meanwhile: `deploy/move-slots{command}`"},
 
     /* ---- Workers ---- */
     [TROUBLE_LOAD_FAILING] = {"load_failing", WARNING, "workers",
         "workers end, because they cannot load their tasks",
-        "worker {name}[ of release {subject}] could not load its tasks {time} ago[, and group {group} has {of} tasks due]: {detail}",
+        "worker {name}[ of release {subject}] could not load its tasks {time} ago[, and group {group} has {of} <task|tasks> due]: {detail}",
         "fix that error, or roll back to the previous release. The worker's log has the traceback"},
     [TROUBLE_NO_WORKERS] = {"no_workers", WARNING, "workers",
         "no worker takes tasks",
-        "no worker takes tasks[: {detail}][; {of} due tasks wait, {n} of them in group {name}]",
+        "no worker takes tasks[: {detail}][; {of} due <task waits|tasks wait>, {n} in group {name}]",
         "start one with `stint worker`, or let disabled ones go on with `stint resume --all`"},
     [TROUBLE_WORKER_IMPAIRED] = {"worker_impaired", WARNING, "workers",
         "a worker cannot do all of its work",
@@ -120,7 +120,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_WORKER_DEAD] = {"worker_dead", WARNING, "workers",
         "a worker has died",
         "worker {name} has died: its last heartbeat came {time} ago",
-        "look for the reason in its log, and start a worker with the same groups. This ends when that one has run for a minute, or else after an hour. Its tasks go to any worker that serves their group"},
+        "look for the reason in its log, and start a worker that serves its groups. This ends when that one has run for a minute, or else after an hour. Its tasks go to any worker that serves their group"},
     [TROUBLE_APPLICATION_ENDED] = {"application_ended", WARNING, "workers",
         "an application has ended while its worker ran tasks",
         "the application of worker {name} ended {time} ago, while it ran {detail}",
@@ -135,51 +135,51 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "synchronize that host by NTP. Stint does not rely on its clock, but its logs show wrong times"},
     [TROUBLE_RESULTS_WAITING] = {"results_waiting", WARNING, "workers",
         "results wait in a worker, because Redis does not take them",
-        "{n} results wait in worker {name}, because Redis does not take them",
+        "{n} <result waits|results wait> in worker {name}, because Redis does not take <it|them>",
         "look for a problem with Redis, or a slow network. Do not kill the worker, or these tasks run again"},
 
     /* ---- Tasks that wait ---- */
     [TROUBLE_GROUP_UNSERVED] = {"group_unserved", WARNING, "groups",
         "tasks are due, and no worker serves the group",
-        "group {group} has {of} tasks due and no worker",
+        "group {group} has {of} <task|tasks> due and no worker",
         "start a worker with `--group {group}`, or look for a typing error in that name"},
     [TROUBLE_GROUP_PAUSED] = {"group_paused", WARNING, "groups",
         "the group is paused",
-        "group {group} is paused, with {of} tasks due",
+        "group {group} is paused, with {of} <task|tasks> due",
         "`stint group {group} --resume` ends the pause, and `stint audit` says who began it"},
     [TROUBLE_GROUP_STUCK] = {"group_stuck", WARNING, "groups",
         "due tasks and free workers, but none starts",
-        "group {group} has {of} due tasks and free workers, but none has started for {time}",
+        "group {group} has {of} due <task|tasks> and free workers, but none has started for {time}",
         "`stint why ID` says what a task waits for. Look at the logs of the workers"},
     [TROUBLE_FUNCTION_UNSERVED] = {"function_unserved", WARNING, "groups",
         "no worker can run a function",
-        "group {group} has {of} tasks of functions that no worker can run" MOST "[. {detail}]",
+        "group {group} has {of} <task of a function|tasks of functions> that no worker can run" MOST "[. {detail}]",
         "`stint why ID` tells whether workers lack the function, a key or a time zone, or are only busy"},
     [TROUBLE_WORKERS_BEHIND] = {"workers_behind", WARNING, "backlog",
         "more tasks are due than the workers can run in time",
-        "{of} tasks of group {group} wait for a free worker, for up to {time}[; {name} has about {n}]",
+        "{of} <task|tasks> of group {group} <waits|wait> for a free worker, for up to {time}[; {name} has about {n}]",
         "start more workers.[ If the tasks of {name} are a mistake, delete those that were queued to run at once: `stint delete-task --matching {filter} --yes`]"},
     [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
         "a breaker holds the tasks of a function",
-        "the breaker of {name} in group {group} is open or closing, and holds {n} tasks",
+        "the breaker of {name} in group {group} is open or closing, and holds {n} <task|tasks>",
         "`stint group {group}` shows a task with the error. Once you have fixed it, the breaker closes by itself"},
     [TROUBLE_LIMIT_CLOGGED] = {"limit_clogged", WARNING, "backlog",
         "tasks wait long for a limit",
-        "{of} tasks of group {group} wait for a limit, for up to {time}" MOST,
+        "{of} <task|tasks> of group {group} <waits|wait> for a limit, for up to {time}" MOST,
         "ask `stint why ID` what holds up a task of `stint list --group {group} --waits-for limit[ --limit-key {word}]`. "
         "It may be an earlier task that waits for something else. If the limit is too low, raise it.[ If these tasks are a mistake, stop them: "
         "`stint stop-task --matching {filter} --yes`]"},
     [TROUBLE_LIMIT_PAUSED] = {"limit_paused", WARNING, "limits",
         "a limit is paused",
-        "limit {name} of group {group} is paused[, and holds {n} due tasks]",
+        "limit {name} of group {group} is paused[, and holds {n} due <task|tasks>]",
         RESUME_LIMIT},
     [TROUBLE_LIMIT_HELD] = {"limit_held", WARNING, "limits",
         "a limit is held",
-        "limit {name} of group {group} is held until {detail}[, and {n} due tasks wait for it]",
+        "limit {name} of group {group} is held until {detail}[, and {n} due <task waits|tasks wait> for it]",
         LIFT_HOLD},
     [TROUBLE_PARENTS_LATE] = {"parents_late", WARNING, "backlog",
         "tasks wait long for their parents",
-        "{of} tasks of group {group} wait for their parents, for up to {time}",
+        "{of} <task|tasks> of group {group} <waits for its|wait for their> parents, for up to {time}",
         "`stint why ID` follows the parents to the first cause"},
     [TROUBLE_LIMIT_STRAY] = {"limit_stray", WARNING, "limits",
         "tasks name a limit that is not set in their group",
@@ -197,13 +197,13 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     /* ---- Tasks that fail ---- */
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",
         "many runs fail",
-        "{n} of the last {of} runs[ of {subject}] in group {group} have failed[; {detail}]",
+        "{n} of the last {of} <run|runs>[ of {subject}] in group {group} failed[; {detail}]",
         FIX_ERROR "[ If the failed tasks are children of workflows, requeue those workflows, which stay FAILED otherwise. To run other failed tasks again: "
         "`stint requeue-task --matching {filter} --yes`. "
         "A workflow that has compensated for its steps fails again, and stint why then says what it needs]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
-        "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
+        "[{detail} ]{n} <task|tasks> of {name} in group {group} <has failed, and waits|have failed, and wait> for a retry",
         RETRY_NOW},
     [TROUBLE_FAILED_KEPT] = {"failed_kept", WARNING, "runs",
         "a group keeps failed tasks",
@@ -211,7 +211,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "`stint errors --group {group}` shows why they have failed. Requeue or delete them"},
     [TROUBLE_FAILED_PILING_UP] = {"failed_piling_up", WARNING, "runs",
         "failed tasks are about to run out of room",
-        "group {group} keeps {n} failed tasks, and above {of} the oldest are deleted",
+        "group {group} keeps {n} failed <task|tasks>, and above {of} the oldest are deleted",
         "`stint errors[ --group {group}]` shows why they have failed. Requeue or delete them, or give them a shorter failed_ttl"},
     [TROUBLE_ARCHIVE_BEHIND] = {"archive_behind", WARNING, "archive",
         "finished tasks are not archived",
@@ -302,22 +302,22 @@ const struct trouble_words trouble_beat_unserved = {NULL,
     "start your usual worker: each `stint worker --celery APP` serves the group of its schedules. If you have gone back to `celery beat`, "
     "remove them: run `stint worker --celery APP --drain` without broker_transport. Without Celery, name the group with `--group`"};
 const struct trouble_words trouble_function_busy = {
-    "{of} tasks of group {group} have waited for up to {time} for a free process that has their function" MOST,
+    "{of} <task|tasks> of group {group} <has|have> waited for up to {time} for a free process that has <its|their> function" MOST,
     "start more workers with that function. If `stint why ID` says that its processes fail to start, fix that first"};
 const struct trouble_words trouble_function_left = {
-    "{of} tasks of group {group} have waited for up to {time} for a free process that has their function" MOST STAND_BACK,
+    "{of} <task|tasks> of group {group} <has|have> waited for up to {time} for a free process that has <its|their> function" MOST STAND_BACK,
     "`stint why ID` names those workers, and `stint errors --function {word}` shows the errors. The tasks start when another worker has room, when a trial "
     "succeeds, or after ten minutes in which no run has completed. If those workers are sound, `stint group {group} --stand-back off` ends it now"};
 const struct trouble_words trouble_behind_left = {
-    "{of} tasks of group {group} wait for a free worker, for up to {time}[; {name} has about {n}]" STAND_BACK, NULL};
+    "{of} <task|tasks> of group {group} <waits|wait> for a free worker, for up to {time}[; {name} has about {n}]" STAND_BACK, NULL};
 const struct trouble_words trouble_behind_limits = {
-    "group {group} has too few workers: about {of} tasks wait for them, for up to {time}[; the next are mostly of {name}]",
+    "group {group} has too few workers: about {of} <task waits|tasks wait> for them, for up to {time}[; the next are mostly of {name}]",
     "start more workers. The limits would let these tasks through, but the tasks that have their slots wait for a worker"};
 const struct trouble_words trouble_limit_paused = {
-    "{of} tasks of group {group} wait for a limit, for up to {time}; {name} is paused",
+    "{of} <task|tasks> of group {group} <waits|wait> for a limit, for up to {time}; {name} is paused",
     RESUME_LIMIT};
 const struct trouble_words trouble_limit_held = {
-    "{of} tasks of group {group} wait for a limit, for up to {time}; {name} is held until {detail}",
+    "{of} <task|tasks> of group {group} <waits|wait> for a limit, for up to {time}; {name} is held until {detail}",
     LIFT_HOLD};
 const struct trouble_words trouble_runs_retried = {NULL, RETRY_NOW};
 const struct trouble_words trouble_errors_gone = {NULL,
@@ -410,6 +410,7 @@ void trouble_write(char *to, size_t cap, const char *template,
 {
     size_t len = 0, part = 0;
     int is_known = 1;
+    bool is_one = false;
     for (const char *at = template; *at != '\0'; at++) {
         char buf[FILTER_CAP];
         if (*at == '[') {
@@ -417,8 +418,14 @@ void trouble_write(char *to, size_t cap, const char *template,
             is_known = 1;
         } else if (*at == ']') {
             len = is_known ? len : part;
+        } else if (*at == '<') {
+            at = is_one ? at : strchr(at, '|');
+        } else if (*at == '|' || *at == '>') {
+            at = strchr(at, '>');
         } else if (*at == '{') {
             const char *fact = fact_of(f, at + 1, buf, &is_known);
+            if (strncmp(at, "{n}", 3) == 0 || strncmp(at, "{of}", 4) == 0)
+                is_one = strcmp(fact, "1") == 0;
             while (*fact != '\0' && len + 1 < cap)
                 to[len++] = *fact++;
             at = strchr(at, '}');

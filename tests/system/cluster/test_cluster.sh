@@ -368,7 +368,7 @@ contains "shows the rest" "${groups[$other]}" "$out"
 exits "doctor finds a fault" 1 "$STINT" doctor
 contains "it says which" "a primary does not answer" "$out"
 # The worker may still tell that the lost node could not wake it.
-grep -qE '^(ok +workers .*workers take tasks|warning +workers .*cannot be woken)' <<<"$out" ||
+grep -qE '^(ok +workers .*takes? tasks|warning +workers .*cannot be woken)' <<<"$out" ||
     fail "doctor does not look at the workers: $out"
 exits "a task elsewhere is found" 0 "$STINT" why alive
 exits "and waited for" 0 "$STINT" wait alive

@@ -32,7 +32,7 @@ set_to appendfsync always
 finds "level 2" 0 'ok +persistence .*always: level 2' --durability 2
 finds "level 3 is asked for" 1 'fault +replicas .*not level 3' --durability 3
 set_to min-replicas-to-write 1
-finds "no replica" 1 'fault +replicas +0 of 1 replicas'
+finds "no replica" 1 'fault +replicas +0 replicas are there instead of 1'
 set_to min-replicas-to-write 0
 set_to maxmemory-policy volatile-lru
 finds "eviction of keys that expire" 0 'warning +eviction .* is volatile-lru'
@@ -77,7 +77,7 @@ finds "no port at all" 0 'ok +access .*this host only'
 
 finds "nobody works" 0 'warning +workers +no worker takes tasks'
 "$STINT" queue-task nap --group-name lonely >/dev/null
-finds "a group without workers" 0 ' +affects: group lonely has 1 tasks due'
+finds "a group without workers" 0 ' +affects: group lonely has 1 task due'
 "$STINT" queue-task nap --group-name lonelier --id second >/dev/null
 finds "two of them" 0 ' +affects: group lonelier .* no worker \[group_unserved\]'
 contains "each is listed" "group lonely has" "$out"
@@ -85,12 +85,12 @@ exits "the second goes" 0 "$STINT" delete-task second
 echo '{"tasks": {"other": {"exec": ["true"]}}}' >"$tmp/worker.json"
 worker w1 --group lonely
 sees_worker() {
-    "$STINT" doctor | grep -qE '^ok +workers +1 workers take tasks'
+    "$STINT" doctor | grep -qE '^ok +workers +1 worker takes tasks'
 }
 until_true 10 "the worker is seen" sees_worker
 w1=$worker_pid
 unknown_seen() {
-    "$STINT" doctor | grep -qE 'group lonely has 1 tasks of functions'
+    "$STINT" doctor | grep -qE 'group lonely has 1 task of a function'
 }
 until_true 10 "a function nobody knows" unknown_seen
 
@@ -101,7 +101,7 @@ served() {
     ! "$STINT" doctor | grep -q 'and no worker'
 }
 until_true 10 "it has a worker" served
-finds "a paused group" 0 'warning +groups +group asleep is paused, with 1 tasks'
+finds "a paused group" 0 'warning +groups +group asleep is paused, with 1 task due'
 exits "it is resumed" 0 "$STINT" group asleep --resume
 lose_worker "$worker_pid"
 death_seen() {

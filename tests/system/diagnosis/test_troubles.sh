@@ -15,6 +15,9 @@ equal "the manual has each code with its severity" \
         "$root/client/lib/diagnose/trouble_table.c")" \
     "$(sed -nE 's/^\| `([a-z_]+)` \| (fault|warning) \|.*/\1 \2/p' "$root/docs/reference/troubles.md")"
 
+equal "no count has a fixed plural" "" \
+    "$(grep -E '\{(n|of)\} (due |failed )?[a-z]+[^a]s\b' "$root/client/lib/diagnose/trouble_table.c")"
+
 start_redis "$tmp/s"
 export STINT_URL=unix://$tmp/s
 S() { "$STINT" "$@" >/dev/null 2>>commands.log || fail "stint $*"; }
@@ -242,10 +245,10 @@ has_status QUEUED ordered || fail "the workflow that waits for a signal was stop
 
 # ---- A worker dies, and another takes its place ------------------------------------------
 
-pretend() { # NAME GROUP AGE_S LEFT_MS LEASE_MS: registers a worker that has a run
-    local record="{\"name\": \"$1\", \"groups\": [\"$2\"], \"status\": \"ACTIVE\", \"running\": 1,
+pretend() { # NAME GROUPS AGE_S LEFT_MS LEASE_MS: registers a worker that has a run
+    local record="{\"name\": \"$1\", \"groups\": [\"${2//,/\",\"}\"], \"status\": \"ACTIVE\", \"running\": 1,
         \"started_ms\": $((($(date +%s) - $3) * 1000)), \"lease_ms\": $5}"
-    redis-cli -s "$tmp/s" FCALL stint_fleet_heartbeat 1 '{stint}' 1 0 "$1.x" "$record" "$4" "$2" >/dev/null
+    redis-cli -s "$tmp/s" FCALL stint_fleet_heartbeat 1 '{stint}' 1 0 "$1.x" "$record" "$4" "${2%%,*}" >/dev/null
 }
 pretend beat-17 beat.shop 7200 1 1800000
 pretend gone ferry 7200 1 1800000 # Its lease of half an hour ends now.
@@ -261,9 +264,16 @@ pretend young ferry -600 600000 600000
 has 'gone.*worker_dead' || fail "an older worker, another group and a start do not end it"
 pretend young ferry 120 600000 600000
 lacks 'gone.*worker_dead' || fail "a new worker ends it"
+pretend both tram,bus 7200 1 1800000
+pretend half tram 120 600000 600000
+until_true 30 "a worker with one of its groups does not" has 'both.*worker_dead'
+pretend more bus,taxi,tram 120 600000 600000
+lacks 'both.*worker_dead' || fail "one with more groups, in another order, does"
+pretend more bus 0 0 0
+lacks 'both.*worker_dead' || fail "also after it has left"
 for i in $(seq 30); do pretend "many$i" fleet 7200 1 1800000; done
 until_true 30 "doctor sums up many deaths" has 'and 25 more.*worker_dead'
-for name in gone elder stranger young $(seq -f many%g 30); do pretend "$name" ferry 0 0 0; done
+for name in gone elder stranger young both half $(seq -f many%g 30); do pretend "$name" ferry 0 0 0; done
 
 # ---- Redis restarts --------------------------------------------------------------------
 

@@ -71,7 +71,7 @@ ZREM {stint:main}:queued lost
 DEL {stint:main}:parents:behind
 END
 exits "fsck" 1 "$STINT" fsck
-contains "finds it" "batch lost: counts 1 tasks that have not ended, and there are 0" "$out"
+contains "finds it" "batch lost: counts 1 task that has not ended, and there are 0" "$out"
 exits "repair" 0 "$STINT" fsck --repair
 exits "the batch ends" 0 "$STINT" wait behind --timeout 120
 

@@ -4,6 +4,8 @@
 
 #include <inttypes.h>
 
+#include "text/plural.h"
+
 const char cmd_fsck_usage[] =
     "usage: stint fsck [options]\n"
     "\n"
@@ -80,8 +82,9 @@ static void sum_print(struct fsck *f, const struct stint_repaired *sum)
         json_print(o);
         return;
     }
-    printf("checked %" PRIu64 " tasks, %" PRIu64 " faults", sum->checked,
-           sum->faults);
+    printf("checked %" PRIu64 " %s, %" PRIu64 " %s", sum->checked,
+           plural(sum->checked, "task", "tasks"), sum->faults,
+           plural(sum->faults, "fault", "faults"));
     if (f->repair)
         printf(": %" PRIu64 " fixed, %" PRIu64 " set aside, %" PRIu64 " left",
                sum->mended, sum->set_aside, sum->left);

@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "text/plural.h"
+
 const char cmd_errors_usage[] =
     "usage: stint errors [options]\n"
     "\n"
@@ -59,8 +61,8 @@ static int row_add(const struct stint_failure *f, void *arg)
     char retries[80] = "", text[500];
     if (f->retrying > 0)
         snprintf(retries, sizeof retries,
-                 "(%" PRId64 " retrying, %" PRId64 " failed runs) ",
-                 f->retrying, f->failed_runs);
+                 "(%" PRId64 " retrying, %" PRId64 " failed %s) ", f->retrying,
+                 f->failed_runs, plural(f->failed_runs, "run", "runs"));
     snprintf(text, sizeof text, "%s%s", retries,
              f->locked ? "(encrypted)" : f->error);
     table_add(t, text);

@@ -19,6 +19,7 @@
 #include "commands/unused.h"
 #include "input/doubts.h"
 #include "input/entries.h"
+#include "text/plural.h"
 #include "text/time_text.h"
 #include "time/clock.h"
 
@@ -543,7 +544,8 @@ static int file_queue(struct bulk *b)
                 "unique keys were taken",
                 b->name, b->duplicates, b->lines);
     if (b->spooled)
-        message("Redis is away: %zu tasks wait in %s", b->spooled,
+        message("Redis is away: %zu %s in %s", b->spooled,
+                plural(b->spooled, "task waits", "tasks wait"),
                 b->common->spool);
     free(c.lines);
     free(c.tasks);
