@@ -270,9 +270,17 @@ func (j *Job[R]) Act(ctx context.Context, action Action) error {
 
 // Signal sends data to a workflow, which takes it with [WaitFor]. Nil data stands for true.
 func (j *Job[R]) Signal(ctx context.Context, name string, data any) error {
+	return j.SignalOnce(ctx, name, data, rand.Text())
+}
+
+// SignalOnce is like [Job.Signal], but does nothing if one of the task's last 200 signals had this key.
+// Use it in code that may run twice, such as a task, a step or a webhook.
+func (j *Job[R]) SignalOnce(ctx context.Context, name string, data any, key string) error {
 	text, err := marshal(data, signalBytesMax)
 	if err != nil {
 		return err
+	} else if key == "" {
+		return errorf("INVALID", "the key of a signal must not be empty")
 	} else if string(text) == "null" {
 		text = []byte("true")
 	}
@@ -280,7 +288,7 @@ func (j *Job[R]) Signal(ctx context.Context, name string, data any) error {
 	if err != nil {
 		return err
 	}
-	request := actRequest{Action: Action{Name: "signal"}, ID: j.ID, Name: name, Key: rand.Text()}
+	request := actRequest{Action: Action{Name: "signal"}, ID: j.ID, Name: name, Key: key}
 	_, err = j.client.act(ctx, j.Group, request, keys.seal("", j.ID, []byte(`{"signal":`+string(text)+"}")))
 	return err
 }

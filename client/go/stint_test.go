@@ -447,7 +447,8 @@ func TestWorkflow(t *testing.T) {
 		must(0, Sleep(ctx, "nap", 20*time.Millisecond))
 		_, late := WaitFor[int](ctx, "late", time.Millisecond)
 		approval, err := WaitFor[int](ctx, "approval", Forever)
-		return []any{first, second, broken.Error(), late == ErrNoSignal, approval}, err
+		next := must(WaitFor[int](ctx, "approval", Forever))
+		return []any{first, second, broken.Error(), late == ErrNoSignal, approval, next}, err
 	}, f.in, WithRetryFailed(1), WithRetryDelay(0))
 	nested := Define("nested", func(ctx context.Context, _ none) (none, error) {
 		return Step(ctx, "outer", func(ctx context.Context) (none, error) { return none{}, Sleep(ctx, "inner", 0) })
@@ -458,8 +459,11 @@ func TestWorkflow(t *testing.T) {
 	f.serve(Worker{}, order, nested, slow)
 	job := must(order.Queue(f.ctx, f.c, none{}))
 	until(func() bool { return strings.Contains(must(job.Status(f.ctx)).Reason, "signal") })
-	is(t, job.Signal(f.ctx, "approval", 7), nil)
-	equal(t, must(job.Wait(f.ctx)), []any{"flaky", "asks", "panic: broken", true, 7.0})
+	is(t, job.SignalOnce(f.ctx, "approval", 5, ""), ErrInvalid)
+	is(t, job.SignalOnce(f.ctx, "approval", 7, "first"), nil)
+	is(t, job.SignalOnce(f.ctx, "approval", 8, "first"), nil)
+	is(t, job.Signal(f.ctx, "approval", 9), nil)
+	equal(t, must(job.Wait(f.ctx)), []any{"flaky", "asks", "panic: broken", true, 7.0, 9.0})
 	mu.Lock()
 	equal(t, did, []string{"flaky", "flaky", "asks", "asks", "broken", "broken"})
 	mu.Unlock()
