@@ -60,6 +60,7 @@
                                              and likewise those of its
                                              parents */
 #define STATE_BYTES_MAX     (256 * 1024)  /* saved state */
+#define SESSION_BYTES_MAX   (1024 * 1024) /* the value of a session */
 #define SIGNAL_BYTES_MAX    (64 * 1024)   /* data of a signal */
 #define VALUE_BYTES_MAX     (64 * 1024)   /* a value that it emits */
 #define STREAM_BYTES_MAX    (8 * 1024 * 1024) /* the stream of a task, which then

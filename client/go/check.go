@@ -17,7 +17,7 @@ import (
 var isChecked = os.Getenv("STINT_CHECK") == "1"
 
 // checkArguments answers the frame "check".
-func (s *session) checkArguments(f frame) error {
+func (s *link) checkArguments(f frame) error {
 	answer := object{"type": "done"}
 	if err := s.functions[f.Task.Function].check(f.Task.Args, f.Task.Vars); err != nil {
 		answer = failure(err)
@@ -27,7 +27,7 @@ func (s *session) checkArguments(f frame) error {
 }
 
 // serveCheck serves `stint check`, and then ends the process, so that nothing behind Serve runs.
-func (s *session) serveCheck(hello object, groups []string, owner string, schedules []Task) error {
+func (s *link) serveCheck(hello object, groups []string, owner string, schedules []Task) error {
 	owners, tasks := object{}, []object{}
 	for _, t := range schedules {
 		id, ok := t.options["id"].(string)

@@ -88,7 +88,7 @@ func callAll[A, R any](ctx context.Context, name string, f Callee[A, R], items [
 	k.base = f.Task(*new(A), options...)
 	k.arguments = func(i int) body { return f.Task(items[i]).body }
 	raw, s, err := doStep[json.RawMessage](ctx, "call", name, false, func(r *Run, name string) *step {
-		if k.name = name; r.session.direct != nil {
+		if k.name = name; r.link.direct != nil {
 			return k.collect(k.runDirectly(f))
 		}
 		return k.goOn(within + until)
@@ -97,7 +97,7 @@ func callAll[A, R any](ctx context.Context, name string, f Callee[A, R], items [
 		return nil, err
 	}
 	texts, failures := k.r.outcomesOf(s, raw, isMap)
-	if len(texts) != len(items) || k.r.session.direct == nil && s.Map != isMap {
+	if len(texts) != len(items) || k.r.link.direct == nil && s.Map != isMap {
 		k.r.exit(failure(Permanent(errChanged(s.Name, len(texts), len(items)))))
 	}
 	results, failed := make([]R, len(texts)), map[int]ChildFailure{}
@@ -245,7 +245,7 @@ func (k *fanOut) goOn(end string) *step {
 	k.key, k.items = cmp.Or(stored.Key, r.stepKey(k.name)), stored.Items
 	r.post(object{"op": "begin_call", "name": k.name})
 	var err error
-	k.c, err = r.session.client()
+	k.c, err = r.link.client()
 	k.check(err)
 	for at := 0; at < count; at += chunkTasksMax {
 		if part := r.journal[k.partName(at)]; part != nil {

@@ -16,7 +16,7 @@ import (
 func init() { harness.Play, harness.Unmarshal = play, unmarshalInto }
 
 func play(ctx context.Context, d *harness.Run) error {
-	t, s := d.Task.(Task), newSession(ctx, nil, map[string]Served{}, slog.Default())
+	t, s := d.Task.(Task), newLink(ctx, nil, map[string]Served{}, slog.Default())
 	defer s.end(nil)
 	s.direct, s.middleware = d, d.Middleware.([]Middleware)
 	for _, f := range d.Functions {
@@ -34,8 +34,9 @@ func play(ctx context.Context, d *harness.Run) error {
 	}
 	r := &Run{ID: makeID(), Group: t.Group(), Attempt: 1, IsLastAttempt: true}
 	_, _ = json.Unmarshal([]byte(t.text), r), json.Unmarshal(text, r) // marshal has written both
+	d.Limits, _ = t.options["limits"].([]string)
 	r.RunID, r.Workflow.Steps, r.Workflow.Undoing = r.ID+"@1", d.Steps, d.Undoing
-	for r.start(s, frame{}); ; {
+	for r.start(s, frame{Sessions: true}); ; {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -49,14 +50,14 @@ func play(ctx context.Context, d *harness.Run) error {
 			text, _ = json.Marshal(answer)
 			f, _ := unmarshal[frame](text)
 			r.mustLeave.Store(f.Leave)
-			r.answers <- f
+			r.hear(f)
 		}
 	}
 }
 
 func (k *fanOut) runDirectly(f any) []ending {
 	k.r.leaveIfAsked(k.name)
-	all, tasks, s := make([]ending, len(k.refs)), make([]Task, len(k.refs)), k.r.session
+	all, tasks, s := make([]ending, len(k.refs)), make([]Task, len(k.refs)), k.r.link
 	k.places = k.placesOf("")
 	for i := range tasks {
 		tasks[i] = k.task(i)

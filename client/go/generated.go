@@ -19,6 +19,7 @@ const sealBytesMax = 4194304
 const sealPlainBytes = 2048
 const signalBytesMax = 65536
 const stepNameBytesMax = 100
+const sessionBytesMax = 1048576
 const tagsMax = 16
 const valueBytesMax = 65536
 

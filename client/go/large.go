@@ -79,8 +79,8 @@ func (Blob[T]) isHandle() {}
 func (b Blob[T]) Get(ctx context.Context, c *Client) (value T, err error) {
 	group, id, _ := strings.Cut(b.task, "/")
 	var text json.RawMessage
-	if r := RunOf(ctx); r != nil && r.session.direct != nil && r.session.direct.Blobs[b.Digest] != nil {
-		text = r.session.direct.Blobs[b.Digest]
+	if r := RunOf(ctx); r != nil && r.link.direct != nil && r.link.direct.Blobs[b.Digest] != nil {
+		text = r.link.direct.Blobs[b.Digest]
 	} else if text, err = c.load(ctx, c.key(group), id, b.step, b.Digest); err != nil {
 		return value, err
 	}

@@ -36,12 +36,13 @@ type Run struct {
 	ScheduledTime string            `json:"scheduled_time"`
 
 	task
-	session *session
-	name    string
-	ctx     context.Context
-	cancel  context.CancelCauseFunc
-	ending  atomic.Pointer[object] // the answer, if a step has ended the run
-	err     error                  // what the function has returned
+	link     *link
+	name     string
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	ending   atomic.Pointer[object] // the answer, if a step has ended the run
+	err      error                  // what the function has returned
+	sessions runSessions
 	workflow
 }
 
@@ -65,10 +66,11 @@ func RunOf(ctx context.Context) *Run {
 	return r
 }
 
-func (r *Run) start(s *session, f frame) {
-	r.session, r.name, r.answers = s, f.Run, make(chan frame, 1)
+func (r *Run) start(s *link, f frame) {
+	r.link, r.name, r.answers = s, f.Run, make(chan frame, 1)
 	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(s.ctx, runKey{}, r))
 	r.mustLeave.Store(f.Leave)
+	r.sessions.isKnown = f.Sessions
 	if headers, ok := r.Context[harness.TraceKey]; ok {
 		r.Trace, _ = unmarshal[map[string]string](headers)
 		delete(r.Context, harness.TraceKey)
@@ -88,16 +90,16 @@ func (r *Run) perform() {
 		if ending := r.ending.Load(); ending != nil {
 			answer = *ending
 		}
-		r.session.runs.Delete(r.name)
+		r.link.runs.Delete(r.name)
 		r.cancel(nil)
-		_ = r.send(answer) // Its values are checked.
+		_ = r.send(r.endSessions(answer)) // Its values are checked.
 	}()
-	result, err := around(r.ctx, r.session.middleware, "", func(ctx context.Context) (any, error) {
+	result, err := around(r.ctx, r.link.middleware, "", func(ctx context.Context) (any, error) {
 		if r.Workflow.Undoing {
 			return r.undoAll(ctx)
 		}
 		r.loadSteps()
-		result, err := r.session.functions[r.Function].invoke(ctx, r.Args, r.Vars)
+		result, err := r.link.functions[r.Function].invoke(ctx, r.Args, r.Vars)
 		if r.ending.Load() != nil { // A step on another goroutine has ended the run.
 			runtime.Goexit()
 		} else if r.storeUndos(); err != nil {
@@ -113,9 +115,21 @@ func (r *Run) perform() {
 	}
 }
 
+// hear takes a frame "stepped".
+func (r *Run) hear(f frame) {
+	answers := r.answers
+	if own := r.sessions.answer.Load(); f.N == sessionN && own != nil {
+		answers = *own
+	}
+	select {
+	case answers <- f:
+	default: // The run has been cancelled, and waits no more.
+	}
+}
+
 func (r *Run) send(f object) error {
 	f["run"] = r.name
-	return r.session.send(f)
+	return r.link.send(f)
 }
 
 // panicked is the error of a function that has panicked.
@@ -168,7 +182,7 @@ func failure(err error) object {
 // Outside of a run it returns the default logger, and the functions below do nothing.
 func Logger(ctx context.Context) *slog.Logger {
 	if r := RunOf(ctx); r != nil {
-		return r.session.logger.With("id", r.ID, "function", r.Function, "attempt", r.Attempt)
+		return r.link.logger.With("id", r.ID, "function", r.Function, "attempt", r.Attempt)
 	}
 	return slog.Default()
 }

@@ -3,150 +3,200 @@
 package stint
 
 import (
-	"bufio"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
-	"log/slog"
-	"net"
+	"maps"
+	"slices"
 	"sync"
-	"syscall"
-
-	"stint.invalid/stint/internal/harness"
+	"sync/atomic"
+	"time"
 )
 
-// A frame is what the worker sends (worker/PROTOCOL.md).
-type frame struct {
-	Type, Run, Reason, Worker string
-	N                         int64
-	Task                      *Run
-	Leave                     bool
+// A Session is one value for each key of a limit (docs/guides/sessions.md). The value travels as JSON.
+type Session[T any] struct{ sessionSettings }
 
-	// The answer to a step.
-	Step            *step
-	Steps           []*step
-	Next            *string
-	Result          json.RawMessage
-	Error, Code     string
-	Caller, Verdict string
+type sessionSettings struct {
+	name, group string
+	ttl         time.Duration
+	err         error
 }
 
-var cancelCauses = map[string]error{"timeout": ErrTimeout, "stopped": ErrStopped, "shutdown": ErrShutdown}
+// AnySession is what [NewSession] returns, whatever its type.
+type AnySession interface{ settings() sessionSettings }
 
-// A session is the child of one worker.
-type session struct {
-	ctx       context.Context
-	end       context.CancelCauseFunc
-	conn      net.Conn
-	functions map[string]Served
-	logger    *slog.Logger
-	out       chan []byte
-	runs      sync.Map // a *Run for each name
+func (s sessionSettings) settings() sessionSettings { return s }
 
-	middleware []Middleware
-	client     func() (*Client, error) // for the children of workflows
-	direct     *harness.Run            // if stinttest plays the worker
-}
-
-func newSession(ctx context.Context, conn net.Conn, functions map[string]Served, logger *slog.Logger) *session {
-	s := &session{conn: conn, functions: functions, logger: logger, out: make(chan []byte, 64)}
-	s.ctx, s.end = context.WithCancelCause(ctx)
-	return s
-}
-
-func readFrame(r io.Reader) (f frame, err error) {
-	var head [4]byte
-	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return f, err
+// NewSession returns a session, for the Sessions of a [Worker]. It is a limit that runs one task of each
+// key at a time. Queue the tasks with the limit NAME/KEY. A value stays for ttl after its last store, and
+// while its key has unfinished tasks. The ttl may be [Forever]. The only option is [WithGroup].
+func NewSession[T any](name string, ttl time.Duration, options ...Option) *Session[T] {
+	s := sessionSettings{name: name, group: "main", ttl: ttl}
+	if ttl < time.Millisecond {
+		s.err = errorf("INVALID", "the session %s needs a ttl above 0, or Forever", name)
 	}
-	size := binary.BigEndian.Uint32(head[:])
-	if size > largeFrameBytesMax {
-		return f, fmt.Errorf("stint: the worker has sent a frame of %d bytes", size)
-	}
-	text := make([]byte, size)
-	if _, err := io.ReadFull(r, text); err != nil {
-		return f, err
-	}
-	// A key may have another type in another frame, as "steps" has in a run.
-	if err := json.Unmarshal(text, &f); !errors.As(err, new(*json.UnmarshalTypeError)) {
-		return f, err
-	}
-	return f, nil
-}
-
-// send takes a frame whose values from users have passed marshal or clean.
-func (s *session) send(f object) error {
-	text, err := marshalAny(f, largeFrameBytesMax)
-	if err == nil {
-		select {
-		case s.out <- text:
-		case <-s.ctx.Done():
+	for _, o := range options {
+		if o.name == "group_name" {
+			s.group = o.value.(string)
+		} else {
+			s.err = errorf("INVALID", "a session cannot have the option %s", o.name)
 		}
+	}
+	return &Session[T]{s}
+}
+
+// declare adds the session to the limits of a hello.
+func (s sessionSettings) declare(limits object) error {
+	own := object{"group": s.group, "session": s.ttl.Seconds()}
+	if s.ttl == Forever {
+		own["session"] = "forever"
+	}
+	given, _ := limits[s.name].(map[string]float64)
+	for name, value := range given {
+		if own[name] = value; name == "running" && value != 1 {
+			return errorf("INVALID", "%s is a session, so its running is always 1", s.name)
+		}
+	}
+	limits[s.name] = own
+	return s.err
+}
+
+// sessionN is the number of each frame that loads a session. Those of the journal stay below.
+const sessionN = 1e15
+
+// runSessions is the part of a run that its sessions use. A store stays here until the run completes,
+// so a replay has to come to it again.
+type runSessions struct {
+	isKnown        bool // The worker has sessions.
+	mu             sync.Mutex
+	loaded, stored map[string]json.RawMessage
+	answer         atomic.Pointer[chan frame] // while one loads
+}
+
+// failSession ends the run, whatever its function does with the error. That is no failure of a step,
+// which would let a workflow undo its work.
+func (r *Run) failSession(err error, isUnrun bool) error {
+	answer := failure(err)
+	if answer["unrun"] = isUnrun; r.ending.CompareAndSwap(nil, &answer) {
+		if step := r.working.Load(); step != nil {
+			_ = r.send(object{"type": "step", "n": 0, "op": "abandon", "name": *step})
+		}
+		r.cancel(err)
 	}
 	return err
 }
 
-// write sends the frames that are ready in one system call. If that fails, the reader notices.
-func (s *session) write() {
-	w := bufio.NewWriterSize(s.conn, 64<<10)
-	for {
-		select {
-		case <-s.ctx.Done():
-			return
-		case text := <-s.out:
-			w.Write(binary.BigEndian.AppendUint32(w.AvailableBuffer(), uint32(len(text))))
-			if w.Write(text); len(s.out) == 0 {
-				w.Flush()
-			}
-		}
+func (s sessionSettings) runOf(ctx context.Context) (*Run, error) {
+	switch r := RunOf(ctx); {
+	case r == nil:
+		return nil, errorf("STATE", "the session %s is used outside of a run", s.name)
+	case r.link.direct == nil && !slices.Contains(r.link.sessions, s.name):
+		return nil, r.failSession(fault(errorf("INVALID", "the session %s is missing in Worker.Sessions", s.name)), false)
+	case !r.sessions.isKnown:
+		return nil, r.failSession(errorf("STATE", "the session %s needs a worker of 0.6", s.name), true)
+	default:
+		return r, nil
 	}
 }
 
-// serve returns when the worker has said exit, or is gone. It puts the worker's name into declare
-// whenever the schedules have to be declared.
-func (s *session) serve(hello object, declare chan<- string) error {
-	defer s.conn.Close()
-	defer s.end(ErrShutdown)
-	go s.write()
-	err, name := s.send(hello), ""
-	for in := bufio.NewReaderSize(s.conn, 64<<10); err == nil; {
-		var f frame
-		if f, err = readFrame(in); err != nil || f.Type == "exit" {
-			break
+func (r *Run) loadSession(name string) (json.RawMessage, error) {
+	own := &r.sessions
+	own.mu.Lock()
+	defer own.mu.Unlock()
+	if text, ok := own.stored[name]; ok {
+		return text, nil
+	} else if text, ok := own.loaded[name]; ok {
+		return text, nil
+	}
+	answers := make(chan frame, 1)
+	own.answer.Store(&answers)
+	_ = r.send(object{"type": "step", "n": int64(sessionN), "op": "session", "name": name})
+	select {
+	case <-r.ctx.Done():
+		return nil, context.Cause(r.ctx)
+	case f := <-answers:
+		if f.Code == "INVALID" || f.Code == "STATE" {
+			return nil, r.failSession(fault(errors.New(f.Error)), false)
+		} else if f.Code != "" {
+			return nil, r.failSession(errors.New(f.Error), false)
+		} else if own.loaded == nil {
+			own.loaded = map[string]json.RawMessage{}
 		}
-		known, _ := s.runs.Load(f.Run)
-		switch r, _ := known.(*Run); {
-		case f.Type == "run":
-			f.Task.start(s, f)
-		case f.Type == "check":
-			err = s.checkArguments(f)
-		case f.Type == "ping":
-			err = s.send(object{"type": "pong", "n": f.N})
-		case f.Type == "ready" || f.Type == "declare":
-			if f.Worker != "" {
-				name = f.Worker
-			}
-			select {
-			case declare <- name:
-			default:
-			}
-		case r == nil:
-		case f.Type == "cancel":
-			r.cancel(cancelCauses[f.Reason])
-		case f.Type == "leave":
-			r.mustLeave.Store(true)
-		case f.Type == "stepped":
-			select {
-			case r.answers <- f:
-			default: // The run has been cancelled, and waits no more.
-			}
+		own.loaded[name] = f.Result
+		return f.Result, nil
+	}
+}
+
+// Load returns what the last completed task of the run's key has stored, or else the zero value. Each
+// replay and each retry gets the same. After [Session.Store], it returns that value.
+func (s *Session[T]) Load(ctx context.Context) (value T, err error) {
+	r, err := s.runOf(ctx)
+	if err != nil {
+		return value, err
+	}
+	text, err := r.loadSession(s.name)
+	if err != nil {
+		return value, err
+	}
+	if value, err = unmarshal[T](text); err != nil {
+		err = r.failSession(fault(errorf("INVALID", "the value of the session %s: %v", s.name, err)), false)
+	}
+	return value, err
+}
+
+// Store replaces the value of the run's key, if and when the task completes. Call it outside of steps.
+// The value has up to 1 MiB of JSON. A nil pointer, slice or map deletes it.
+func (s *Session[T]) Store(ctx context.Context, value T) error {
+	r, err := s.runOf(ctx)
+	if err != nil {
+		return err
+	} else if r.working.Load() != nil {
+		return r.failSession(fault(errorf("STATE", "the session %s cannot be stored within a step, because a replay "+
+			"skips the step. Return the value, and store it then", s.name)), false)
+	}
+	text, err := marshal(value, sessionBytesMax)
+	if e, ok := errors.AsType[*Error](err); ok {
+		err = errorf(e.Code, "the value of the session %s: %s", s.name, e.Message)
+	}
+	if err != nil {
+		return fault(err)
+	}
+	r.sessions.mu.Lock()
+	defer r.sessions.mu.Unlock()
+	if r.sessions.stored == nil {
+		r.sessions.stored = map[string]json.RawMessage{}
+	}
+	r.sessions.stored[s.name] = text
+	return nil
+}
+
+// endSessions sends the stores if the run completes, and returns its last frame.
+func (r *Run) endSessions(last object) object {
+	r.sessions.mu.Lock()
+	defer r.sessions.mu.Unlock()
+	if r.sessions.stored == nil {
+		return last
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.sessions.stored)) {
+		if last["start_over"] != nil {
+			return failure(fault(errorf("STATE", "the session %s is stored before StartOver, which would lose the "+
+				"value. Store it in the run that returns", name)))
+		} else if last["type"] == "done" {
+			_ = r.send(object{"type": "store", "name": name, "value": r.sessions.stored[name]})
 		}
 	}
-	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
-		return nil
+	return last
+}
+
+// Get returns the value of a key to any program, or else the zero value. It waits for no task.
+func (s *Session[T]) Get(ctx context.Context, c *Client, key string) (value T, err error) {
+	var stored outcome
+	at := c.key(s.group)
+	if err = c.callAt(ctx, "show_session", &at, &stored, s.name+"/"+key); err == nil {
+		err = c.keys.open(stored.Sealed, &stored)
 	}
-	return err
+	if err != nil {
+		return value, err
+	}
+	return unmarshal[T](stored.Result)
 }

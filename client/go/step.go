@@ -62,7 +62,7 @@ func stepWork[T any](ctx context.Context, work func(context.Context) (T, error),
 		r.working.Store(&name)
 		defer r.working.Store(nil)
 		isLast := r.IsLastAttempt
-		if rules.hasOwnRetries && r.session.direct == nil {
+		if rules.hasOwnRetries && r.link.direct == nil {
 			r.IsLastAttempt = r.isLastTry(name, rules)
 		}
 		result, err := attempt(context.WithValue(ctx, stepKey{}, name), name, work)
@@ -109,7 +109,7 @@ func attempt[T any](ctx context.Context, name string, work func(context.Context)
 			err = panicError(cause)
 		}
 	}()
-	value, err := around(ctx, RunOf(ctx).session.middleware, name, work)
+	value, err := around(ctx, RunOf(ctx).link.middleware, name, work)
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func Undo[A, R any](ctx context.Context, name string, f *Function[A, R], arg A) 
 		if r.heldUndos = append(r.heldUndos, namedUndo{name: name, owed: undo}); len(r.heldUndos) == 1 && r.twinsOf(undo) == nil {
 			r.storeUndos()
 		}
-		if d := r.session.direct; d != nil {
+		if d := r.link.direct; d != nil {
 			d.Functions = append(d.Functions, f)
 		}
 		if pairs.isLate && !r.hasLateUndo {
@@ -114,7 +114,7 @@ func (r *Run) undoAll(ctx context.Context) (any, error) {
 		if !isUndo || cmp.Or(r.journal[name+"#undo"], &step{}).Status == "COMPLETED" {
 			continue
 		}
-		f, own := r.session.functions[undo.Function], ctx
+		f, own := r.link.functions[undo.Function], ctx
 		if f == nil {
 			r.ask(object{"op": "part", "name": "run#undo", "detail": "lacks=" + undo.Function})
 			return nil, fmt.Errorf("the undo of step %s waits for a worker with the function %s", name, undo.Function)

@@ -31,6 +31,8 @@ type Worker struct {
 	// Limits has the settings of limits by their names. Of what live workers declare, the newest is in
 	// force. What an operator sets stays, until a declaration comes that Redis has not seen before.
 	Limits map[string]Limit
+	// Sessions are those that the functions load or store. Limits may give them further settings.
+	Sessions []AnySession
 	// Schedules are all schedules of the application Owner: those that it had besides are removed. Each
 	// has a cronline or a period. Its id is the name of its function, unless it has the option id.
 	// With nil, the worker leaves the schedules alone. An empty list removes them all.
@@ -72,6 +74,11 @@ func (w *Worker) hello() (hello object, functions map[string]Served, err error) 
 		maps.DeleteFunc(own, func(_ string, value float64) bool { return value == 0 })
 		limits[name] = own
 	}
+	for _, s := range w.Sessions {
+		if err := s.settings().declare(limits); err != nil {
+			return nil, nil, err
+		}
+	}
 	if len(w.Groups) == 0 {
 		w.Groups = slices.Compact(slices.Sorted(slices.Values(groups)))
 	}
@@ -79,7 +86,7 @@ func (w *Worker) hello() (hello object, functions map[string]Served, err error) 
 		return nil, nil, errorf("INVALID", "a worker needs functions, and its schedules need an Owner")
 	}
 	return object{"type": "hello", "protocol": 1, "name": "Go", "concurrent": true, "large": true, "limits": limits,
-		"functions": slices.Sorted(maps.Keys(functions)), "settings": settings}, functions, nil
+		"functions": slices.Sorted(maps.Keys(functions)), "settings": settings, "sessions": len(w.Sessions) > 0}, functions, nil
 }
 
 // command leaves the URL out of the arguments, where ps would show its password.
@@ -134,8 +141,11 @@ func Serve(ctx context.Context, w Worker) error {
 	if w.Schedules == nil {
 		w.Owner = ""
 	}
-	s := newSession(context.WithoutCancel(ctx), nil, functions, w.Logger)
+	s := newLink(context.WithoutCancel(ctx), nil, functions, w.Logger)
 	s.middleware, s.client = w.Middleware, sync.OnceValues(func() (*Client, error) { return w.open(s.ctx) })
+	for _, one := range w.Sessions {
+		s.sessions = append(s.sessions, one.settings().name)
+	}
 	if isChecked {
 		return s.serveCheck(hello, w.Groups, w.Owner, w.Schedules)
 	}

@@ -215,7 +215,7 @@ func doOwnStep[T any](ctx context.Context, kind, name string, isBlob bool, work 
 	}
 	if s = r.journal[name]; s == nil {
 		r.unreplayed.Store(0)
-	} else if r.unreplayed.Add(-1); s.Kind != kind && r.session.direct == nil {
+	} else if r.unreplayed.Add(-1); s.Kind != kind && r.link.direct == nil {
 		r.exit(failure(Permanent(fmt.Errorf("%s is a %s now, but was stored as a %s", name, kind, s.Kind))))
 	}
 	switch {

@@ -10,6 +10,7 @@ const {defaultClientOf, setDefaultClient} = require('./lib/client/default_client
 const {idFor} = require('./lib/base/ids.js');
 const {limit} = require('./lib/tasks/limit.js');
 const {remote} = require('./lib/tasks/remote.js');
+const {session} = require('./lib/tasks/session.js');
 const {onStart, task} = require('./lib/tasks/task.js');
 const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
        TaskFailed} = require('./lib/base/errors.js');
@@ -29,5 +30,5 @@ function defaultClient() {
 // Node.js finds the names for `import` in this text, so it has to stay a plain list.
 module.exports = {Blob, Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
                   TaskFailed, around, configure, currentRun, defaultClient, idFor, limit, logFields,
-                  onQueue, onStart, onStop, outbox, outboxTable, remote, serve, setDefaultClient,
+                  onQueue, onStart, onStop, outbox, outboxTable, remote, serve, session, setDefaultClient,
                   startWorker, syncSchedules, task, testing, useSentry};

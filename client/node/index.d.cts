@@ -1166,6 +1166,30 @@ export interface LimitSettings extends Partial<Omit<LimitValues, 'per'>> {
 export function limit(
     name: string, settings?: LimitSettings & {group?: string | readonly string[]}): void;
 
+/** One JSON value for each key of a limit. */
+export interface Session<T = any> {
+    /** The name of its limit. */
+    readonly name: string;
+    /** The group of its tasks. */
+    readonly group: string;
+    /** Within a task: returns a copy of what the last completed task of its key has stored, or else
+     * `fallback`. Each replay and each retry gets the same. After `store`, it returns that value. */
+    load(run: Run): Promise<T | null>;
+    load(run: Run, fallback: T): Promise<T>;
+    /** Within a task, but outside its steps: replaces the value of its key, if and when the task
+     * completes. The value is JSON of up to 1 MiB, and null deletes it. */
+    store(run: Run, value: T | null): void;
+    /** In any program: returns the value of a key, or else `fallback`. It uses the default client, and
+     * waits for no task. */
+    get(key: string | number | bigint): Promise<T | null>;
+    get(key: string | number | bigint, fallback: T): Promise<T>;
+}
+
+/** Declares the limit `name` with `running: 1`, and a value for each of its keys. Queue the tasks in
+ * `group`, which is `main` by default, with the limit NAME/KEY. A value stays for `ttl` after its last
+ * store, and while its key has unfinished tasks. null means for ever. */
+export function session<T = any>(name: string, options: {ttl: Span | null, group?: string}): Session<T>;
+
 /** Returns your own id with five more characters, which put it into the part of `key`. In a group
  * with parts, a task with limits needs such an id, or none. `key` is the key of its limits, such as
  * `acme` for `tenant/acme`. The same arguments always give the same id. */

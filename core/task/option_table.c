@@ -639,6 +639,7 @@ static_assert((int64_t)KEYRING_MAX == 8, "KEYRING_MAX");
 static_assert((int64_t)SEAL_PLAIN_BYTES == 2048, "SEAL_PLAIN_BYTES");
 static_assert((int64_t)SEAL_BYTES_MAX == 4194304, "SEAL_BYTES_MAX");
 static_assert((int64_t)STATE_BYTES_MAX == 262144, "STATE_BYTES_MAX");
+static_assert((int64_t)SESSION_BYTES_MAX == 1048576, "SESSION_BYTES_MAX");
 static_assert((int64_t)SIGNAL_BYTES_MAX == 65536, "SIGNAL_BYTES_MAX");
 static_assert((int64_t)VALUE_BYTES_MAX == 65536, "VALUE_BYTES_MAX");
 static_assert((int64_t)CONTEXT_BYTES_MAX == 8192, "CONTEXT_BYTES_MAX");

@@ -82,6 +82,9 @@ function commands.END(name, status, payload, why, after, signal, state, limit)
     for spent_at, cost in pairs(held[name].spent or {}) do
         advice = advice .. ' $' .. spent_at .. '=' .. digits(math.min(cost, 1e9))
     end
+    if status == 'COMPLETED' and held[name].stores then
+        advice, payload = advice .. ' +', held[name].stores .. ';' .. payload
+    end
     report(held[name], status, advice .. (limit ~= '' and ' &' or '') .. limit, payload)
     held[name] = nil
 end
@@ -103,6 +106,17 @@ function commands.SAVE(name, state)
     local run = held[name]
     run.n_saves = run.n_saves + 1
     call('save_state', run.base, run.id, run.record.ticket, digits(run.n_saves), state)
+end
+
+-- Returns the value of a session as it is stored, or ''.
+function commands.SESSION(name, session)
+    local run = held[name]
+    return call('load_session', run.base, run.id, run.record.ticket, session)[3] or ''
+end
+
+-- Keeps a value for the report. '' deletes.
+function commands.STORE(name, session, value)
+    held[name].stores = (held[name].stores or '') .. session .. ' ' .. #value .. ':' .. value
 end
 
 -- step: the step that emits the value, or ''. is_new: '1' if no replay emits it again.

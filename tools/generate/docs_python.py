@@ -32,8 +32,8 @@ FURTHER = [('Settings of @task', '_tasks/settings', 'Settings'),
 WITHOUT_MEMBERS = {'Options', 'StintDurability', 'StintIntegration',
                    'Transport'}
 # Classes that users get from Stint, and never make themselves.
-WITHOUT_CONSTRUCTOR = {'Backend', 'ChildFailed', 'Run', 'StepFailed',
-                       'Testing', 'Transport'}
+WITHOUT_CONSTRUCTOR = {'Backend', 'ChildFailed', 'Run', 'Session',
+                       'StepFailed', 'Testing', 'Transport'}
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 

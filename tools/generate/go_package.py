@@ -12,7 +12,7 @@ LIMITS = ('ARGS_BYTES_MAX', 'ASKED_RETRIES_MAX', 'CHUNK_BYTES_MAX',
           'LARGE_FRAME_BYTES_MAX',
           'JSON_DEPTH_MAX', 'KEYRING_MAX', 'RESULT_BYTES_MAX', 'SEAL_BYTES_MAX',
           'SEAL_PLAIN_BYTES', 'SIGNAL_BYTES_MAX', 'STEP_NAME_BYTES_MAX',
-          'TAGS_MAX', 'VALUE_BYTES_MAX')
+          'SESSION_BYTES_MAX', 'TAGS_MAX', 'VALUE_BYTES_MAX')
 NAMES = {'id': 'ID', 'group_name': 'Group', 'result_ttl': 'ResultTTL',
          'failed_ttl': 'FailedTTL'}
 # For each kind that is no string: the parameter, and the value that it gives.

@@ -34,6 +34,9 @@ type Run struct {
 	Stored     map[string]any     // the results of steps and calls that should not run, by their names
 	Signals    []Signal           // have come already, in this order. A wait without one times out.
 	StopAfter  string             // the step or call after which somebody stops the workflow
+	// Sessions has the values of sessions by their keys, such as "chat/42". A task that completes
+	// leaves what it has stored here, as a json.RawMessage.
+	Sessions map[string]any
 
 	Steps    []string // the steps and calls that have ended, in order. An undo is NAME#undo.
 	Emitted  []json.RawMessage
@@ -69,6 +72,7 @@ type object = map[string]any
 type frame struct {
 	Type, Op, Name, Detail, Text, Error string
 	Value, Result                       json.RawMessage
+	N                                   int64
 	Percent                             float64
 	Large, Left                         bool
 	GivesUp                             bool                              `json:"gives_up"`
@@ -82,6 +86,7 @@ type worker struct {
 	journal                []object
 	blobs                  map[string]json.RawMessage
 	failed                 []*worker // the children that have failed, and have not undone their work
+	stores                 []frame
 	last                   frame
 	isTop, isStopped, owes bool
 }
@@ -137,9 +142,35 @@ func (w *worker) play(ctx context.Context) error {
 		return ErrStartedOver
 	case err == nil && w.last.Type != "done":
 		return errors.New(w.last.Error)
+	case err == nil && w.stores != nil && !w.isStopped:
+		return w.commit()
 	default:
 		return err
 	}
+}
+
+// keyOf returns the limit by which the task names a session.
+func (w *worker) keyOf(name string) (string, error) {
+	keys := slices.DeleteFunc(slices.Clone(w.run.Limits), func(limit string) bool { return !strings.HasPrefix(limit, name+"/") })
+	if len(keys) != 1 {
+		return "", fmt.Errorf("the task must name exactly one key of the session %s: queue it with the limit %[1]s/KEY", name)
+	}
+	return keys[0], nil
+}
+
+func (w *worker) commit() error {
+	values := object{}
+	maps.Copy(values, w.Sessions)
+	for _, f := range w.stores {
+		key, err := w.keyOf(f.Name)
+		if err != nil {
+			return err
+		} else if values[key] = f.Value; string(f.Value) == "null" {
+			delete(values, key)
+		}
+	}
+	w.Sessions = values
+	return nil
 }
 
 func (w *worker) answer(text []byte) any {
@@ -152,6 +183,8 @@ func (w *worker) answer(text []byte) any {
 		w.Output += f.Text
 	case "progress":
 		w.Progress = f.Percent
+	case "store":
+		w.stores = append(w.stores, f)
 	case "step":
 		return w.step(f)
 	}
@@ -171,6 +204,12 @@ func (w *worker) step(f frame) any {
 		return nil
 	case "load":
 		return object{"steps": w.journal}
+	case "session":
+		key, err := w.keyOf(f.Name)
+		if err != nil {
+			return object{"n": f.N, "code": "INVALID", "error": err.Error()}
+		}
+		return object{"n": f.N, "result": w.Sessions[key], "leave": w.isStopped}
 	case "part":
 		w.owes = w.owes || strings.HasSuffix(f.Name, "#owed")
 	case "take":

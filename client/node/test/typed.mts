@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A user's program. tests/lint/node fails if tsc accepts a marked line, or
 // rejects another.
-import {around, onQueue, remote, Run, Schema, startWorker, task} from 'stint';
+import {around, onQueue, remote, Run, Schema, session, startWorker, task} from 'stint';
 import {tasksOf} from 'stint/nestjs';
 
 const add = task('add', {retry_failed: 3}, (run, a: number, b: number) => a + b);
@@ -125,3 +125,12 @@ task('small', (run, n: bigint) => n).delay(1n);
 const big = await task('big', (run, n: number | bigint) => BigInt(n)).delay(1n);
 // @ts-expect-error
 export const exact: bigint = await big.result();
+
+const chats = session<string[]>('chat', {ttl: '30d'});
+task('turn', async (run, text: string) => chats.store(run, [...await chats.load(run, []), text]));
+// @ts-expect-error
+task('wrong_turn', (run) => chats.store(run, 1));
+// @ts-expect-error
+export const history: string[] = await chats.get(42);
+// @ts-expect-error
+session('cart', {});

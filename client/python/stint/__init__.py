@@ -13,6 +13,7 @@ from ._base.ids import id_for
 from ._runs.hooks import NewTask, around, on_queue, on_start, on_stop
 from ._tasks.limit import limit
 from ._tasks.remote import remote
+from ._tasks.session import Session, session
 from ._client.job import Job
 from ._outbox.outbox import Outbox, outbox
 from ._outbox.table import outbox_table
@@ -32,6 +33,6 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
            "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
            "check_result", "NewTask", "limit", "Outbox", "outbox",
-           "outbox_table", "id_for", "remote", "Blob"]
+           "outbox_table", "id_for", "remote", "Blob", "Session", "session"]
 
 _name_errors()

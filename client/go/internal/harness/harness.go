@@ -19,6 +19,7 @@ type Run struct {
 	Middleware any   // a []stint.Middleware
 	Steps      int   // how many the journal has
 	Undoing    bool
+	Limits     []string                   // of the task. Play sets them.
 	Blobs      map[string]json.RawMessage // the large values of the test, by their digests
 
 	// Answer gets each frame of the run, and returns the answer, or nil for none.

@@ -124,4 +124,4 @@ function breakersRead(replies) {
             functions: [...rows.values()]};
 }
 
-module.exports = {breakersRead, limitSet, limitWords, limitsList, VALUES};
+module.exports = {breakersRead, limitRoute, limitSet, limitWords, limitsList, VALUES};

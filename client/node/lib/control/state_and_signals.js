@@ -3,7 +3,8 @@
 // core/task/step_value.c has them.
 'use strict';
 const {StintError} = require('../base/errors.js');
-const {SIGNAL_BYTES_MAX, STATE_BYTES_MAX, VALUE_BYTES_MAX} = require('../base/generated.js');
+const {SESSION_BYTES_MAX, SIGNAL_BYTES_MAX, STATE_BYTES_MAX,
+       VALUE_BYTES_MAX} = require('../base/generated.js');
 const {TooLarge, halfReplace, jsonWrite, lossRefuse} = require('../base/json.js');
 const {keysLoad, seal} = require('../queueing/encryption.js');
 
@@ -32,6 +33,12 @@ function stateFrame(frame, state) {
         textOf('the state', state, STATE_BYTES_MAX)}}`;
 }
 
+/** Returns the JSON of a session's value. Throws StintError.
+ * @param {string} name @param {unknown} value */
+function sessionText(name, value) {
+    return textOf(`the value of the session ${name}`, value, SESSION_BYTES_MAX);
+}
+
 /** Returns the text of a frame with an emitted value. A provider may cut its text within a
  * surrogate pair, so each half becomes U+FFFD. Throws StintError.
  * @param {object} frame @param {unknown} value */
@@ -51,4 +58,4 @@ function signalEncode(id, data = true) {
     return keys ? `{"sealed":"${seal(keys, '', id, text)}"}` : text;
 }
 
-module.exports = {signalEncode, stateFrame, valueFrame};
+module.exports = {sessionText, signalEncode, stateFrame, valueFrame};

@@ -21,9 +21,25 @@ function limit(name, {group, ...given} = {}) {
         throw new StintError('INVALID', 'group must be the name of a group, or an array of them');
     if (settings.rate > 0 && !settings.per)
         throw new StintError('INVALID', 'a rate needs its period: set per, too');
-    const words = ['group', groups?.join(',') ?? '*',
-                   ...Object.keys(settings).length > 0 ? limitWords(settings) : []];
-    registry.limits = {...registry.limits, [name]: {settings: {...settings, group: groups}, words}};
+    declare(name, {...settings, ...groups && {group: groups}});
 }
 
-module.exports = {limit};
+/** A session and a limit with its name add up, in either order.
+ * @param {string} name @param {Record<string, any>} settings */
+function declare(name, settings) {
+    const before = registry.limits?.[name]?.settings ?? {};
+    if ('session' in before !== 'session' in settings) {
+        if ([before, settings].some(({running = 1}) => running !== 1))
+            throw new StintError('INVALID', `${name} is a session, so its running is always 1`);
+        if (before.group && settings.group && String(before.group) !== String(settings.group))
+            throw new StintError('INVALID', `the session ${name} and its limit need the same group`);
+        settings = {...before, ...settings};
+    }
+    const {group, session, ...values} = settings.session ? {...settings, running: 1} : settings;
+    const words = ['group', group?.join(',') ?? '*', ...Object.keys(values).length > 0 ? limitWords(values) : []];
+    if (session)
+        words.push('session', session === 'forever' ? session : String(Math.round(session * 1000)));
+    registry.limits = {...registry.limits, [name]: {settings, words}};
+}
+
+module.exports = {declare, limit};

@@ -82,7 +82,7 @@ class Held {
         this.#payload = objectRead(text, fn);
         [this.#timeout, this.#deadline] = [task.timeout, start + task.timeout * 1000];
         this.run = new Run(
-            {run: task.run_id, task, steps, workflows: steps, step_clock: steps, emits: steps,
+            {run: task.run_id, task, steps, workflows: steps, step_clock: steps, emits: steps, sessions: steps,
              check: replays, timeout: task.timeout, deadline: this.#deadline},
             (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
             (run, value) => this.end(jsonRead(answerFrame(run, value))));
@@ -161,6 +161,8 @@ class Held {
         try {
             if (op === 'value')
                 return {result: this.#pieces.get(name, detail)};
+            if (op === 'session')
+                return objectRead(this.#call('SESSION', this.#name, name));
             const text = large ? this.#encodeLarge(name, value) : value ? this.#encode(value) : '';
             reply = this.#call('STEP', this.#name, op, name, detail, text, ...children);
             if (large)
@@ -227,6 +229,8 @@ class Held {
                 this.check();
         } else if (type === 'output') {
             this.#log(text);
+        } else if (type === 'store') {
+            this.#call('STORE', this.#name, frame.name, frame.value === null ? '' : this.#encode({result: frame.value}));
         } else if (type === 'spend') {
             if (this.#call('SPEND', this.#name, limitStored(frame.limit), frame.cost))
                 warn(this.run, `spend names ${frame.limit}, which is no limit of the run, and so counts nothing.`);
@@ -256,6 +260,7 @@ class Held {
     end(frame) {
         if (this.#isOver)
             return;
+        frame = Run.sessions(this.run)?.end(frame) ?? frame;
         this.#isOver = true;
         Run.close(this.run);
         this.#log(frame.traceback ?? '');

@@ -27,6 +27,7 @@ const {siblingsEnd, siblingsWatch} = require('./sibling_promises.js');
 const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
 const FAILED = '{"type":"failed"'; // how that frame begins
+const DONE = '{"type":"done"';
 const GRACE_S = 5; // unless the worker has been given another
 // A handler usually goes on after an error that it has not caught. Nobody can end it in an
 // application's process, where its next try would run beside it, so it has this long.
@@ -78,10 +79,18 @@ function helloFrame(isGuest) {
             settings: Object.fromEntries(settings),
             ...registry.limits && {limits: Object.fromEntries(
                 Object.entries(registry.limits).map(([name, one]) => [name, one.settings]))},
+            ...Object.values(registry.limits ?? {}).some((one) => one.settings.session) && {sessions: true},
             ...!isGuest && process.env.STINT_URL && {url: process.env.STINT_URL},
             ...checkMode.isOn && {check: checkMode.schedules, came_to: true, named_groups:
                 [...registry.tasks.values()].flatMap(({defaults}) => defaults.group ?? [])},
             name: `node ${process.versions.node}`};
+}
+
+/** Lets the sessions of a run send their stores, or fail it. Returns its last frame.
+ * @param {Run} run @param {string} frame */
+function withSessions(run, frame) {
+    const other = Run.sessions(run)?.end(frame.startsWith(DONE) ? {type: 'done'} : JSON.parse(frame));
+    return other === undefined ? frame : JSON.stringify(other);
 }
 
 /** Writes to the process's log, and to the output of no run.
@@ -348,7 +357,7 @@ class Child {
     #draft(going, frame) {
         const nUnderWay = this.#runs.size - (this.#nTaken - this.#nBegun);
         if (nUnderWay > 1 && going.hasDrafts && !going.fault && this.#going(going.run))
-            this.#sendLast(going.run, `{"draft":true,${(going.early ?? frame).slice(1)}`);
+            this.#sendLast(going.run, `{"draft":true,${withSessions(going.run, going.early ?? frame).slice(1)}`);
         return frame;
     }
 
@@ -369,12 +378,12 @@ class Child {
         const {run} = going;
         if (this.#going(run) === undefined)
             return;
+        let last = withSessions(run, going.early ?? frame);
         outputUntap(run);
         Run.close(run);
         this.#runs.delete(run.runId);
         if (going.isSole)
             current.sole = null;
-        let last = going.early ?? frame;
         if (last.startsWith(FAILED)) {
             if (!going.fault)
                 this.#excuse(going);

@@ -26,6 +26,7 @@ const {undoAll} = require('../workflows/undo.js');
 const {ARGUMENTS, Defaults} = require('../workflows/values/stored_defaults.js');
 const {Workflow} = require('../workflows/workflow.js');
 const {warn} = require('../workflows/warn.js');
+const {FIRST_N, RunSessions, SESSIONS} = require('./sessions.js');
 
 const PROGRESS_MS = 100; // people do not read faster
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
@@ -75,6 +76,9 @@ class Run {
     /** @type {number | undefined} when isLastAttempt was last read as true */
     #readLastMs;
     #hasSteps;
+    #hasSessions;
+    /** @type {RunSessions | undefined} from its first load or store on */
+    #sessions;
     #mayEmit;
     #again = null; // the text of that frame
     #saves = []; // of each that waits: its number, and what answers it
@@ -117,6 +121,7 @@ class Run {
         this.error = undefined; // what its answer() has failed it with
         this.undoneStatus = this.undoneValue = undefined; // within an undo, those of its step
         this.#hasSteps = frame.steps === true;
+        this.#hasSessions = frame.sessions === true;
         this.#mayEmit = frame.emits === true;
         if (frame.step_clock === true)
             this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
@@ -265,6 +270,20 @@ class Run {
                                           : stateText(frame, state);
     }
 
+    // Returns undefined in a call with collect.
+    [SESSIONS]() {
+        if (this.#hasSteps)
+            this.#sessions ??= new RunSessions(this, (text) => this.#isOver || this.#send(text),
+                                               () => this.#steps?.flow, this.#hasSessions);
+        return this.#sessions;
+    }
+
+    /** For this package.
+     * @param {Run} run */
+    static sessions(run) {
+        return run.#sessions;
+    }
+
     // ---- Workflows: see index.d.cts -----------------------------------------
 
     /** @param {string} name of a function @param {boolean} [isDirect] */
@@ -337,7 +356,8 @@ class Run {
         const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
         flow.replay = this.#replay;
         flow.defaults = this.#defaults;
-        flow.isSaving = () => this.#saves.length > 0;
+        flow.isSaving = () => this.#saves.length > 0 || this.#sessions?.isLoading === true;
+        this.#sessions?.turnsKeep(flow);
         journal.mustLeave = this.#mustLeave;
         journal.isStrict = this.#isStrict;
         journal.clockOffsetMs = this.#clockOffsetMs ?? 0;
@@ -458,6 +478,10 @@ class Run {
     /** For this package: takes a frame "stepped".
      * @param {Run} run @param {Record<string, any>} frame */
     static stepped(run, frame) {
+        if (frame.n >= FIRST_N) {
+            run.#sessions?.hear(frame);
+            return;
+        }
         // When a step has ended, the task has all its retries again.
         if (run.task.attempt > 1 &&
             (frame.stored || ['COMPLETED', 'FAILED'].includes(frame.step?.status)))
@@ -530,6 +554,7 @@ class Run {
         for (const one of run.runs)
             Run.abort(one, why);
         Run.saved(run, Infinity, false);
+        run.#sessions?.hangUp();
         run.#steps?.flow.journal.hangUp(why);
     }
 

@@ -44,7 +44,7 @@ def limit_words(values: Mapping[str, Any]) -> list[str]:
     return words
 
 
-def _route(link: Link, group: str, limit: str) -> str:
+def limit_route(link: Link, group: str, limit: str) -> str:
     """Returns the part that has the original settings of the limit."""
     customer = customer_of(limit) if is_limit(limit) else None
     return (group if customer is None
@@ -56,7 +56,7 @@ def limit_set(link: Link, group: str, limit: str, words: list[str]) -> None:
     with link.deadline.call():
         link.groups_wanted(group)
         link.register(group)
-        link.call("set_limit", _route(link, group, limit), limit, *words)
+        link.call("set_limit", limit_route(link, group, limit), limit, *words)
         if link.parts_of(group) == 1:
             return
         name, slash, _ = limit.partition("/")
@@ -95,8 +95,8 @@ def limits_list(link: Link, group: str, limit: str | None) -> Limits:
     """A name has the settings of part 0, and the counts of all parts."""
     link.groups_wanted(group)
     rows: dict[str, dict[str, Any]] = {}
-    for part in ([_route(link, group, limit)] if limit and "/" in str(limit)
-                 else link.parts([group])):
+    for part in ([limit_route(link, group, limit)]
+                 if limit and "/" in str(limit) else link.parts([group])):
         for row in _part_list(link, part, limit):
             if (first := rows.setdefault(row["limit"], row)) is not row:
                 first.update({count: first[count] + row[count] for count in row

@@ -8,8 +8,9 @@ from typing import Any
 
 from .._base import json as _json
 from .._base.errors import Error
-from .._base.generated import (JSON_DEPTH_MAX, SIGNAL_BYTES_MAX,
-                               STATE_BYTES_MAX, VALUE_BYTES_MAX)
+from .._base.generated import (JSON_DEPTH_MAX, SESSION_BYTES_MAX,
+                               SIGNAL_BYTES_MAX, STATE_BYTES_MAX,
+                               VALUE_BYTES_MAX)
 from .._queueing.encryption import keys_load
 
 
@@ -28,6 +29,11 @@ def _text(name: str, value: Any, most: int) -> str:
 def state_copy(state: Any) -> Any:
     """Returns the state as later runs get it. Raises Error."""
     return json.loads(_text("the state", state, STATE_BYTES_MAX))
+
+
+def session_text(name: str, value: Any) -> str:
+    """Returns the JSON of a session's value. Raises Error."""
+    return _text(f"the value of the session {name}", value, SESSION_BYTES_MAX)
 
 
 def _without_halves(v: Any, room: int = JSON_DEPTH_MAX) -> Any:

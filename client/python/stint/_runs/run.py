@@ -32,6 +32,7 @@ from . import save_order
 if TYPE_CHECKING:
     from .._client.client import Client
     from .._client.job import Job
+    from .._worker.sessions import RunSessions
     from .._workflows.method_types import (AwaitedSteps, Child, ChildOfOne,
                                            Item, P, T, WithOptions)
     from .._workflows.steps.blobs import Blob
@@ -134,7 +135,7 @@ class Run:
 
     # Python is slow to make an object with 30 attributes or more in its dict.
     __slots__ = ("__dict__", "__weakref__", "_awaited", "_began", "_deadline",
-                 "_error", "_has_steps",
+                 "_error", "_has_sessions", "_has_steps",
                  "_is_guest", "_is_in_function", "_is_last", "_is_over",
                  "_may_emit", "_must_leave", "_overlaps", "_read_last_at",
                  "_reason",
@@ -142,6 +143,7 @@ class Run:
                  "_timeout_s", "_until")
 
     _flow: Workflow | None = None  # from its first step on
+    _sessions: RunSessions | None = None  # from its first load or store on
     # What its function has got, if annotations have converted that.
     _arguments: tuple[list[Any], dict[str, Any]] | None = None
     _outer: Run | None = None  # for a plain call, the run that makes it
@@ -199,6 +201,7 @@ class Run:
         self.signal_data: Any = task.get("step", {}).get("signal")
         # False in a plain call, and in a function with collect.
         self._has_steps = frame.get("steps") is True
+        self._has_sessions = "sessions" in frame
         self._may_emit = frame.get("emits") is True
         self._must_leave = "leave" in frame  # it begins no new step
         self._saving = threading.Lock()
@@ -458,6 +461,8 @@ class Run:
         self._saved.put(False)
         if self._flow is not None:
             self._flow.hang_up()
+        if self._sessions is not None:
+            self._sessions.hang_up()
 
     # ---- Workflows ----------------------------------------------------------
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Any
 
 from .._base.errors import Error
 from .._base.ids import GROUP, is_limit
@@ -37,5 +38,18 @@ def limit(name: str, *, running: Setting = None, rate: Setting = None,
             for one in groups)):
         raise Error("group must be the name of a group, or a list of them",
                     "INVALID")
-    registry.limits[name] = (settings if group is None
-                             else {**settings, "group": groups})
+    declare(name, settings if group is None else {**settings, "group": groups})
+
+
+def declare(name: str, settings: dict[str, Any]) -> None:
+    """A session and a limit with its name add up, in either order."""
+    before = registry.limits.get(name, {})
+    if ("session" in before) != ("session" in settings):
+        if {before.get("running", 1), settings.get("running", 1)} != {1}:
+            raise Error(f"{name} is a session, so its running is always 1",
+                        "INVALID")
+        if before.get("group") not in (None, (before | settings).get("group")):
+            raise Error(f"the session {name} and its limit need the same group",
+                        "INVALID")
+        settings = before | settings
+    registry.limits[name] = settings

@@ -33,10 +33,15 @@ def _cron_next(text: bytes, after_ms: bytes) -> bytes:
     return b"" if ms is None else b"%d" % ms
 
 
-def _declaration(group: Sequence[str] = "*", **settings: Any) -> str:
+def _declaration(group: Sequence[str] = "*", session: float | str = "",
+                 **settings: Any) -> str:
     """Returns the settings of a limit as declare_limits.lua takes them."""
-    return " ".join(["group", ",".join(group),
-                     *(limit_words(settings) if settings else ())])
+    words = limit_words(settings | {"running": 1} if session
+                        else settings) if session or settings else []
+    if session:
+        words += ["session", session if isinstance(session, str)
+                  else str(round(session * 1000))]
+    return " ".join(["group", ",".join(group), *words])
 
 
 def _line(word: object) -> bytes:

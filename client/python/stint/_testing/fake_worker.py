@@ -96,7 +96,7 @@ class Held:
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
                         **({"workflows": True, "step_clock": True,
-                            "emits": True} if steps else {}),
+                            "emits": True, "sessions": True} if steps else {}),
                         "timeout": task["timeout"],
                         "deadline": self._deadline_ms}, self._hear,
                        partial(steps_of, self))
@@ -159,8 +159,21 @@ class Held:
             self._server.call("SAVE", self._name,
                               self._encode(state=frame["state"], **saver))
             run._saved.put(True)
+        elif frame["type"] == "store":
+            self._server.call("STORE", self._name, frame["name"], "" if frame[
+                "value"] is None else self._encode(result=frame["value"]))
+        elif frame["type"] == "step" and run._sessions:
+            self._tick(frame)
+            run._sessions.hear({"n": frame["n"], **self._load(frame["name"])})
         else:
             self.end(answered(frame["value"], run, handlers[run.function]))
+
+    def _load(self, session: str) -> dict[str, Any]:
+        try:
+            return _object(self._server.call("SESSION", self._name, session))
+        except ResponseError as why:
+            code, _, text = str(why).partition(" ")
+            return {"code": code, "error": text}
 
     def tell_step(self, run: Run, text: str, loop: object) -> bool:
         self.ask_step(run, text, 0)
@@ -286,6 +299,8 @@ class Held:
         """Reports the last frame of the run, once."""
         if self._is_over:
             return
+        if self.run._sessions is not None:
+            frame = self.run._sessions.end(frame)
         self._is_over = self.run._is_over = True
         self.run._hang_up()
         self._log(frame.get("traceback", ""))

@@ -48,6 +48,7 @@ from . import cancel, cancel_shield, invoke, output
 from .cancel import Gate
 from .event_loop import SIGNAL_S, Loop
 from .frames import BrokenFrame, Frames, Outlet, decode, frame
+from .sessions import FIRST_N
 from .threads import Threads
 
 NAG_S = 0.1     # repeats the signal: one just before a system call is missed
@@ -295,6 +296,8 @@ class Session:
         if active.early is not None:
             o = dict(active.early, **({"lingers": True} if "lingers" in o
                                       else {}))
+        if run._sessions is not None:
+            o = run._sessions.end(o)
         if run._read_last_at is not None and o["type"] == "failed":
             o = dict(o, last=int((time.monotonic() - run._read_last_at) * 1000))
         data = frame(outcome.text_of(o, run))
@@ -487,6 +490,8 @@ class Session:
         awaited = []
         for o in answers:
             active = self._active.get(o["run"])
+            if o["n"] >= FIRST_N and active and active.run._sessions:
+                active.run._sessions.hear(o)
             flow = active.run._flow if active is not None else None
             if flow is None:
                 continue
@@ -660,6 +665,8 @@ class Session:
                                  if h.defaults.get("group_name")]}
                if check_mode.is_on else {}),
             **({"limits": registry.limits} if registry.limits else {}),
+            **({"sessions": True} if any(
+                "session" in one for one in registry.limits.values()) else {}),
             "settings": {name: dict(h.reported(), **unsynchronized(h),
                                     source=_checksum(h.origin.file))
                          for name, h in handlers.items()}}))
