@@ -87,16 +87,5 @@ def figures(results: dict[str, Any], with_goals: bool) -> str:
 
 
 def write(head: str, results: dict[str, Any]) -> None:
-    """The README keeps its figures for an engine that is left out."""
-    found = results["speed"]
-    manual.replace("docs/guides/workflows.md", "bench/compare",
+    manual.replace("docs/performance.md", "workflows",
                    f"\n\n{head}{figures(results, False)}\n")
-    spans = [f"{min(some):.1f} to {max(some):.1f} for {title}"
-             for title in SHAPES if (some := ratios(found, title))]
-    if spans:
-        manual.replace("README.md", "Restate",
-                       f"Stint's rate, divided by Restate's, is {spans[0]}, "
-                       f"{spans[1]}, and {spans[2]}.")
-    if isinstance(found["dbos-python"], dict):
-        times = found["stint-python"]["rate"] / found["dbos-python"]["rate"]
-        manual.replace("README.md", "DBOS", f"{times:.1f}")

@@ -7,7 +7,7 @@ endforeach()
 foreach(name node python)
   stint_add_test(lint/${name} COMMAND ${tests_dir}/lint/${name})
 endforeach()
-foreach(name layers limits links luacheck rooms rules)
+foreach(name layers limits links luacheck questions rooms rules)
   stint_add_test(lint/${name}
     COMMAND ${python} -B ${tests_dir}/lint/${name}.py ${PROJECT_SOURCE_DIR})
 endforeach()

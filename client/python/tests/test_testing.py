@@ -232,6 +232,8 @@ class Applications(unittest.TestCase):
             "test_add.py": example("docs/guides/testing.md", "def test_"),
             "test_shop.py": shop + example("docs/guides/workflows.md",
                                            "def test_"),
+            "test_page.py": example("docs/guides/assistants.md", "def nightly")
+            + example("docs/guides/assistants.md", "def test_"),
             "test_readme.py": helpers + "from stint import current_run\n"
             + example("README.md", "def fulfil") + README_TEST}
         for name, code in files.items():  # two of them define the same tasks

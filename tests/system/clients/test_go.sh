@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# The package for Go: its linters and tests, its README as a user follows it, and one
+# The package for Go: its linters and tests, its pages as a user follows them, and one
 # workflow across TypeScript, Python and Go. It shares Go's compiled libraries with
 # test_table.sh. MANY=1 adds the race detector, which compiles them again.
 . "$(dirname "$0")/../lib.sh"
@@ -50,7 +50,7 @@ in_package "and there with encryption" STINT_URL="$STINT_URL" STINT_KEY_FILE="$t
     "$tmp/go.test" -test.timeout 5m
 unset STINT_URL
 
-# ---- The README, with the package from a git URL -----------------------------------
+# ---- The package's page, with the package from a git URL ---------------------------
 
 mkdir -p origin.git/client
 cp -r "$root/client/go" origin.git/client
@@ -69,6 +69,20 @@ cp "$root/client/go/go.sum" .
 exits "and installs the package" 0 env GOPRIVATE=git.invalid/stint.git go mod tidy
 doc_run
 doc_stop
+
+# ---- The tutorial, with the package from a folder ----------------------------------
+
+mkdir "$tmp/tutorial"
+(
+    cd "$tmp/tutorial" || fail "no folder"
+    doc=$root/docs/tutorial/go.md doc_pause=0
+    cp "$root/client/go/go.sum" .
+    while read -r line; do
+        exits "$line" 0 sh -c "${line//PATH\/TO\/CHECKOUT/$root}"
+    done < <(sed -n 's/^    \(go mod\)/\1/p' "$doc")
+    trap doc_stop EXIT
+    doc_run
+) || fail "the tutorial"
 
 # ---- One workflow across three languages -------------------------------------------
 

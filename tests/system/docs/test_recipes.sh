@@ -34,8 +34,13 @@ stop_started
 cd "$tmp" || fail "no directory"
 sed -n '/^# tasks.py/,/^```/p' "$root/README.md" | sed '$d' >tasks.py
 start worker "$STINT" worker --python tasks
-exits "README.md" 0 sh -c "$(grep '^    python3 -c' "$root/README.md")"
-equal "its result" 3 "$out"
+exits "README.md" 0 python3 tasks.py
+exits "stint why" 0 "$STINT" why orders
+contains "says when the task is due" "QUEUED: It is due in" "$out"
+exits "run-now" 0 "$STINT" run-now orders
+has_run() { [ "$(field times_run orders)" = 1 ]; }
+until_true 30 "the task runs" has_run
+exits "stop-task" 0 "$STINT" stop-task orders
 stop_started
 
 cp "$here"/docs/tour.{py,mjs} .
