@@ -49,7 +49,7 @@ static const struct wire {
     {"one of three", "+one\r\n", NULL, 0, END_STAY, 1, "in time"},
     {"dripping", "$100000\r\n", "x", 20000, END_STAY, 0, "in time"},
     {"an endless line", "+", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx",
-     0, END_STAY, 0, NULL},
+     0, END_STAY, 0, "64 MiB"},
     {"a huge string", "$700000000\r\n", TEN(TEN("0123456789")), 0, END_STAY, 0,
      "64 MiB"},
     {"a huge array", "*2000000\r\n", NULL, 0, END_STAY, 0, "64 MiB"},

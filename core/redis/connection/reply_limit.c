@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "reply_limit.h"
 
+#include <string.h>
+
 #include <hiredis/hiredis.h>
 
 #include "bounds.h"
+
+/* hiredis searches an unfinished line from its start after each read. */
+#define LINE_BYTES (1 << 20)
 
 int reply_limit_take(struct reply_limit *l, int is_first, size_t bytes,
                      size_t elements)
@@ -23,7 +28,10 @@ int reply_limit_take(struct reply_limit *l, int is_first, size_t bytes,
 int reply_limit_look(struct reply_limit *l, const struct redisReader *reader)
 {
     /* What is parsed lies before pos until hiredis drops it. */
-    if (reader->len - reader->pos <= REPLY_BYTES_MAX + 64)
+    size_t n = reader->len - reader->pos;
+    if (n <= LINE_BYTES ||
+        (n <= REPLY_BYTES_MAX + 64 &&
+         memchr(reader->buf + reader->pos, '\n', LINE_BYTES)))
         return 0;
     l->is_over = 1;
     return -1;
@@ -31,8 +39,10 @@ int reply_limit_look(struct reply_limit *l, const struct redisReader *reader)
 
 const char *reply_limit_reason(const struct reply_limit *l, const char *text)
 {
-    return l->is_over ? "its reply is larger than 64 MiB or a million elements"
-                      : text;
+    return l->is_over
+               ? "its reply is larger than 64 MiB or a million elements, "
+                 "or has a line of over 1 MiB"
+               : text;
 }
 
 /* ---- hiredis's own functions, behind the limit ----------------------------- */
