@@ -100,7 +100,8 @@ static void reply_look(enum step_op op, char *const *texts, size_t n)
     const redisReply reply = {
         .type = REDIS_REPLY_ARRAY, .elements = n, .element = at};
     struct cached_journal *j = step_cache_take(&w.steps.cache, "main", "a");
-    answer_look(op == STEP_OP_LOAD ? step_page_write(&w, &h, j, "0", &reply)
+    const struct step_ask ask = {.detail = "0", .children = (char[]){""}};
+    answer_look(op == STEP_OP_LOAD ? step_page_write(&w, &h, j, &ask, &reply)
                                    : step_answer_write(&w, &h, &reply, NULL));
     cached_journal_free(j);
 }

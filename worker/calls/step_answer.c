@@ -171,14 +171,26 @@ static int page_add(struct answer *a, const struct cached_journal *j,
 {
     size_t end = *next != '\0' ? strtoul(next, NULL, 10) : j->n;
     check(buf_add_str(&a->text, "{\"steps\":[") == 0);
-    for (size_t i = from; i < end; i++) {
-        if (a->text.len > PAGE_BYTES)
+    for (size_t i = from, n = 0; i < end; i++) {
+        if (j->is_of_child && (i >= j->n || j->rows[i] == nullptr))
+            continue;
+        /* A child's version stands for the whole page. */
+        if (a->text.len > PAGE_BYTES && !j->is_of_child)
             return buf_printf(&a->text, "],\"next\":\"%zu\"", i);
-        if (buf_add_str(&a->text, i > from ? "," : "") < 0 ||
+        if (buf_add_str(&a->text, n++ > 0 ? "," : "") < 0 ||
             step_add(a, i < j->n ? j->rows[i] : NULL) < 0)
             return -1;
     }
     return buf_add_str(&a->text, "]") || word_add(&a->text, "next", next);
+}
+
+static int version_add(struct answer *a, const struct cached_journal *j,
+                       const struct redisReply *reply)
+{
+    const char *version = j->version != nullptr ? j->version : "";
+    return buf_printf(&a->text, ",\"cached\":%" PRId64 ",\"version\":\"%.*s\"",
+                      reply_i64(reply, reply_n(reply) / 3 * 3),
+                      (int)strspn(version, "0123456789abcdef "), version);
 }
 
 static struct answer answer_begin(const struct worker *w, const struct held *h)
@@ -210,13 +222,15 @@ char *step_answer_write(const struct worker *w, struct held *h,
 }
 
 char *step_page_write(const struct worker *w, struct held *h,
-                      struct cached_journal *j, const char *from,
+                      struct cached_journal *j, const struct step_ask *ask,
                       const struct redisReply *reply)
 {
     struct answer a = answer_begin(w, h);
     size_t len;
-    return answer_end(&a, h,
-                      page_keep(&a, j, reply) ||
-                          page_add(&a, j, strtoul(from, NULL, 10),
-                                   reply_str(reply, 2, &len)));
+    return answer_end(
+        &a, h,
+        page_keep(&a, j, reply) ||
+            page_add(&a, j, strtoul(ask->detail, NULL, 10),
+                     reply_str(reply, 2, &len)) ||
+            (ask->children != nullptr && version_add(&a, j, reply)));
 }

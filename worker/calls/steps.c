@@ -181,8 +181,7 @@ static void step_heard(struct worker *w, struct step_call *call,
     else if (is_awaited && call->ask.is_brief && is_stored(reply))
         check((call->answer = strdup("{\"stored\":true}")) != NULL);
     else if (is_awaited && call->journal != NULL)
-        call->answer =
-            step_page_write(w, h, call->journal, call->ask.detail, reply);
+        call->answer = step_page_write(w, h, call->journal, &call->ask, reply);
     else if (is_awaited)
         call->answer = step_answer_write(
             w, h, reply, call->large != NULL ? call->value : NULL);
@@ -252,8 +251,11 @@ static void args_add_load(struct args *a, struct worker *w,
                           struct step_call *call)
 {
     const struct held *h = call->caller->held;
+    const char *since = call->ask.children;
     struct cached_journal *j =
-        step_cache_take(&w->steps.cache, h->group->name, h->run.id);
+        since != nullptr && *since != '\0'
+            ? cached_journal_of_child(since)
+            : step_cache_take(&w->steps.cache, h->group->name, h->run.id);
     call->journal = j;
     args_add_str(a, call->ask.detail);
     args_add_str(a, j->version != NULL ? j->version : "");

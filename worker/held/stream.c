@@ -53,7 +53,8 @@ static struct stream_value *value_new(struct run_stream *s,
     if (given->step != NULL)
         snprintf(origin, sizeof(origin), "=%s", given->step);
     else if (!given->is_new)
-        snprintf(origin, sizeof(origin), "%" PRId64, ++s->n_outside);
+        snprintf(origin, sizeof(origin), "%" PRId64,
+                 given->n_earlier + ++s->n_outside);
     struct stream_value *v = malloc(sizeof(*v) + strlen(origin) + 1);
     check(v != NULL);
     *v = (struct stream_value){.n = ++s->n_emitted};

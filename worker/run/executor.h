@@ -122,6 +122,9 @@ struct run_value {
     size_t len;
     const char *step; /* the step of a workflow that emits it, or NULL */
     int is_new;       /* No replay emits it again. */
+    /* How many values a warm function has emitted outside of steps before this
+     * run. */
+    int64_t n_earlier;
 };
 typedef void (*executor_emit_fn)(struct run *run, const struct run_value *value,
                                  void *arg);

@@ -19,6 +19,7 @@
 #include "text/utf8.h"
 
 #define N_DIGITS_MAX 16 /* as many as 2^53 has */
+#define SINCE_LEN    400 /* as VERSION_MAX in cached_steps.lua */
 
 static const char *const ops[STEP_OP_N] = {
     [STEP_OP_COMPLETE] = "complete", [STEP_OP_FAIL] = "fail",
@@ -196,6 +197,23 @@ static void undo_function_copy(struct step_ask *ask)
         snprintf(ask->detail, sizeof(ask->detail), "function=%s", name);
 }
 
+static int since_read(struct step_ask *ask, const char *json,
+                      struct stint_err *err)
+{
+    char since[SINCE_LEN + 1];
+    struct frame_text member = {};
+    member.text = frame_value(json, "since", &member.len);
+    ask->value = nullptr;
+    ask->value_len = 0;
+    ask->is_brief = 0;
+    if (string_read(member, since, sizeof(since)) < 0)
+        return err_set(err, STINT_INVALID,
+                       "step: since must be the version of an earlier load");
+    if (member.text != nullptr)
+        check((ask->children = strdup(since)) != nullptr);
+    return 0;
+}
+
 void step_ask_close(struct step_ask *ask)
 {
     free(ask->rest);
@@ -250,6 +268,8 @@ int step_ask_read(struct step_ask *ask, const char *json,
                        "step: timeout_ms must be a whole number above 0");
     if (ask->op == STEP_OP_TAKE || ask->op == STEP_OP_GIVE)
         return rules_read(ask, json, err);
+    if (ask->op == STEP_OP_LOAD)
+        return since_read(ask, json, err);
     const char *brief = all[BRIEF].text;
     ask->is_brief =
         ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';

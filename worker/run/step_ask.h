@@ -52,7 +52,8 @@ struct step_ask {
     const char *large;
     size_t large_len;
     char *rest;
-    /* With blanks between; owned, or NULL. TAKE and GIVE have their rules here. */
+    /* With blanks between; owned, or NULL. TAKE and GIVE have their rules here,
+     * and LOAD has its member `since`. */
     char *children;
 };
 

@@ -41,6 +41,15 @@ void cached_journal_renew(struct cached_journal *j, size_t n,
     check(j->version != NULL || *version == '\0');
 }
 
+struct cached_journal *cached_journal_of_child(const char *version)
+{
+    struct cached_journal *j = calloc(1, sizeof(*j) + 1);
+    check(j != nullptr);
+    j->is_of_child = true;
+    cached_journal_renew(j, 0, version);
+    return j;
+}
+
 /* Copies a text with its NUL to *at, and moves *at behind it. */
 static const char *text_copy(char **at, const char *text, size_t len)
 {
@@ -124,7 +133,7 @@ struct cached_journal *step_cache_take(struct step_cache *cache,
 
 void step_cache_put(struct step_cache *cache, struct cached_journal *j)
 {
-    if (j->version == NULL) {
+    if (j->version == NULL || j->is_of_child) {
         cached_journal_free(j);
         return;
     }

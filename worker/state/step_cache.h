@@ -24,7 +24,10 @@ struct cached_journal {
     size_t n, cap;
     size_t row_bytes;
     char *version; /* owned, or NULL */
-    char key[];    /* PART/ID */
+    /* A child has the steps of this version, and the rows are only those that
+     * it lacks. */
+    bool is_of_child;
+    char key[]; /* PART/ID */
 };
 
 /* All zero is an empty one. */
@@ -38,11 +41,13 @@ struct step_cache {
  * nothing evicts it while a load relies on it. Put it back, or free it. */
 struct cached_journal *step_cache_take(struct step_cache *cache,
                                        const char *part, const char *id);
-/* Takes over the journal, and frees it unless it has a version. Evicts the
- * oldest ones beyond STEP_CACHE_BYTES_MAX. */
+/* Takes over the journal, and frees it unless it has a version and all its rows.
+ * Evicts the oldest ones beyond STEP_CACHE_BYTES_MAX. */
 void step_cache_put(struct step_cache *cache, struct cached_journal *j);
 void step_cache_close(struct step_cache *cache);
 
+/* Returns a journal without rows, for a child that has this version. */
+struct cached_journal *cached_journal_of_child(const char *version);
 /* Frees all but the first n steps, and sets the version, which may be empty. */
 void cached_journal_renew(struct cached_journal *j, size_t n,
                           const char *version);

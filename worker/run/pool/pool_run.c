@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 
 #include "err.h"
@@ -337,6 +338,9 @@ void pool_run_on_emit(struct pool_run *e, const struct json_t *frame,
                               .is_new =
                                   json_is_true(json_object_get(frame, "new"))};
     value.json = frame_value(json, "value", &value.len);
+    value.n_earlier = (int64_t)MAX(
+        MIN(json_number_value(json_object_get(frame, "earlier")), INT32_MAX),
+        0);
     if (value.json == NULL)
         resident_break(&e->entry->resident, "an emit without a value");
     else if (value.step != NULL &&
