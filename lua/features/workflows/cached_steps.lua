@@ -5,7 +5,7 @@
 --
 -- The worker has the first COUNT steps. Each OPEN is the index of one that may still change, and
 -- that it reads again: a step that has not ended, or a part of such a call. LAST is the index of the
--- step that had ended last.
+-- step that had ended last, or else one that no step has.
 --
 -- The rule that must not break: whatever changes a step that has ended also changes DIGEST.
 -- - A requeue, a cut and a new start change the counters in the record.
@@ -21,6 +21,7 @@ local concat, match = table.concat, string.match
 
 local OPEN_MAX = 50 -- A version ends before the next step that is open.
 local VERSION_MAX = 400 -- bytes
+local NO_STEP = '99999'
 
 local cached_steps = {}
 
@@ -41,7 +42,7 @@ function cached_steps.read(base, id, r, version)
         return cache
     end
     local found = redis.call('HMGET', cache.key, 'reopened', 'last')
-    cache.reopened, cache.last = found[1] or '', match(found[2] or '', '%d+$') or '0'
+    cache.reopened, cache.last = found[1] or '', match(found[2] or '', '%d+$') or NO_STEP
     local words, count, last, open, digest = match(#version <= VERSION_MAX and version or '',
                                                    '^((%d+) (%d+)([ %d]*)) (%x+)$')
     count = tonumber(count or '0')
