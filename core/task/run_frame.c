@@ -20,6 +20,8 @@ int run_frame_end(struct buf *to, struct run_frame f)
         rc =
             buf_add_str(to, ",\"emits\":true,\"step_clock\":true,"
                             "\"steps\":true,\"undos\":true,\"workflows\":true");
+    if (rc == 0 && f.has_sessions && !f.is_collection)
+        rc = buf_add_str(to, ",\"sessions\":true");
     if (rc == 0 && f.is_concurrent)
         rc = buf_add_str(to, ",\"drafts\":true,\"concurrent\":true");
     if (rc == 0 && f.must_leave)

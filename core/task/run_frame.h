@@ -11,6 +11,7 @@ struct run_frame {
     bool is_collection; /* Such a run has no steps, and emits nothing. */
     bool is_concurrent;
     bool must_leave;
+    bool has_sessions; /* The hello of its process has asked for them. */
 };
 
 /* Writes the frame up to its task. `name` must need no escapes in JSON. */

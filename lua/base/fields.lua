@@ -27,7 +27,7 @@ fields.KEYS = {
     'owner', 'arrives', 'move', 'leaves', 'pending', 'began', 'failing', 'trials',
     'woke', 'wasat', 'held', 'unbooked', 'took', 'stepheld', 'want', 'wantcost',
     'wantby', 'wantsince', 'wanttill', 'ownlimits', 'owncosts', 'unsent', 'refused',
-    'emitted', 'result', 'values', 'putoff'
+    'emitted', 'result', 'values', 'putoff', 'sessions', 'blocks'
 }
 
 -- The names, in the same order.
@@ -65,7 +65,7 @@ fields.NAMES = {
     'was_failing', 'failed_trials', 'woke', 'former_slot', 'times_held', 'is_unbooked',
     'has_taken', 'step_has_held', 'wanted', 'wanted_costs', 'wanted_by', 'wanted_since',
     'wanted_until', 'own_limits', 'own_costs', 'unsent_since', 'refused_rows',
-    'emitted', 'result_bytes', 'values_bytes', 'first_due'
+    'emitted', 'result_bytes', 'values_bytes', 'first_due', 'sessions', 'blocks'
 }
 
 -- The name for each key. A script for EVALSHA would spend much of its time on making
@@ -137,7 +137,8 @@ fields.NAME_BY_KEY = {
     ['wantsince'] = 'wanted_since', ['wanttill'] = 'wanted_until',
     ['ownlimits'] = 'own_limits', ['owncosts'] = 'own_costs',
     ['unsent'] = 'unsent_since', ['refused'] = 'refused_rows', ['emitted'] = 'emitted',
-    ['result'] = 'result_bytes', ['values'] = 'values_bytes', ['putoff'] = 'first_due'
+    ['result'] = 'result_bytes', ['values'] = 'values_bytes', ['putoff'] = 'first_due',
+    ['sessions'] = 'sessions', ['blocks'] = 'blocks'
 }
 
 -- The position of each name.
@@ -184,7 +185,8 @@ fields.INDEX_BY_NAME = {
     is_unbooked = 168, has_taken = 169, step_has_held = 170, wanted = 171,
     wanted_costs = 172, wanted_by = 173, wanted_since = 174, wanted_until = 175,
     own_limits = 176, own_costs = 177, unsent_since = 178, refused_rows = 179,
-    emitted = 180, result_bytes = 181, values_bytes = 182, first_due = 183
+    emitted = 180, result_bytes = 181, values_bytes = 182, first_due = 183,
+    sessions = 184, blocks = 185
 }
 
 -- The keys of the fields that task/simple.lua and fast/ can handle.

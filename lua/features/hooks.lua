@@ -38,6 +38,7 @@ local parents = require 'features.links.parents'
 local patch_waits = require 'features.workflows.patch_waits'
 local pending = require 'features.schedules.pending'
 local schedules = require 'features.schedules.schedules'
+local sessions = require 'features.limits.sessions'
 local slot_return = require 'features.limits.slot_return'
 local slot_taking = require 'features.limits.slot_taking'
 local step_slots = require 'features.limits.step_slots'
@@ -156,6 +157,9 @@ function hooks.on_requeue(w, id, r, due, task, turn)
         step_waits.on_requeue(w, id, r)
     end
     if r.limits then
+        if r.sessions or r.status == 'RUNNING' then
+            sessions.on_requeue(w, id, r)
+        end
         turn = slot_return.line_up(w, id, r, due, turn)
     end
     return due, turn
@@ -226,8 +230,10 @@ function hooks.before_end(w, id, r, status)
     if r.own_limits then
         step_waits.end_wait(w, id, r)
         r.keeps_place = nil
+        sessions.before_end(w, id, r)
     elseif r.limits then
         slot_return.free_slots(w, id, r)
+        sessions.before_end(w, id, r)
     end
     if r.has_taken then
         step_slots.end_run(w, id, r)

@@ -96,6 +96,15 @@ local function check_totals(f, key)
     end
 end
 
+-- Checks that each value of a session has its head. No repair can bring either back.
+local function check_sessions(f, key)
+    local heads, values = f.base .. keys.SESSION_HEADS, f.base .. keys.SESSION_VALUES
+    local n_heads, n_values = redis.pcall('HLEN', heads), redis.pcall('HLEN', values)
+    if n_heads ~= n_values and (key == heads or n_heads == 0) then
+        faults.report(f, key .. ': Redis has lost values of sessions, or their heads', 'LEFT')
+    end
+end
+
 local function has_any(r, fields)
     for _, field in ipairs(fields or {}) do
         if r[field] then
@@ -138,6 +147,8 @@ local function check_group_key(f, name, key)
         check_breakers(f, key)
     elseif name == keys.TOTALS and faults.type_of(f, key) == 'hash' then
         check_totals(f, key)
+    elseif name == keys.SESSION_HEADS or name == keys.SESSION_VALUES then
+        check_sessions(f, key)
     elseif not row then
         if not known_keys.has(known_keys.GROUP, name) then
             faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')

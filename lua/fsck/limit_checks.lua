@@ -11,6 +11,7 @@ local limit_state = require 'features.limits.limit_state'
 local limits = require 'features.limits.limits'
 local lines = require 'features.limits.lines'
 local obstacles = require 'features.limits.obstacles'
+local sessions = require 'features.limits.sessions'
 local step_slots = require 'features.limits.step_slots'
 local faults = require 'fsck.faults'
 
@@ -37,6 +38,8 @@ local function belongs_in(r, name)
             -- In data of older versions, a task that keeps its place may still be in :slots. That
             -- is no fault: features/limits/old_lines.lua deals with it.
             return r.slot or r.keeps_place
+        elseif one == limit and r.blocks and sessions.of(r)[limit] then
+            return r.status ~= 'RUNNING'
         elseif one == limit then
             return r.status ~= 'RUNNING' and not r.disabled and not r.open_parents
                 and (r.slot or r.parked or limit_order.line_of(r) ~= limit)
@@ -68,11 +71,12 @@ function limit_checks.check_task(f, id, r)
             -- Older versions have left holders, and tasks that keep their place, out of :naming.
             local is_optional = set == keys.NAMING_OF and r.slot
                 or not r.slot and (r.keeps_place or r.parked)
-            if not is_optional and belongs_in(r, set .. name)
+            local is_blocked = set == keys.NAMING_OF and r.blocks and sessions.of(r)[name]
+            if (is_blocked or not is_optional) and belongs_in(r, set .. name)
                 and not faults.score_in(f, key, id) then
                 faults.report(f, id .. ': is missing from ' .. key)
                 if f.w then
-                    put(f.w, 'ZADD', key, num(set == keys.SLOTS_OF and slot_score or r.next), id)
+                    put(f.w, 'ZADD', key, num(set == keys.SLOTS_OF and slot_score or is_blocked and 0 or r.next), id)
                 end
             end
         end

@@ -4,14 +4,17 @@ local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
 local texts = require 'base.texts'
+local records = require 'base.records'
 local request = require 'task.request'
 local batches = require 'features.links.batches'
+local callers = require 'features.workflows.callers'
 local costs = require 'features.limits.costs'
 local limit_order = require 'features.limits.limit_order'
 local limit_totals = require 'features.limits.limit_totals'
 local limits = require 'features.limits.limits'
 local obstacles = require 'features.limits.obstacles'
 local parents = require 'features.links.parents'
+local sessions = require 'features.limits.sessions'
 
 local refuse = request.refuse
 
@@ -155,6 +158,22 @@ local function count_against(w, q, i, name, counts)
     end
 end
 
+-- Refuses the children that share the key of a session with their workflow. They would wait for each other.
+local function check_children(w, q)
+    for i, line in pairs(q.lines) do
+        for _, name in ipairs(limits.names(line)) do
+            local word = not q.existing[i] and sessions.is_key(w, name) and string.match(q.rules[i], 'caller=(%S+)')
+            local near = word and ({callers.read(q.base, {caller = word})})[3]
+            local r = near and records.decode(redis.call('HGET', q.base .. keys.STATE, near) or '')
+            if r and limits.index_in(limits.names(limits.own(r) or ''), name) then
+                refuse(q, i, 'INVALID', 'limits', string.format(
+                    'of a child cannot have %s, because its workflow blocks that session until it ends',
+                    texts.limit_shown(name)))
+            end
+        end
+    end
+end
+
 -- Refuses the tasks that would exceed the setting `waiting` of one of their limits.
 -- The row of an outbox is committed, so its task is owed.
 function admission.check_limits(w, q)
@@ -164,6 +183,9 @@ function admission.check_limits(w, q)
     local all, counts = limit_order.survey(w, q.lines), {}
     for i = 1, math.min(#all, limits.SINGLE_READS + 1) do
         limits.of(w, all[i]) -- With enough of them, this reads all settings at once.
+    end
+    if q.callers then
+        check_children(w, q)
     end
     if not limit_order.may_bound_waiting(w) then
         return

@@ -72,6 +72,9 @@ function moves.erase(w, id, record)
     if r.has_taken then
         put(w, 'UNLINK', base .. keys.TAKEN_OF .. id)
     end
+    if r.blocks then
+        put(w, 'UNLINK', base .. keys.DELETED_OF .. id)
+    end
     if r.emitted then
         put(w, 'UNLINK', base .. keys.STREAM_OF .. id)
     end

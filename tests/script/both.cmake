@@ -13,7 +13,7 @@ set(both_tests
   test_open_call test_order test_parts test_patch_waits test_pause_group test_change_tasks
   test_progress test_prune test_queue_task test_random test_recover test_release
   test_report test_requeue_task test_resume_task test_retire_schedule test_rewind
-  test_run_now test_save_state test_schedule_orders test_schedules test_search
+  test_run_now test_save_state test_schedule_orders test_schedules test_search test_sessions
   test_set_breaker test_set_limit test_set_priority test_shares test_signal_task test_sleep_step
   test_stand_back test_start test_stats test_stop_run test_stop_task test_store_part test_trim test_retention
   test_unique test_why test_workflows)

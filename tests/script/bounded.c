@@ -220,7 +220,7 @@ static int is_public(const char *verb)
            !strcmp(verb, "explain") || !strcmp(verb, "act") ||
            !strcmp(verb, "queue") || !strcmp(verb, "result") ||
            !strcmp(verb, "show_limits") || !strcmp(verb, "workers") ||
-           !strcmp(verb, "queue_children");
+           !strcmp(verb, "queue_children") || !strcmp(verb, "show_session");
 }
 
 double call(const char *verb, int n, const char *const *args)

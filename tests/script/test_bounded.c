@@ -58,6 +58,23 @@ static void lacked_patches(void)
          NULL, NULL);
 }
 
+/* Makes 1,000 values whose time is over. r1 has the key of a large one. */
+static void sessions(void)
+{
+    make((struct some){"r", 1, RUNNING "_limits=s/1_slot=1_blocks=1",
+                       ":running:w1", 10, 0});
+    eval("local g = '" G "' "
+         "redis.call('HSET', g .. ':limits', 's', 'running=1 session=5') "
+         "redis.call('ZADD', g .. ':slots:s/1', 1, 'r1') "
+         "for i = 1, 1000 do"
+         "    redis.call('HSET', g .. ':session_heads', 's/' .. i, '1 6 9 0')"
+         "    redis.call('HSET', g .. ':session_values', 's/' .. i,"
+         "               ('x'):rep(i == 1 and 2 ^ 20 or 9))"
+         "    redis.call('ZADD', g .. ':session_ends', 6, 's/' .. i) "
+         "end",
+         NULL, NULL);
+}
+
 static void large_children(void)
 {
     many_children();
@@ -624,6 +641,15 @@ static const struct one ones[] = {
      .has = {"p", 1000, "-", ":queued", 100, 0},
      .args = {"k1", "0", "7", "all"}, .id = "main/p", .n = 1000},
     {"patch_waits", "1,000", .prepare = lacked_patches},
+    {"load_session", "of 1 MiB", .prepare = sessions,
+     .args = {"r1", "5 t", "s"}},
+    {"session", "of 1 MiB", .prepare = sessions, .args = {"s/1"}},
+    {"show_session", "of 1 MiB", .prepare = sessions, .args = {"s/1"}},
+    {"delete_session", "of 1 MiB", .prepare = sessions, .args = {"s/1"}},
+    {"seal_session", "in place of 1 MiB", .prepare = sessions,
+     .args = {"s/1", "1", "{\"sealed\":\"1.A\"}"}},
+    {"sessions", "1,000", .prepare = sessions, .args = {"0"}},
+    {"prune", "1,000 sessions", .prepare = sessions, .args = {"250", "9"}},
     {"waiters", "1,000", .prepare = many_children, .args = {"a1", ""}},
     {"queue_task", "250, where ids are kept", .prepare = kept_ids,
      .args = {"0"}, .id = "a", .n = 250,

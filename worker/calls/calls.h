@@ -110,6 +110,9 @@ int64_t steps_confirm_tick(struct worker *w, int64_t now_ms);
  * frees. If the worker lacks a key for it, this notes the key in the task. `reference` is the one that the call has sent, or NULL. */
 char *step_answer_write(const struct worker *w, struct held *h,
                         const struct redisReply *reply, const char *reference);
+/* Does the same for the value of a session. */
+char *session_answer_write(const struct worker *w, struct held *h,
+                           const struct redisReply *reply);
 /* Does the same for a load. It first brings the cached steps, whose version the
  * call has sent, up to date with the reply. */
 char *step_page_write(const struct worker *w, struct held *h,

@@ -15,7 +15,7 @@
 #define CONTINUED_MAX 100
 /* The most members of batches in a report. Each may end its batch. */
 #define MEMBERS_MAX 150
-#define REASON_CAP  sizeof(" unbegun")
+#define REASON_CAP  sizeof(" unbegun") /* It also has room for " @ +told". */
 
 struct chunk {
     struct worker *worker;
@@ -89,6 +89,11 @@ static void on_chunk(const struct redisReply *reply,
                    strcmp(reply_str(reply, (size_t)i + 1, &len), "MISSING") ==
                        0) {
             call_result_again(w, h);
+        } else if (h->stores != nullptr &&
+                   strcmp(reply_str(reply, (size_t)i + 1, &len), "DELETED") ==
+                       0) {
+            held_tell_deletion(w, h);
+            held_move(&w->held, h, HELD_DONE);
         } else if (!is_start) {
             held_free(w, h);
         } else if (strcmp(reply_str(reply, (size_t)i + 1, &len), "OK") == 0) {
@@ -157,10 +162,12 @@ static const char *labels_add(struct labels *l, const char *word,
 
 static const char *labels_add_ending(struct labels *l, const struct held *h)
 {
-    if (h->limit_words == NULL)
+    if (h->limit_words == NULL && h->stores == nullptr)
         return labels_add(l, h->status, h->type);
     const char *text = l->at;
-    char *end = stpcpy(stpcpy(l->at, h->status), h->limit_words);
+    char *end = stpcpy(l->at, h->status);
+    end = stpcpy(end, h->limit_words != NULL ? h->limit_words : "");
+    end = stpcpy(end, held_stores_word(h));
     l->at = stpcpy(stpcpy(end, " @"), h->type->name) + 1;
     return text;
 }
@@ -183,6 +190,15 @@ static const char *labels_add_ticket(struct labels *l, const struct chunk *b,
     return h->has_begun ? h->record.ticket : labels_add_unbegun(l, h);
 }
 
+static void args_add_outcome(struct args *a, struct held *h)
+{
+    const struct buf *all = h->stores ? held_stores_report(h) : nullptr;
+    if (all != nullptr)
+        args_add(a, all->data, all->len);
+    else
+        args_add(a, h->payload != NULL ? h->payload : "", h->payload_len);
+}
+
 static void chunk_call(struct chunk *b)
 {
     struct worker *w = b->worker;
@@ -201,7 +217,7 @@ static void chunk_call(struct chunk *b)
         args_add_str(&a, labels_add_ticket(&l, b, h));
         if (b->script == SCRIPT_REPORT) {
             args_add_str(&a, labels_add_ending(&l, h));
-            args_add(&a, h->payload != NULL ? h->payload : "", h->payload_len);
+            args_add_outcome(&a, h);
         }
     }
     w->redis.sending++;
@@ -289,6 +305,8 @@ static void done_send(struct worker *w, struct worker_group *g,
             held_has_unstored_values(h, INT64_MAX))
             continue;
         bytes += h->payload_len + 256 + limits_bytes(h);
+        if (h->stores != nullptr)
+            bytes += held_stores_report(h)->len;
         if (h->record.is_member)
             bytes += CHUNK_BYTES_MAX / MEMBERS_MAX;
         if (h->step.continues)

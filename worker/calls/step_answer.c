@@ -221,6 +221,17 @@ char *step_answer_write(const struct worker *w, struct held *h,
     return answer_end(&a, h, one_add(&a, reply, reference));
 }
 
+char *session_answer_write(const struct worker *w, struct held *h,
+                           const struct redisReply *reply)
+{
+    struct answer a = answer_begin(w, h);
+    size_t len;
+    const char *value = reply_str(reply, 2, &len);
+    return answer_end(&a, h,
+                      buf_add_str(&a.text, "{\"loaded\":true") ||
+                          value_add(&a, value, len));
+}
+
 char *step_page_write(const struct worker *w, struct held *h,
                       struct cached_journal *j, const struct step_ask *ask,
                       const struct redisReply *reply)

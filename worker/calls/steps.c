@@ -30,11 +30,14 @@ static const enum script_id scripts[STEP_OP_N] = {
     [STEP_OP_TAKE] = SCRIPT_TAKE_SLOTS,
     [STEP_OP_GIVE] = SCRIPT_GIVE_SLOTS,
     [STEP_OP_LOAD] = SCRIPT_LOAD_STEPS,
+    [STEP_OP_SESSION] = SCRIPT_LOAD_SESSION,
     [STEP_OP_PROGRESS] = SCRIPT_PROGRESS};
 
 static size_t step_weight(const struct step_call *call)
 {
-    return call->ask.op == STEP_OP_LOAD ? LOAD_BYTES : CALL_BYTES + call->bytes;
+    return call->ask.op == STEP_OP_LOAD || call->ask.op == STEP_OP_SESSION
+               ? LOAD_BYTES
+               : CALL_BYTES + call->bytes;
 }
 
 /* Returns 1 if the call stores a step, so that its reply has the step's head. */
@@ -176,6 +179,8 @@ static void step_heard(struct worker *w, struct step_call *call,
         stale_drop(w, h);
     else if (is_awaited && call->ask.op == STEP_OP_TAKE)
         call->answer = verdict_write(reply);
+    else if (is_awaited && call->ask.op == STEP_OP_SESSION)
+        call->answer = session_answer_write(w, h, reply);
     else if (call->ask.op == STEP_OP_GIVE)
         call->answer = NULL;
     else if (is_awaited && call->ask.is_brief && is_stored(reply))
@@ -287,6 +292,8 @@ void call_step(struct worker *w, struct step_call *call)
         args_add_load(&a, w, call);
     else if (call->ask.op == STEP_OP_PROGRESS)
         args_add_str(&a, call->value);
+    else if (call->ask.op == STEP_OP_SESSION)
+        args_add_str(&a, call->ask.name);
     else
         args_add_step(&a, call, placed != NULL ? placed : call->ask.children);
     w->steps.sent_bytes += step_weight(call);

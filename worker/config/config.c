@@ -299,12 +299,23 @@ static int homes_write(struct buf *to, const json_t *given)
     return n > 0 && n <= LIMIT_GROUPS_MAX ? 0 : -1;
 }
 
+/* Writes the ttl of a session for the same verb. Returns -1 if it is none. */
+static int session_write(struct buf *to, const json_t *ttl)
+{
+    double s = json_number_value(ttl);
+    if (json_is_string(ttl) && strcmp(json_string_value(ttl), "forever") == 0)
+        return buf_add_str(to, " session forever");
+    return s >= 0.001 && s <= 1e10 ? buf_printf(to, " session %.0f", s * 1000)
+                                   : -1;
+}
+
 static int limit_add(struct config *c, const char *name, const json_t *settings,
                      struct buf *text, struct stint_err *err)
 {
     struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
     struct limit_word words[LIMIT_WORDS_MAX];
     const json_t *group = json_object_get(settings, "group");
+    const json_t *session = json_object_get(settings, "session");
     const char *why, *wrong = limit_settings_read(settings, &o, &why);
     int n = wrong == NULL ? limit_settings_write(&o, words) : 0;
     if (!key_limit_is_valid(name, strlen(name)))
@@ -313,11 +324,12 @@ static int limit_add(struct config *c, const char *name, const json_t *settings,
         return err_set(err, STINT_INVALID, "limits: %.60s: %s %s", name, wrong,
                        why);
     if (!json_is_object(settings) || o.hold_s >= 0 ||
-        json_object_size(settings) != (size_t)n + (group != NULL) ||
+        json_object_size(settings) !=
+            (size_t)n + (group != NULL) + (session != nullptr) ||
         (o.rate > 0 && o.per_s < 0))
         return err_set(err, STINT_INVALID,
                        "limits: %.60s: the settings are running, rate with "
-                       "per, burst, waiting, weight and group",
+                       "per, burst, waiting, weight, session and group",
                        name);
     if (homes_write(text, group) < 0)
         return err_set(err, STINT_INVALID,
@@ -327,6 +339,14 @@ static int limit_add(struct config *c, const char *name, const json_t *settings,
     int rc = 0;
     for (int i = 0; rc == 0 && i < n; i++)
         rc = buf_printf(text, " %s %s", words[i].name, words[i].value);
+    if (session != nullptr &&
+        (strchr(name, '/') != nullptr || (o.running != 1 && o.running != -1) ||
+         session_write(text, session) < 0))
+        return err_set(
+            err, STINT_INVALID,
+            "limits: %.60s: session must be a ttl in seconds or "
+            "\"forever\", for a name without a key whose running is 1",
+            name);
     if (rc < 0 || (c->limits == NULL && (c->limits = json_object()) == NULL) ||
         json_object_set_new(c->limits, name, json_string(text->data)))
         return err_set(err, STINT_NOMEM, "out of memory");

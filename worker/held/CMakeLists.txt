@@ -8,6 +8,7 @@ target_sources(stintworker PRIVATE
   large_values.c
   outcome.c
   sealed.c
+  sessions.c
   step.c
   spent.c
   standing.c

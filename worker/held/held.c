@@ -273,6 +273,8 @@ void held_free(struct worker *w, struct held *h)
     if (h->large_result != NULL || h->parents.large != NULL)
         held_forget_large(h);
     free(h->limit_words);
+    if (h->stores != nullptr)
+        held_forget_stores(h);
     free(h->doubt);
     held_put_away(&w->held, h);
 }

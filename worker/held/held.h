@@ -117,6 +117,19 @@ void held_await_key(const struct worker *w, struct held *h,
  * returns NULL. */
 char *held_seal(const struct worker *w, const struct held *h, char *json);
 
+/* ---- sessions.c: what a run has stored in sessions ----------------------- */
+
+/* Sets h->stores, or clears it unless the run has completed. */
+void held_set_stores(const struct worker *w, struct held *h,
+                     const struct run_result *r);
+void held_forget_stores(struct held *h);
+/* Returns what the status of the report says about stores, or "". */
+const char *held_stores_word(const struct held *h);
+/* Returns the stores and the payload, as the report has them. It is borrowed. */
+const struct buf *held_stores_report(struct held *h);
+/* Adds to the run's output that a user has deleted a session meanwhile. */
+void held_tell_deletion(const struct worker *w, struct held *h);
+
 /* ---- large_values.c: values that are stored in pieces -------------------- */
 
 /* Copies the JSON of a value that is to be stored. If `text` is NULL, it returns

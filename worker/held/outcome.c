@@ -281,6 +281,8 @@ void held_set_outcome(struct worker *w, struct held *h,
                       const struct run_result *result)
 {
     held_set_status(w, h, result);
+    if (result->stores != nullptr || h->stores != nullptr)
+        held_set_stores(w, h, result);
     if (has_large_result(h, result))
         held_keep_result(w, h, result);
     else if (result->result != NULL || result->output_len > 0 ||

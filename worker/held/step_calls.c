@@ -75,7 +75,8 @@ int step_call_is_awaited(const struct step_call *call)
 int step_call_is_needed(const struct step_call *call)
 {
     const struct held *h = call->caller->held;
-    return call->ask.op == STEP_OP_LOAD || call->ask.op == STEP_OP_VALUE
+    return call->ask.op == STEP_OP_LOAD || call->ask.op == STEP_OP_VALUE ||
+                   call->ask.op == STEP_OP_SESSION
                ? step_call_is_awaited(call)
                : h != NULL && !h->is_lost;
 }

@@ -85,6 +85,9 @@ struct run_result {
     const char *held_limit;
     /* What the run has cost at its limits: see result_spend. It may be NULL. */
     struct json_t *spent;
+    /* The name of each session that it has stored, with the JSON of the value
+     * as a string. It may be NULL. */
+    struct json_t *stores;
     /* Its function goes on, and uses the run until on_return comes. */
     int overstays;
     /* What has disturbed its process, if the task must be released for that.

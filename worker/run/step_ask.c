@@ -28,7 +28,8 @@ static const char *const ops[STEP_OP_N] = {
     [STEP_OP_JOIN] = "join",         [STEP_OP_LOAD] = "load",
     [STEP_OP_BEGIN] = "begin",       [STEP_OP_BEGIN_CALL] = "begin_call",
     [STEP_OP_TAKE] = "take",         [STEP_OP_GIVE] = "give",
-    [STEP_OP_ABANDON] = "abandon",   [STEP_OP_VALUE] = "value"};
+    [STEP_OP_ABANDON] = "abandon",   [STEP_OP_VALUE] = "value",
+    [STEP_OP_SESSION] = "session"};
 
 enum {
     N,
@@ -249,7 +250,7 @@ int step_ask_read(struct step_ask *ask, const char *json,
         return err_set(err, STINT_INVALID,
                        "step: op must be complete, fail, sleep, signal, call, "
                        "part, join, take, give, "
-                       "load, value, begin, begin_call or abandon");
+                       "load, value, session, begin, begin_call or abandon");
     if (string_read(all[NAME], ask->name, sizeof(ask->name)) < 0 ||
         (ask->op != STEP_OP_LOAD &&
          !journal_name_is_valid(ask->name, strlen(ask->name))))

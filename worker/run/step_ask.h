@@ -24,6 +24,7 @@ enum step_op {
     STEP_OP_GIVE, /* It gets no answer. */
     STEP_OP_LOAD,
     STEP_OP_VALUE,
+    STEP_OP_SESSION, /* loads the value of a session, in any task */
     /* These three only move the run's timeout, and get no answer. */
     STEP_OP_BEGIN,
     STEP_OP_BEGIN_CALL,

@@ -155,6 +155,7 @@ struct held {
     char status[STATUS_LEN];
     char *limits;      /* the record's field `limits`; owned, or NULL */
     char *limit_words; /* what follows the status about limits, or NULL */
+    struct held_stores *stores; /* held/sessions.c; owned, or NULL */
     /* The ticket and the reason for the verb release, or "" without a
      * reason. */
     char release[64];

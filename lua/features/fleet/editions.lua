@@ -99,6 +99,16 @@ function editions.must_declare(base, worker)
     return false
 end
 
+-- Returns true if a live worker of another edition declares what is in force for the item.
+function editions.is_upheld(base, caller, item, in_force)
+    for _, rival in ipairs(caller.rivals) do
+        if redis.call('HGET', base .. keys.EDITION_OF .. rival, item) == seen.identity_of(in_force) then
+            return true
+        end
+    end
+    return false
+end
+
 -- Sets `wins` and `is_new` in those of `changes` that come into force.
 local function judge_changes(w, caller, changes)
     local items = {}

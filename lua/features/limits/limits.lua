@@ -58,7 +58,7 @@ local SINGLE_READS = 3  -- how many limits a call reads one by one: see read_lim
 local SMALL_HASH = 32   -- entries of :limits
 local UNKNOWN_MAX = 100 -- how many limits :unknown lists
 local NONE = {}
-local SETTINGS = {'running', 'rate', 'per', 'burst', 'waiting', 'weight', 'paused', 'away', 'kept'}
+local SETTINGS = {'running', 'rate', 'per', 'burst', 'waiting', 'weight', 'paused', 'away', 'kept', 'session'}
 
 local limits = {}
 
@@ -169,6 +169,7 @@ local combined_values = memo.of(function(text)
     for key, value in pairs(limits.read_values(text)) do
         limit[key] = value == limits.ZERO and 0 or value > 0 and value or nil
     end
+    limit.running = limit.session and 1 or limit.running
     limit.closed_by = limit.away and 'away' or limit.paused and 'pause'
         or (limit.running == 0 or limit.rate == 0) and 'zero'
     limit.is_homeless = limit.away or limit.kept
@@ -237,6 +238,7 @@ end
 --   burst      how much of that may start together
 --   waiting    how many tasks may wait before queue_task refuses more
 --   weight     how many turns it gets for one of another key
+--   session    the ttl of its values, if it is a session (session_values.lua). Then `running` is 1
 --   closed_by  'pause', 'zero', 'unset' or 'away' if no task may start
 --   is_homeless  a true value if this group is not known to be its home (limit_homes.lua)
 --   is_set     true if the limit's NAME is known

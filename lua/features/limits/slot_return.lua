@@ -10,6 +10,7 @@ local limit_state = require 'features.limits.limit_state'
 local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
 local offers = require 'features.fleet.offers'
+local sessions = require 'features.limits.sessions'
 local slot_taking = require 'features.limits.slot_taking'
 
 local arguments_for, line_name = limit_work.arguments_for, placement.line_name
@@ -140,9 +141,11 @@ end
 -- Enters a task into the order of its limits, and has its line looked at.
 local function enter_order(w, id, r, score)
     local name, names = line_name(r), limits.names(r.limits)
+    local only = r.blocks and r.listens and sessions.of(r) -- Its children may need its other limits.
     for i = 1, #names do
         if name ~= names[1] or r.parked then
-            put(w, 'ZADD', w.base .. keys.NAMING_OF .. names[i], r.keeps_place and '0' or score, id)
+            local is_first = r.keeps_place and (not only or only[names[i]])
+            put(w, 'ZADD', w.base .. keys.NAMING_OF .. names[i], is_first and '0' or score, id)
         elseif not r.is_new then -- It may be there from a time when it was parked.
             put(w, 'ZREM', w.base .. keys.NAMING_OF .. names[i], id)
         end
@@ -152,6 +155,14 @@ local function enter_order(w, id, r, score)
     end
     if not r.parked and r.is_new ~= 'behind' then
         limit_state.touch(w, '=' .. name)
+    end
+end
+
+-- Keeps a task that stands in no line first in the order of the keys that it blocks.
+local function keep_blocking(w, id, r)
+    for _, name in ipairs(r.blocks and sessions.of(r) or {}) do
+        put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, '0', id)
+        r.keeps_place = '1'
     end
 end
 
@@ -166,6 +177,7 @@ function slot_return.line_up(w, id, r, due, turn)
     local former = r.status == 'QUEUED' and not r.is_new and not r.slot and line_name(r)
     if r.open_parents then -- The task enters its line only when its parents have ended.
         slot_return.free_slots(w, id, r)
+        keep_blocking(w, id, r)
         return turn
     elseif r.slot and r.status == 'QUEUED' and not r.disabled and (r.sought_by or not r.parked) then
         return turn -- A holder stays one.
@@ -178,6 +190,7 @@ function slot_return.line_up(w, id, r, due, turn)
         r.keeps_place = '1'
     end
     if r.disabled then
+        keep_blocking(w, id, r)
         return turn
     elseif r.keeps_place then
         r.keeps_place = r.is_waking and '2' or '1'

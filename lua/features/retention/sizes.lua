@@ -136,6 +136,9 @@ function sizes.of_task(w, id, r)
     if r.has_taken then
         bytes = bytes + sizes.taken(base .. keys.TAKEN_OF .. id, id, r, w)
     end
+    if r.blocks then
+        bytes = bytes + sizes.taken(base .. keys.DELETED_OF .. id, id, r, w)
+    end
     if r.emitted then
         bytes = bytes + sizes.stream(base .. keys.STREAM_OF .. id, id, r, w)
     end

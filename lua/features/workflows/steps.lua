@@ -133,7 +133,7 @@ function steps.replace(w, id, r, was)
     r.signal_key, r.named_sent, r.named_kept = was.signal_key, was.named_sent, was.named_kept
     r.seal = r.seal or (steps.unheard(r) > 0 or r.named_kept) and was.seal or nil
     journal.inherit(w, id, r, was)
-    r.emitted = was.emitted
+    r.emitted, r.sessions, r.blocks = was.emitted, was.sessions, was.blocks
     if was.status ~= 'RUNNING' then
         steps.restart(w, id, r)
     end

@@ -79,6 +79,7 @@ local dooms = require 'features.ending.dooms'
 local hooks = require 'features.hooks'
 local journal = require 'features.workflows.journal'
 local open_calls = require 'features.workflows.open_calls'
+local sessions = require 'features.limits.sessions'
 local steps = require 'features.workflows.steps'
 local unique = require 'features.limits.unique'
 local workflows = require 'features.workflows.workflows'
@@ -178,6 +179,16 @@ local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
     return failed
 end
 
+local function starts_over(r, reset)
+    return reset == '1' or r.has_undone or r.status == 'COMPLETED' and not find(reset, '^=')
+end
+
+-- Returns an error reply if the steps that the task keeps stem from an older value of a session.
+local function check_sessions(base, r, reset)
+    local conflict = r.sessions and not starts_over(r, reset) and sessions.conflict_of_steps(base, r)
+    return conflict and redis.error_reply(format('STATE %s', conflict))
+end
+
 -- Takes the task out of the ended tasks, and resets its counts. The next run goes on from the
 -- task's saved state and journal. These are dropped only if the caller wants the runs counted anew,
 -- or if the task has completed and the caller names no step.
@@ -185,7 +196,7 @@ local function reopen(w, id, r, mark, reset, now)
     local resets_runs = reset == '1'
     local planned = r.planned or (r.has_cronline or r.repeats) and num(r.next)
     local has_completed = r.status == 'COMPLETED'
-    local starts_over = resets_runs or r.has_undone or has_completed and not find(reset, '^=')
+    local drops_steps = starts_over(r, reset)
     if r.awaits and r.stop > now then -- The clock has gone back, and rewind skips ended tasks.
         workflows.rewind(w, id, r, r.stop - now)
         r.next = math.max(r.next - (r.stop - now), 0)
@@ -199,7 +210,7 @@ local function reopen(w, id, r, mark, reset, now)
     if resets_runs then
         r.times_run = nil
     end
-    if starts_over then
+    if drops_steps then
         steps.drop(w, id, r)
     elseif has_completed then -- Its state was kept only to be looked at.
         steps.forget_state(w, id, r)
@@ -270,6 +281,7 @@ return function(KEYS, ARGV)
         or check_parents_read(ARGV, r)
         or ARGV[4] == '1' and phases.owes_undos(r) and redis.error_reply(format('STATE %s', phases.OWES_UNDOS))
         or find(ARGV[4], '^=') and workflows.repeat_from(w, id, r, sub(ARGV[4], 2))
+        or check_sessions(base, r, ARGV[4])
         or r.unique and unique.take_again(w, id, r, now)
     if refusal then
         return refusal

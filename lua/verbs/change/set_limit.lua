@@ -59,6 +59,10 @@ return function(KEYS, ARGV)
     elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
         return redis.error_reply('STATE the group has 100000 limits already')
     end
+    local is_session = limits.read_values(redis.call('HGET', key, plain_name)).session
+    if is_session and (values.running or name ~= plain_name and 1) ~= 1 then
+        return redis.error_reply(string.format('INVALID %s is a session, so its running is always 1', plain_name))
+    end
     refusal = is_new and limit_copies.refusal_of_new(base)
     if refusal then
         return refusal

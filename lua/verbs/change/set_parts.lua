@@ -79,6 +79,11 @@ local function strands_limits(part, wanted)
     return part.number ~= (wanted or part.number) and not limit_copies.movable_names(part.base)
 end
 
+-- Returns true if the change would leave values of sessions in a wrong part.
+local function strands_sessions(part, wanted)
+    return wanted and wanted ~= part.number and redis.call('EXISTS', part.base .. keys.SESSION_HEADS) == 1
+end
+
 local function note_change(base, token)
     redis.call('SET', base .. keys.CHANGED, token, 'PX', num(HOUR))
 end
@@ -103,7 +108,7 @@ local function close(part, token, wanted, touched, changed_by)
     end
     note_served(part, touched)
     if (part.tasks > 0 or part.has_messages) and part.number ~= wanted
-        or strands_limits(part, wanted) then
+        or strands_limits(part, wanted) or strands_sessions(part, wanted) then
         return 'HELD'
     end
     local most = math.max(tonumber(part.touched), tonumber(touched))
@@ -160,6 +165,8 @@ return function(KEYS, ARGV)
             'STATE the parts of a group can change only while no single key has settings, and its limits '
             .. 'have at most %d names: delete the settings of the keys, and set them again afterwards',
             limit_copies.NAMES_MAX))
+    elseif step == 'see' and not part.owner and strands_sessions(part, ARGV[5]) then
+        return redis.error_reply('STATE the parts of a group can change only while its sessions have no values')
     elseif step == 'see' then
         note_served(part, ARGV[6])
     elseif step == 'outdo' then

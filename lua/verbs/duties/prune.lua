@@ -2,7 +2,8 @@
 -- too many ended tasks, prune deletes the oldest ones (features/retention/maxima.lua). The id of a
 -- deleted task stays known for an hour or two after its end, so that a repeated queue_task cannot
 -- run the task again (features/retention/kept_ids.lua). A call that has little else to do applies
--- the group's own retention (features/retention/trimming.lua).
+-- the group's own retention (features/retention/trimming.lua). It also deletes the values of sessions
+-- whose ttl is over.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -27,6 +28,7 @@ local hooks = require 'features.hooks'
 local kept_ids = require 'features.retention.kept_ids'
 local maxima = require 'features.retention.maxima'
 local needs = require 'features.retention.needs'
+local session_values = require 'features.limits.session_values'
 local trimming = require 'features.retention.trimming'
 local unique = require 'features.limits.unique'
 
@@ -94,6 +96,7 @@ return function(KEYS, ARGV)
     if dependencies.own_group(base) == batches.HOME then
         batch_home.prune(w, now, needs.of_batch)
     end
+    has_more = session_values.prune(w, now) or has_more
     w.sweeps = true
     writer.flush(w, now)
     has_more = has_more or w.has_dropped

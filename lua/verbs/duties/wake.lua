@@ -70,8 +70,8 @@ local function next_end_of_retention(base)
     return num(at)
 end
 
--- Returns the time when prune next has old tasks, ids of deleted tasks or batches to handle, or
--- nil.
+-- Returns the time when prune next has old tasks, ids of deleted tasks, sessions or batches to
+-- handle, or nil.
 local function next_prune(base, now)
     local first, is_home = next_end_of_retention(base), dependencies.own_group(base) == batches.HOME
     local step = first and trimming.next_step(base, now)
@@ -79,7 +79,7 @@ local function next_prune(base, now)
         first = num(step)
     end
     -- The scores of :dropped are small, and so count as times that are long past.
-    for _, name in ipairs({keys.IDS, keys.DROPPED, is_home and keys.BATCHES or nil}) do
+    for _, name in ipairs({keys.IDS, keys.DROPPED, keys.SESSION_ENDS, is_home and keys.BATCHES or nil}) do
         local at = ranges.first_score(base .. name)
         if at and (not first or tonumber(at) < tonumber(first)) then
             first = at

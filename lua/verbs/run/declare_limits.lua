@@ -3,6 +3,7 @@
 -- A declaration that Redis has not seen before replaces all settings but the pause. A known one keeps
 -- what an operator has set. The field "operator LIMIT" of :seen names those settings.
 -- features/limits/limit_homes.lua says in which groups the limit lets tasks start.
+-- A limit stays a session for as long as a live worker declares it so.
 -- In a group with parts, the reaper copies a changed NAME from part 0 to the others.
 --
 -- begin generated: call
@@ -14,7 +15,8 @@
 --   ARGV[5] settings  Settings and their values as `set_limit` takes them, with blanks between
 --                     them. `group` comes first, with the groups to which the limit belongs and
 --                     commas between them, or with `*` for the first group in which a task needs
---                     it.
+--                     it. `session` comes last, with the ttl in ms or `forever`, if the NAME is a
+--                     session.
 -- Reply: <now_us>
 -- Refuses: INVALID
 -- end generated: call
@@ -31,6 +33,7 @@ local limit_copies = require 'features.parts.limit_copies'
 local limit_homes = require 'features.limits.limit_homes'
 local limit_settings = require 'features.limits.limit_settings'
 local limits = require 'features.limits.limits'
+local session_values = require 'features.limits.session_values'
 local settings = require 'features.parts.settings'
 
 local CALL_MAX = 20 -- limits in one call
@@ -72,6 +75,10 @@ local function declare_copy(w, name, values, homes, is_new)
         limit_settings.store(w, name, values)
     elseif is_new then
         limits.make_known(w, plain_name)
+    elseif values.session then -- Its tasks would fail until the copy comes.
+        local stored = limits.read_values(redis.call('HGET', w.base .. keys.LIMITS, name))
+        stored.running, stored.session = 1, stored.session or values.session
+        limit_settings.store(w, name, stored)
     end
     return is_new
 end
@@ -107,6 +114,9 @@ local function declare(w, caller, name, values, homes)
                  in_force = redis.call('HGET', base .. keys.DECLARED_LIMITS, name)}
     editions.judge(w, caller, {one})
     local stored = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name))
+    if one.wins and stored.session and not values.session and one.in_force then
+        one.wins = not editions.is_upheld(base, caller, one.item, one.in_force)
+    end
     if not one.wins and not (is_new and text == one.in_force) then
         return text == one.in_force and declare_again(w, name, stored, homes, one.in_force)
     end
@@ -132,7 +142,8 @@ return function(KEYS, ARGV)
     for i = 3, #ARGV, 2 do
         local name, words = texts.limit_stored(ARGV[i]), {}
         local homes, rest = string.match(ARGV[i + 1], '^group (%S+)(.*)$')
-        for word in string.gmatch(rest or '', '%S+') do
+        local others, ttl = string.match(rest or '', '^(.*) session (%w+)$')
+        for word in string.gmatch(others or rest or '', '%S+') do
             words[#words + 1] = word
         end
         local values, refusal = limit_settings.apply({}, words)
@@ -140,6 +151,13 @@ return function(KEYS, ARGV)
             return refusal or redis.error_reply('INVALID a limit is NAME or NAME/KEY')
         elseif not homes or homes ~= limit_homes.FIRST and not limit_homes.is_valid(homes) then
             return redis.error_reply('INVALID begin with group, and * or names with commas between them')
+        elseif ttl then
+            values.running = values.running or 1
+            values.session = ttl == 'forever' and session_values.FOREVER or tonumber(string.match(ttl, '^[1-9]%d*$'))
+            if (values.session or math.huge) > session_values.FOREVER or values.running ~= 1
+                or not name or name ~= limits.plain_name(name) then
+                return redis.error_reply('INVALID a session is a NAME with a ttl, and its running is always 1')
+            end
         end
         all_homes[#names + 1] = homes
         names[#names + 1], all_values[#names + 1] = name or '*', values

@@ -9,7 +9,7 @@
 --   ARGV[4] id       The id of a task.
 --   ARGV[5] ticket   `FENCE TOKEN`, with which the worker proves that the run is its own. Both
 --                    are in the record that the worker was given.
---   ARGV[6] ending   `STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ $LIMIT=COST]...[ &LIMIT][
+--   ARGV[6] ending   `STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ $LIMIT=COST]...[ &LIMIT][ +][
 --                    @FUNCTION]`:
 --                    - STATUS is COMPLETED, FAILED, TIMEOUT, STOPPED, or CONTINUED if the task
 --                      has a next step.
@@ -33,15 +33,20 @@
 --                      or NAME/KEY.
 --                    - `&LIMIT` follows FAILED with an ADVICE of MS. It holds that limit of the
 --                      task for so long. The run costs no attempt, up to 100 times in a row.
+--                    - `+` follows COMPLETED if the run has stored sessions. It is `+told` after
+--                      the verdict DELETED.
 --                    - FUNCTION is the task's function. It may be left out.
 --   ARGV[7] outcome  The result, error and output of the run as a JSON object. It may be empty.
---                    With CONTINUED, `LENGTH:` and a state of that many bytes come first.
--- Reply: <now_us> [<verdict:OK|AGAIN|STALE|MISSING>]... [MORE] [<unread>]
+--                    With CONTINUED, `LENGTH:` and a state of that many bytes come first. With
+--                    `+`, `NAME LENGTH:` and a value of that many bytes come first for each
+--                    session, and then `;`. An empty value deletes.
+-- Reply: <now_us> [<verdict:OK|AGAIN|STALE|MISSING|DELETED>]... [MORE] [<unread>]
 --   verdict  One word for each task. AGAIN means that the report was counted before, and STALE
 --            that the run no longer belongs to the worker. MISSING means that Redis lacks pieces
---            of the large result, and has not counted the report. A pruned task has no ticket
---            left, so any report of it gets AGAIN, and changes nothing. MORE behind them says
---            that `messages` or `settle` has work to do.
+--            of the large result, and has not counted the report. Nor has it with DELETED: a
+--            stored session was deleted during the task, and the worker has to say so in the
+--            output. A pruned task has no ticket left, so any report of it gets AGAIN, and
+--            changes nothing. MORE behind them says that `messages` or `settle` has work to do.
 --   unread   The ids of the workflows that have completed with signals that they have not read,
 --            if there are any.
 -- Refuses: INVALID
@@ -76,6 +81,7 @@ local limit_holds = require 'features.limits.limit_holds'
 local limits = require 'features.limits.limits'
 local measures = require 'features.observing.measures'
 local offers = require 'features.fleet.offers'
+local sessions = require 'features.limits.sessions'
 local signals = require 'features.workflows.signals'
 local slot_return = require 'features.limits.slot_return'
 local steps = require 'features.workflows.steps'
@@ -138,8 +144,9 @@ end
 -- Splits the argument `ending` into its words. `head` is the status with MATCH and ADVICE.
 local words_of = memo.of(function(text)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
+    local plain, stores = match(head or text, '^(COMPLETED.-) (%+%l*)$')
     local spent, held
-    head = head or text
+    head = plain or head or text
     if find(head, '[$&]') then
         head, spent, held = take_limit_words(head)
     end
@@ -149,7 +156,7 @@ local words_of = memo.of(function(text)
     local status, next_match, advice = match(before or head, '^(%u+) ?(%d*) ?(!?%w*)$')
     return {head = before or head, status = status, next_match = tonumber(next_match),
             advice = advice, late = tonumber(late), digest = digest, fn = fn, spent = spent,
-            held = held}
+            held = held, stores = stores}
 end)
 
 -- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
@@ -176,9 +183,10 @@ local function read_result(w, text, i)
     end
     result.has_failed = status == 'FAILED' or status == 'TIMEOUT'
     result.is_watched = result.has_failed and breaker.is_set(w)
-    result.spent, result.held = words.spent, words.held
+    result.spent, result.held, result.stores = words.spent, words.held, words.stores
     result.is_large = words.advice == '!large' or nil
-    result.is_ruled = result.late or result.is_watched or result.spent or result.is_large
+    result.has_values = result.is_large or result.stores
+    result.is_ruled = result.late or result.is_watched or result.spent or result.has_values
         or find(words.advice, '^!%d')
     return result
 end
@@ -298,9 +306,14 @@ local function end_run(c, id, r, result, outcome)
         r.start = math.max(r.start, math.min(r.start + result.late, now))
     end
     measures.tally(result, r.start, now)
-    if status == 'COMPLETED' and (r.named_kept or r.step_count and steps.unheard(r) > 0) then
-        c.unread = c.unread or {}
-        c.unread[#c.unread + 1] = id
+    if status == 'COMPLETED' then
+        if r.stores and ended ~= 'STOPPED' then
+            sessions.commit(w, r.stores, now)
+        end
+        if r.named_kept or r.step_count and steps.unheard(r) > 0 then
+            c.unread = c.unread or {}
+            c.unread[#c.unread + 1] = id
+        end
     end
     local is_over = status == 'COMPLETED' or not ended and r.earlier_failures == r.times_failed
     if is_over and (r.has_state or r.woken or r.step_count) then
@@ -426,6 +439,28 @@ local function end_simple(c, from)
     return i
 end
 
+-- Checks the large result of task i, and what it has stored in sessions. Returns the result and the outcome
+-- that count, and the record with the note r.stores. Returns nil if the worker has to report again.
+local function check_values(c, i, result, report)
+    local r, outcome, fault, is_deleted = records.decode(c.records[i]), report, nil, nil
+    if result.stores then
+        r.stores, outcome = sessions.read_stores(report)
+        fault, is_deleted = sessions.check_stores(c.w, r, r.stores)
+    end
+    if fault then
+        local own = measures.new_tally(c.w, measures.ENDS.FAILED, result.fn)
+        own.status, own.advice, own.has_failed = 'FAILED', '!never', true
+        own.next_match, own.spent = result.next_match, result.spent
+        return own, string.format('{"error":"%s"}', fault), r
+    elseif is_deleted and result.stores ~= '+told' then
+        c.reply[i + 1] = 'DELETED'
+    elseif result.is_large and not large.is_whole(c.w.base, c.ids[i], large.RESULT, large.digest_in(outcome)) then
+        c.reply[i + 1] = 'MISSING'
+    else
+        return result, outcome, r
+    end
+end
+
 -- Returns AGAIN or STALE for task i, which is not RUNNING with the reported ticket.
 local function word_for_old_ticket(c, i)
     local base, id = c.w.base, c.ids[i]
@@ -441,7 +476,7 @@ end
 -- index of the last task that it has handled.
 local function report_from(c, i)
     local id, ticket, word, outcome = unpack(c.argv, 4 * i, 4 * i + 3)
-    local result, text = c.results[word] or read_result(c.w, word, i), c.records[i]
+    local result, text, r = c.results[word] or read_result(c.w, word, i), c.records[i], nil
     c.results[word] = result
     if ticket ~= c.ticket then -- One call of assign gives many tasks the same ticket.
         c.ticket, c.prefix = ticket, 'RUNNING ' .. ticket .. ' ' .. c.worker .. ' '
@@ -449,10 +484,11 @@ local function report_from(c, i)
     if not text or c.seen[id] or find(text, c.prefix, 1, true) ~= 1 then
         c.reply[i + 1] = word_for_old_ticket(c, i)
         return i
-    elseif result.is_large
-        and not large.is_whole(c.w.base, id, large.RESULT, large.digest_in(outcome)) then
-        c.reply[i + 1] = 'MISSING'
-        return i
+    elseif result.has_values then
+        result, outcome, r = check_values(c, i, result, outcome)
+        if not result then
+            return i
+        end
     end
     if offers.was_handed(ticket) then
         -- queue_task has handed this task straight to the worker, and has not counted its start
@@ -464,7 +500,7 @@ local function report_from(c, i)
         return after - 1
     end
     c.seen[id], c.reply[i + 1], c.running[#c.running + 1] = true, 'OK', id
-    end_run(c, id, records.decode(text), result, outcome)
+    end_run(c, id, r or records.decode(text), result, outcome)
     return i
 end
 

@@ -452,6 +452,7 @@ static const struct heard {
     {"save", 0, 1, pool_run_on_save},
     {"emit", 0, 1, pool_run_on_emit},
     {"step", 0, 1, pool_run_on_step},
+    {"store", 0, 1, pool_run_on_store},
     {"progress", 0, 0, pool_run_on_progress},
     {"spend", 0, 0, pool_run_on_spend},
     {"output", 0, 0, pool_run_on_output},

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 
 #include "err.h"
+#include "names/key_text.h"
 #include "pools.h"
 #include "run/again.h"
 #include "run/collection.h"
@@ -133,7 +134,8 @@ static int run_write(const struct pool_run *e, struct buf *frame)
                                      : buf_add(frame, run->json, run->json_len);
     struct run_frame f = {.is_collection = run->collection != NULL,
                           .is_concurrent = e->is_concurrent,
-                          .must_leave = run->must_leave};
+                          .must_leave = run->must_leave,
+                          .has_sessions = e->entry->hello.has_sessions};
     return rc < 0 || run_frame_end(frame, f) < 0 ? -1 : frame_end(frame);
 }
 
@@ -328,6 +330,50 @@ void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
         o->on_save(e->run, state, len, o->arg);
 }
 
+void pool_run_on_store(struct pool_run *e, const struct json_t *frame,
+                       const char *json)
+{
+    const char *name = json_string_value(json_object_get(frame, "name"));
+    size_t len;
+    const char *value = frame_value(json, "value", &len);
+    if (value == nullptr || name == nullptr || strchr(name, '/') != nullptr ||
+        !key_limit_is_valid(name, strlen(name))) {
+        resident_break(&e->entry->resident, "a store without a name or value");
+        return;
+    }
+    if (e->is_given_up || e->store_fault != nullptr)
+        return;
+    if (e->stores == nullptr)
+        check((e->stores = json_object()) != nullptr);
+    const char *why = len > SESSION_BYTES_MAX ? "is larger than 1 MiB"
+                                              : result_fault(value, len);
+    if (why == nullptr)
+        check(json_object_set_new(e->stores, name,
+                                  json_stringn_nocheck(value, len)) == 0);
+    if (json_object_size(e->stores) > TASK_LIMITS_MAX)
+        why = "is one too many: a task has at most 4 limits";
+    if (why != nullptr)
+        check((e->store_fault = json_sprintf("the value of the session %s %s",
+                                             name, why)) != nullptr);
+}
+
+/* Fails a run whose end would lose what it has stored. */
+static void stores_judge(struct pool_run *e, struct run_result *result)
+{
+    if (result->outcome == RUN_COMPLETED && e->store_fault == nullptr) {
+        result->stores = e->stores;
+    } else if (result->outcome == RUN_COMPLETED ||
+               result->outcome == RUN_CONTINUED) {
+        snprintf(e->error, sizeof(e->error), "%s",
+                 e->store_fault != nullptr
+                     ? json_string_value(e->store_fault)
+                     : "the run has stored a session but does not complete, so "
+                       "the value would be lost");
+        *result =
+            (struct run_result){.outcome = RUN_FAILED, .retry = RETRY_NEVER};
+    }
+}
+
 void pool_run_on_emit(struct pool_run *e, const struct json_t *frame,
                       const char *json)
 {
@@ -403,6 +449,8 @@ static void pool_run_deliver(struct pool_run *e, struct run_result *result)
         result->is_unrun = 0;
         ending_describe(run, e->ending, e->error);
     }
+    if (e->stores != nullptr)
+        stores_judge(e, result);
     buf_init(&output, OUTPUT_BYTES_MAX);
     if (r != NULL && r->also == &e->output)
         r->also = NULL;
@@ -429,7 +477,9 @@ static void pool_run_deliver(struct pool_run *e, struct run_result *result)
     run->slot = NULL;
     ps->o.on_done(run, result, ps->o.arg);
     json_decref(e->spent);
-    e->spent = NULL;
+    json_decref(e->stores);
+    json_decref(e->store_fault);
+    e->spent = e->stores = e->store_fault = NULL;
     buf_close(&output);
     if (r != NULL && !e->is_concurrent)
         resident_ignore(r);

@@ -130,6 +130,7 @@ static void abilities_read(struct abilities *a, const json_t *frame)
     abilities_forget(a);
     a->cannot_collect = !json_is_true(json_object_get(frame, "collect"));
     a->takes_large = json_is_true(json_object_get(frame, "large"));
+    a->has_sessions = json_is_true(json_object_get(frame, "sessions"));
     a->functions = names_read(json_object_get(frame, "functions"));
     a->concurrent =
         json_is_true(concurrent) ? json_true() : names_read(concurrent);

@@ -72,6 +72,9 @@ struct pool_run {
     /* The answer that counts if its process ends without another. Owned. */
     char *draft;
     struct json_t *spent;  /* See result_spend. It is owned. */
+    struct json_t *stores; /* See struct run_result. It is owned. */
+    /* Why the run must not complete after its last store. Owned, or NULL. */
+    struct json_t *store_fault;
     struct capture output; /* used if it is concurrent */
     struct echo_line line; /* the unfinished line of its frames "output" */
     struct run_progress progress;
@@ -101,6 +104,7 @@ struct abilities {
     struct json_t *threaded; /* those of them that use no event loop, or NULL */
     int cannot_collect;      /* It does not take many tasks in one call. */
     int takes_large;         /* It knows large values, and takes long frames. */
+    bool has_sessions;       /* It loads and stores sessions. */
 };
 
 struct entry {
@@ -396,6 +400,7 @@ void pool_run_say_wait(struct pool_run *e, const char *word, const char *text);
 typedef void pool_run_hear_fn(struct pool_run *e, const struct json_t *frame,
                               const char *json);
 pool_run_hear_fn pool_run_on_progress, pool_run_on_output, pool_run_on_save;
+pool_run_hear_fn pool_run_on_store;
 pool_run_hear_fn pool_run_on_emit;
 pool_run_hear_fn pool_run_on_spend;
 /* These take its answer, and call on_done. */
