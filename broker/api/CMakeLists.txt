@@ -24,6 +24,7 @@ target_sources(stinthttp PRIVATE
   api_results.c
   api_schedules.c
   api_service.c
+  api_sessions.c
   api_steps.c
   api_tasks.c
   api_timeline.c

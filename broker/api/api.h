@@ -103,6 +103,11 @@ API_HANDLER(limit_set);
 API_HANDLER(limit_delete);
 API_HANDLER(limit_pause);
 API_HANDLER(limit_resume);
+
+/* api_sessions.c */
+API_HANDLER(sessions);
+API_HANDLER(session);
+API_HANDLER(session_delete);
 /* api_history.c */
 API_HANDLER(group_history);
 API_HANDLER(group_functions);

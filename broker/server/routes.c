@@ -63,6 +63,10 @@ static const struct route routes[] = {
      api_limit_pause},
     {"POST", "/api/v1/groups/{group}/limits/resume", ROLE_ADMIN, ROUTE_BODY,
      api_limit_resume},
+    {"GET", "/api/v1/groups/{group}/sessions", ROLE_READ, 0, api_sessions},
+    {"GET", "/api/v1/groups/{group}/session", ROLE_READ, 0, api_session},
+    {"DELETE", "/api/v1/groups/{group}/session", ROLE_ADMIN, 0,
+     api_session_delete},
 
     {"GET", "/api/v1/tasks", ROLE_READ, ROUTE_SHARED, api_list},
     {"POST", "/api/v1/tasks", ROLE_QUEUE, ROUTE_BODY, api_queue},

@@ -46,6 +46,7 @@ static const struct command commands[] = {
     COMMAND("memory", memory, "show or set when finished tasks are evicted"),
     COMMAND("limit", limit, "set how many tasks may run, start or wait"),
     COMMAND("limits", limits, "show all limits"),
+    COMMAND("session", session, "list, show or delete values of sessions"),
     COMMAND("events", events, "show what has happened to tasks"),
     COMMAND("audit", audit, "show who has changed what"),
     COMMAND("top", top, "watch groups, workers and tasks live"),

@@ -6,5 +6,6 @@ target_sources(stintcore PRIVATE
   forget.c
   limits.c
   regroup.c
+  sessions.c
   settings.c
   stray_limits.c)

@@ -10,4 +10,5 @@ target_sources(stint-cli PRIVATE
   cmd_memory.c
   cmd_outbox.c
   cmd_spool.c
-  key_check.c)
+  key_check.c
+  key_sessions.c)

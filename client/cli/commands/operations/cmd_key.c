@@ -15,10 +15,12 @@
 #include <unistd.h>
 
 #include "key_check.h"
+#include "key_sessions.h"
 #include "task/seal.h"
 
 const char cmd_key_usage[] =
-    "usage: stint key add|use|rotate|list|check|decrypt [ID] [options]\n"
+    "usage: stint key add|use|rotate|list|check|reencrypt|decrypt [ID]\n"
+    "                 [options]\n"
     "\n"
     "Manages the keys that encrypt payloads.\n"
     "\n"
@@ -27,8 +29,11 @@ const char cmd_key_usage[] =
     "  use ID            Encrypt with this key. The others still decrypt.\n"
     "  rotate            Add a key, and use it at once.\n"
     "  list              Print the ids of the keys.\n"
-    "  check             Print the tasks and the outboxes that need a key\n"
-    "                    that the file lacks. Exit with 1 if there are any.\n"
+    "  check             Print the tasks, sessions and outboxes that need a\n"
+    "                    key that the file lacks. Exit with 1 if there are\n"
+    "                    any.\n"
+    "  reencrypt         Encrypt the values of all sessions with the key that\n"
+    "                    is in use.\n"
     "  decrypt           Decrypt JSON lines from stdin, such as the refused\n"
     "                    tasks of a spool.\n"
     "  --file FILE       The key file. Default: $STINT_KEY_FILE.\n";
@@ -192,6 +197,11 @@ static int key_check(struct key_job *j)
     return key_check_run(j->common, j->path, &j->keys);
 }
 
+static int key_reencrypt(struct key_job *j)
+{
+    return key_reencrypt_run(j->common, &j->keys);
+}
+
 /* A line is a run, a task, or an object with a "task". */
 static int line_decrypt(const struct key_job *j, const char *text,
                         size_t number)
@@ -231,9 +241,10 @@ static const struct key_verb {
     size_t n_words;
     enum { READS, WRITES, CREATES } does;
 } verbs[] = {
-    {"add", key_add, 1, CREATES},      {"use", key_use, 2, WRITES},
-    {"rotate", key_rotate, 1, WRITES}, {"list", key_list, 1, READS},
-    {"check", key_check, 1, READS},    {"decrypt", key_decrypt, 1, READS},
+    {"add", key_add, 1, CREATES},           {"use", key_use, 2, WRITES},
+    {"rotate", key_rotate, 1, WRITES},      {"list", key_list, 1, READS},
+    {"check", key_check, 1, READS},         {"decrypt", key_decrypt, 1, READS},
+    {"reencrypt", key_reencrypt, 1, READS},
 };
 
 static int verb_run(const struct key_verb *v, struct key_job *j)
@@ -273,7 +284,8 @@ int cmd_key_run(const struct command *c, int argc, char **argv)
     path = path ? path : keyring_path();
     if (status < 0 && !v)
         status = usage_fail(
-            c, "key needs add, use ID, rotate, list, check or decrypt");
+            c,
+            "key needs add, use ID, rotate, list, check, reencrypt or decrypt");
     else if (status < 0 && !(path && *path))
         status = usage_fail(c, "key needs --file or STINT_KEY_FILE");
     else if (status < 0) {

@@ -8,6 +8,7 @@
 
 #include "commands/record.h"
 #include "fleet/large_values.h"
+#include "key_sessions.h"
 
 #define MIB 1048576.0
 
@@ -19,7 +20,8 @@ const char cmd_memory_usage[] =
     "output of failed runs. It deletes no failed task. This command shows "
     "that\n"
     "share, and the shards that are short of memory. It also names the\n"
-    "functions whose large results and steps take the most room.\n"
+    "functions whose large results and steps take the most room, and\n"
+    "counts the values of each session.\n"
     "\n"
     "  --share PERCENT   Set the share, from 1 to 99. It is 80 at first. With\n"
     "                    off, no task is deleted early.\n"
@@ -112,6 +114,11 @@ static int memory_show(stint *s, bool json, struct stint_err *err)
     struct large_user top[LARGE_USERS_MAX];
     /* A group that cannot be read must not hide the settings. */
     int n = rc ? 0 : stint_private_large_users(s, top, NULL);
+    json_t *sums = json_new_object(), *sum;
+    const char *name;
+    if (!rc &&
+        stint_private_sessions(s, nullptr, nullptr, session_sum, sums, nullptr))
+        message("the counts of sessions are incomplete");
     if (!rc && json) {
         json_t *o = json_new_object();
         json_put(o, "share", json_of_number(m.share));
@@ -119,13 +126,21 @@ static int memory_show(stint *s, bool json, struct stint_err *err)
         json_put(o, "short", json_incref(shortages));
         if (n > 0)
             json_put(o, "large_values", users_json(top, n));
+        json_t *all = json_new_array();
+        json_object_foreach (sums, name, sum)
+            json_add(all, json_incref(sum));
+        json_put(o, "sessions", all);
         json_print(o);
     } else if (!rc) {
         memory_print(&m, shortages);
         for (int i = 0; i < n; i++)
             printf("large values of %s in %s take %.1f MiB\n", top[i].function,
                    top[i].group, (double)top[i].bytes / MIB);
+        json_object_foreach (sums, name, sum)
+            printf("session %s has %.0f values of %.1f MiB together\n", name,
+                   number_of(sum, "count"), number_of(sum, "bytes") / MIB);
     }
+    json_decref(sums);
     json_decref(shortages);
     return rc;
 }

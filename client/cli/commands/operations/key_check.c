@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fleet/outbox.h"
+#include "key_sessions.h"
 
 struct check {
     stint *s;
@@ -131,6 +132,7 @@ int key_check_run(const struct common *common, const char *path,
     if (!c.s)
         return status;
     int rc = all_check(&c, &err) ||
+             key_sessions_check(c.s, keys, c.json, &c.n_locked, &err) ||
              stint_private_outboxes(c.s, NULL, rows_check, &c, &err);
     stint_close(c.s);
     if (rc)
