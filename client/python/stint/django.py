@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import importlib
+import threading
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
@@ -21,6 +22,7 @@ from ._functions.registry import handlers, registry
 from ._runs import hooks
 from ._runs.run import Run, tag_log_records
 from ._worker import preload
+from ._workflows.journal.journal import Manner
 
 
 class StintConfig(AppConfig):  # type: ignore[misc]
@@ -105,9 +107,29 @@ def _guard_pools() -> None:
                 pool._check = functools.partial(_check_pooled, pool)
 
 
+def _close_for_pause() -> bool:
+    """Returns False within a transaction, which the pause has to end."""
+    if not any(one.in_atomic_block for one in _open()):
+        _close_all()
+    return not _open()
+
+
+async def _pause_def(thread: int, own: list[Any], _: Manner) -> bool:
+    """Only the function's own thread can close its connections."""
+    return all(one.connection is None for one in own) or (
+        threading.get_ident() == thread and _close_for_pause())
+
+
+async def _pause_async(manner: Manner) -> bool:
+    return manner.is_async and await sync_to_async(_close_for_pause)()
+
+
 @contextlib.contextmanager
 def _around_def(run: Run) -> Iterator[None]:
     _close_broken()
+    if run._warm is not None:
+        run._warm.on_pause.append(functools.partial(
+            _pause_def, threading.get_ident(), connections.all()))
     try:
         yield
     finally:
@@ -115,8 +137,10 @@ def _around_def(run: Run) -> Iterator[None]:
 
 
 @contextlib.asynccontextmanager
-async def _around_async() -> AsyncIterator[None]:
+async def _around_async(run: Run) -> AsyncIterator[None]:
     """Gives the run a thread of its own for the ORM, as a request has."""
+    if run._warm is not None:
+        run._warm.on_pause.append(_pause_async)
     async with ThreadSensitiveContext():
         try:
             yield
@@ -155,7 +179,7 @@ def _around(run: Run) -> Any:
     if testing_switch.active:
         return _around_async_in_test() if is_async else contextlib.nullcontext()
     _guard_pools()
-    return _around_async() if is_async else _around_def(run)
+    return _around_async(run) if is_async else _around_def(run)
 
 
 if VERSION >= (6,) and conf.settings.configured and backends_of_stint():

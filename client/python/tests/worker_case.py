@@ -7,6 +7,7 @@ import time
 from pathlib import Path
 
 import stint
+from redis_server import until
 from test_client import PROGRAM, WithServer
 
 HERE = Path(__file__).resolve().parent
@@ -47,3 +48,34 @@ class WithWorker(WithServer):
         while not holds():
             self.assertLess(time.monotonic(), until)
             time.sleep(0.01)
+
+
+class Turns:
+    """Chooses the worker that does the next runs. It needs a `client`."""
+
+    until = staticmethod(until)
+
+    def only(self, name):
+        def is_done():
+            rows = self.client.workers()
+            wrong = [row for row in rows if (row["status"] == "DISABLED")
+                     == (row["shown"] == name)]
+            for row in wrong:
+                self.client.command(
+                    "resume" if row["shown"] == name else "disable",
+                    worker=row["name"])
+            return len(rows) == 2 and not wrong
+
+        until(is_done)
+
+    def last_pause(self, job):
+        """Returns the id of the run that has paused, or None."""
+        task = self.client.task_status(job.id, runs=True)
+        is_paused = task["status"] == "QUEUED" and task["runs"]
+        return task["runs"][0]["run_id"] if is_paused else None
+
+    def go(self, job, value):
+        """Sends a signal, and waits for the next pause."""
+        before = until(lambda: self.last_pause(job))
+        self.client.signal_task(job.id, value, name="go")
+        until(lambda: self.last_pause(job) not in (None, before))

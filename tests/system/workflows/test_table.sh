@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: MIT
 # test_table.sh LANGUAGE: plays the scenarios of tests/vectors/workflows in one language, on a worker with
 # stint check, and in its testing modes. ONLY chooses scenarios by a part of their id or name, and
-# PLAYERS the players. PATIENCE is the time that a stage may take on a worker, in seconds.
+# PLAYERS the players. PATIENCE is the time that a stage may take on a worker, in seconds. With MANY=1,
+# the warm players get all scenarios instead of a sample.
 . "$(dirname "$0")/../lib.sh"
 . "$here/doc_lib.sh"
 
 language=$1 sources=$here/workflows/table players="testing replay worker"
+[ "$language" != python ] || players+=" warm turns"
 doc_clients
 if [ "$language" = go ]; then
     players="stinttest worker"
@@ -24,7 +26,8 @@ for player in ${PLAYERS:-$players}; do
     cd "$tmp/$player" || fail "no folder"
     cp "$sources"/{interpreter.py,*.mjs} .
     url=memory:
-    [ "$player" != worker ] || url=$("$STINT" embedded start)
+    case $player in warm | turns) no_embedded ;; esac # It has the killed workers of other players.
+    case $player in worker | warm | turns) url=$("$STINT" embedded start) ;; esac
     STINT_URL=$url "$PYTHON" -B "$sources/drive.py" "$language" "$player" "${ONLY:-}" 2>"$tmp/$player.errors.log" ||
         failed+=" $player"
 done

@@ -51,6 +51,7 @@ class Handler:
         self.polls = polls
         self.collects = collects
         self.retry_on = retry_on
+        self.keep_warm: float = 0
         self.is_async = inspect.iscoroutinefunction(fn)
         self.origin = Origin(fn)
         #: What the worker gets to know in the hello.

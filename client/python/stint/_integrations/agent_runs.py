@@ -97,17 +97,28 @@ class AgentRuns:
         self.flow: Workflow = run._steps._flow
         self.stored: dict[str, dict[int, Note]] = {}
         self.unnoted: list[Step] = []
-        for step in list(self.flow.journal.steps.values()):
-            if "agent" in step:
-                note = Note(*step["agent"])
-                self.stored.setdefault(note.agent, {})[note.number] = note
-            elif step.get("kind") == "step":
-                self.unnoted.append(step)
         #: The tasks that wait here, and those that have outlasted such a wait.
         self.ignored: weakref.WeakSet[Task] = weakref.WeakSet()
         self._agents: dict[str, _Agent] = {}
         self._latest: weakref.WeakKeyDictionary[Task, str] = (
             weakref.WeakKeyDictionary())
+        self._read(list(self.flow.journal.steps.values()))
+        if run._warm is not None:
+            run._warm.on_steps.append(self._read)
+
+    def _read(self, steps: list[Step]) -> bool:
+        """Returns False if the runs that have started do not fit the steps."""
+        for step in steps:
+            if "agent" in step:
+                note = Note(*step["agent"])
+                self.stored.setdefault(note.agent, {})[note.number] = note
+                if (own := self._agents.get(note.agent)) and not own.add(note):
+                    return False
+            elif step.get("kind") == "step":
+                self.unnoted.append(step)
+                if any(_is_of_old_release(one, step) for one in self._agents):
+                    return False
+        return True
 
     @classmethod
     async def of(cls, run: Run) -> AgentRuns:
@@ -137,7 +148,7 @@ class _Agent:
         #: The stored runs that no run has taken yet, in their order.
         self._free = {} if is_old else dict(sorted(
             runs.stored.get(name, {}).items()))
-        self._taken: set[int] = set()
+        self._taken: dict[int, Note] = {}
         self._first_untaken = 1
         #: The runs that have taken stored ones, by the stored prompts.
         self._takers: dict[str, list[_Start]] = {}
@@ -159,6 +170,14 @@ class _Agent:
             return self._take(new)
         new.punctual = branches - late
         return await self._after_others(new, late)
+
+    def add(self, note: Note) -> bool:
+        """Is told of a run that another process has stored. Returns False if
+        this one has given its number to another run."""
+        if note.number in self._taken:
+            return self._taken[note.number] == note
+        self._free = dict(sorted((self._free | {note.number: note}).items()))
+        return True
 
     def _alike(self, start: _Start) -> list[Note]:
         return [one for one in self._free.values()
@@ -243,7 +262,6 @@ class _Agent:
         alike = self._alike(start)
         number = (min(alike, key=lambda one: one.after != start.after).number
                   if alike else self._next_for(start))
-        self._taken.add(number)
         start.punctual = set()
         if (note := self._free.pop(number, None)) is None:
             # An earlier round of a loop would take it, if both have the date.
@@ -256,5 +274,5 @@ class _Agent:
                     raise self._refusal(_MIXED_UP)
                 self._changing.add(start.prompt)
             self._takers.setdefault(note.prompt, []).append(start)
-        start.note = note
+        start.note = self._taken[number] = note
         return note

@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from .._workflows.method_types import (AwaitedSteps, Child, ChildOfOne,
                                            Item, P, T, WithOptions)
     from .._workflows.steps.blobs import Blob
+    from .._workflows.warm import Warm
     from .._workflows.workflow import Workflow
 
 
@@ -143,6 +144,7 @@ class Run:
                  "_timeout_s", "_until")
 
     _flow: Workflow | None = None  # from its first step on
+    _warm: Warm | None = None  # if its function may outlast a pause
     _sessions: RunSessions | None = None  # from its first load or store on
     # What its function has got, if annotations have converted that.
     _arguments: tuple[list[Any], dict[str, Any]] | None = None
@@ -470,7 +472,7 @@ class Run:
         """A run and its workflow refer to each other. Freeing them at once
         costs less than a collection does."""
         if not self._started:  # What it has started may still use them.
-            for name in "_flow", "_steps", "aio":
+            for name in "_flow", "_steps", "aio", "_warm":
                 vars(self).pop(name, None)
 
     def _steps_make(self, is_async: bool | None) -> Any:
@@ -645,7 +647,8 @@ def _running() -> Run | None:
     if run is not None and not run._is_over:
         return run
     # A branch that outlasts a pause must not touch the steps of the next run.
-    is_branch = run and run._flow and run._flow._pause and own.get()
+    is_branch = run and run._flow and own.get() and (
+        run._flow._pause or run._warm and run._warm.is_pausing())
     return run if is_branch else _current or run
 
 

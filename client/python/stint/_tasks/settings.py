@@ -36,6 +36,10 @@ class Settings(Options, total=False):
     #: The process is replaced if it uses more memory than this after a run.
     #: Pass bytes, or a string such as "512M".
     max_rss: int | str | None
+    #: When the workflow pauses, its process keeps the function suspended for up
+    #: to so many seconds, which saves the replay. `finally` and `with` then run
+    #: when the function is dropped. A `def` needs --threads for this.
+    keep_warm: Span | None
 
 
 def _seconds(v: Any) -> float | None:
@@ -62,6 +66,7 @@ def _collect(v: Any) -> dict[str, Any] | None:
 
 _READERS = {
     "grace": (_seconds, "must be a number of seconds >= 0"),
+    "keep_warm": (_seconds, "must be a number of seconds >= 0"),
     "max_tasks": (_count, "must be a whole number >= 1"),
     "max_rss": (_size, 'must be bytes, or a string such as "512M"'),
     "collect": (_collect, 'must be True, or a dict such as '

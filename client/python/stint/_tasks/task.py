@@ -116,6 +116,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
         raise ValueError('cancel must be "raise" or "poll"')
     retry_on = retry_on_read(options.pop("retry_on", None))
     settings = settings_take(options, collect)
+    keep_warm = settings.pop("keep_warm", 0)  # The worker does not read it.
     defaults = task_defaults_read(options)
     settings.update(inheritance.of_function(defaults))
 
@@ -125,7 +126,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
         handler = Handler(fn, name=name, polls=cancel == "poll",
                           collects=bool(collect), retry_on=retry_on,
                           settings=settings)
-        handler.defaults = dict(defaults)
+        handler.defaults, handler.keep_warm = dict(defaults), keep_warm
         registry.add(handler)
         run.tag_log_records()
         call: Call[..., Any] = Call(handler, defaults)

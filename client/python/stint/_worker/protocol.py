@@ -24,12 +24,12 @@ import socket
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import cache, partial
 from typing import NoReturn
 
 from .._base import check_mode, json as _json
-from .._base.generated import JSON_DEPTH_MAX
+from .._base.generated import JSON_DEPTH_MAX, WARM_MAX
 from .._base.own_threads import to_own_thread
 from .._client.client import Client
 from .._client.declared_schedules import unsynchronized
@@ -41,9 +41,11 @@ from .._runs import leftovers, outcome, run as _run
 from .._runs.outcome import Frame
 from .._runs.run import Run
 from .._workflows.branches import branch_order
-from .._workflows.journal.journal import deliver
+from .._workflows.journal.journal import Box, deliver
 from .._workflows.steps.work import is_cancelled
 from .._workflows.methods import steps_of
+from .._workflows.undo import is_undoing
+from .._workflows.warm import MainTask, Warm
 from . import cancel, cancel_shield, invoke, output
 from .cancel import Gate
 from .event_loop import SIGNAL_S, Loop
@@ -78,6 +80,10 @@ class _Active:
         self.gate = Gate(run, handler.polls)
         self.early: Frame | None = None  # by its own `answer`
         self.task: object = None  # the loop keeps only a weak reference
+        # From its suspension until a warm function goes on: what wakes it, and
+        # the frame of its next run.
+        self.bell: Box | None = None
+        self.next: Frame | None = None
 
 
 class Session:
@@ -100,6 +106,9 @@ class Session:
         # For the runs, and to send a frame. A finalizer may print meanwhile.
         self._lock = threading.RLock()
         self._active: dict[str, _Active] = {}  # by run_id
+        # The suspended functions by group and id, the oldest first.
+        self._warm: dict[tuple[str, str], _Active] = {}
+        self._away: set[_Active] = set()  # also those that still unwind
         self._members: dict[str, Run] = {}  # of a call that collects
         self._arrived: list[_Active] = []  # async runs for the loop
         self._alone: _Active | None = None  # it has the process to itself
@@ -248,7 +257,9 @@ class Session:
                 return
         if "text" in o:
             o["text"] = outcome.clean(o["text"], outcome.TEXT_BYTES_MAX)
-        if o["type"] != "save" or not self._is_served_here(run):
+        if run._warm is not None and o["type"] in ("emit", "save", "step"):
+            run._warm.send(o, self._send)
+        elif o["type"] != "save" or not self._is_served_here(run):
             self._send(o, run)
         elif self._ask_here(run, _data_of(o, run),
                             _SAVED % run.run_id.encode()):
@@ -293,6 +304,11 @@ class Session:
     def _answer(self, active: _Active, o: Frame) -> None:
         run = active.run
         output.flush()
+        if active.bell is not None:  # It was dropped.
+            self._release(active, False)
+            self._away.discard(active)
+            run._drop_workflow()
+            return
         if active.early is not None:
             o = dict(active.early, **({"lingers": True} if "lingers" in o
                                       else {}))
@@ -312,6 +328,76 @@ class Session:
         run._hang_up()
         if run._flow is not None and o["type"] in ("done", "again"):
             run._drop_workflow()
+
+    # ---- Warm workflows: see _workflows/warm.py -----------------------------
+
+    def _suspend(self, active: _Active, bell: Box) -> bool:
+        run = active.run
+        output.flush()
+        cancel_shield.enter()
+        try:
+            with self._lock:
+                if (self._is_terminating or run._reason or run._must_leave
+                        or active.early):
+                    return False
+                self._drop_warm((run.group, run.id))
+                active.bell, run._is_over = bell, True
+                self._warm[run.group, run.id] = self._active.pop(run.run_id)
+                self._away.add(active)
+                self._write(_data_of({"type": "again", "workflow": True}, run))
+                if len(self._warm) > WARM_MAX:
+                    self._drop_warm(next(iter(self._warm)))
+                return True
+        finally:
+            cancel_shield.leave()
+
+    def _drop_warm(self, *keys: tuple[str, str]) -> None:
+        with self._lock:
+            deliver([(one.bell, False) for key in keys
+                     if (one := self._warm.pop(key, None)) and one.bell])
+
+    def _resumes(self, o: Frame, new: Run) -> bool:
+        """Offers a run to the function that is suspended for its task."""
+        with self._lock:
+            active = self._warm.pop((new.group, new.id), None)
+            if not (active and active.bell and active.run._warm):
+                return False
+            if fits := (o.get("concurrent") is True
+                        and active.run._warm.adopt(new)):
+                self._active[new.run_id], active.next = active, o
+            deliver([(active.bell, fits)])
+            return fits
+
+    def _release(self, active: _Active, goes_on: bool) -> None:
+        """Ends a suspension. If the function has been offered a run, and does
+        not go on, a replay does that run."""
+        run = active.run
+        with self._lock:
+            if active.bell is None:
+                return
+            o, active.next = active.next, None
+            if goes_on:
+                active.bell = None
+                self._away.discard(active)
+                return
+            run._is_over = True
+            if self._warm.get((run.group, run.id)) is active:
+                del self._warm[run.group, run.id]
+            if o is not None:
+                self._start(o, Run(o, self._send_of_run, self._steps_of), run)
+        run._hang_up()
+
+    def _await_dropped(self) -> None:
+        until = time.monotonic() + self._grace / 2
+        while self._away and time.monotonic() < until:
+            time.sleep(NAG_S / 10)
+
+    def _each_with(self, run_id: str) -> Iterator[_Active]:
+        """A replay may take the run over while the caller acts on it."""
+        if first := self._active.get(run_id):
+            yield first
+            if (second := self._active.get(run_id, first)) is not first:
+                yield second
 
     # ---- Cancelling ---------------------------------------------------------
 
@@ -425,6 +511,11 @@ class Session:
 
     def _on_run(self, o: Frame) -> None:
         run = Run(o, self._send_of_run, self._steps_of)
+        if not (self._warm and self._resumes(o, run)):
+            self._start(o, run)
+
+    def _start(self, o: Frame, run: Run, dropped: Run | None = None) -> None:
+        """dropped: it has had this run first. The caller is not the reader."""
         if run.function not in handlers:
             self._unrun(run, "there is no function %s here" % run.function)
             return
@@ -444,7 +535,17 @@ class Session:
             self._hand_over(active)
             return
         self._active[run.run_id] = active
-        if active.handler.is_async:
+        if dropped is not None:
+            run._reason = run._reason or dropped._reason
+            run._must_leave |= dropped._must_leave
+        if active.handler.keep_warm and run._has_steps and not (
+                check_mode.is_on or is_undoing(run)):
+            run._warm = Warm(run, active.handler.keep_warm,
+                             partial(self._suspend, active),
+                             partial(self._release, active))
+        if active.handler.is_async and dropped is not None:
+            self._loop.soon(self._begin, [active], context=self._context.copy())
+        elif active.handler.is_async:
             self._arrived.append(active)
         elif self._threads is None:
             raise Lost("the worker wants %s to overlap" % run.function)
@@ -470,17 +571,19 @@ class Session:
 
     def _on_cancel(self, o: Frame) -> None:
         reason = str(o.get("reason", "stopped"))
-        if active := self._active.get(o["run"]):
+        for active in self._each_with(o["run"]):
             self._cancel(active, reason)
         if member := self._members.get(o["run"]):
             member._reason = reason
 
     def _on_leave(self, o: Frame) -> None:
-        if active := self._active.get(o["run"]):
+        for active in self._each_with(o["run"]):
             active.run._must_leave = True
 
     def _on_terminating(self, _: Frame) -> None:
-        self._is_terminating = True
+        with self._lock:
+            self._is_terminating = True
+            self._drop_warm(*self._warm)
 
     def _on_saved(self, o: Frame) -> None:
         if active := self._active.get(o["run"]):
@@ -531,6 +634,8 @@ class Session:
         if os.getpid() != self._pid:  # a fork that came back from the task
             _leave(0 if out["type"] == "done" else 1)
         run = active.run
+        if active.bell is not None:  # The worker does not wait for it.
+            return False
         if (run._reason == "timeout" and active.handler.is_async
                 and leftovers.is_one_broken(run)):
             self._send({"type": "retire", "broken": True, "reason":
@@ -617,7 +722,11 @@ class Session:
                 raise KeyboardInterrupt
 
         for one in arrived:  # Each task copies the context.
-            one.task = self._loop.open().create_task(do(one))
+            if one.run._warm is None:
+                one.task = self._loop.open().create_task(do(one))
+            else:
+                one.task = task = MainTask(do(one))
+                task.run = one.run
 
     def _do_in_thread(self, active: _Active) -> Callable[[], None]:
         return partial(self._answer, active,
@@ -731,7 +840,12 @@ class Session:
                 self._watch.close()
 
     def stop(self) -> None:
-        """Ends the relays, calls the stop hooks, and closes the loop."""
+        """Drops the warm functions, ends the relays, calls the stop hooks, and
+        closes the loop."""
+        if self._away:
+            with self._lock:
+                self._drop_warm(*self._warm)
+            self._beside_loop(self._await_dropped)
         for duty in self._duties:
             self._beside_loop(duty.leave)
         invoke.stop(self._loop, self._context)

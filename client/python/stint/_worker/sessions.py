@@ -93,6 +93,9 @@ class RunSessions:
         if box := self._asked.get(answer["n"]):
             deliver([(box, answer)])
 
+    def may_stay_warm(self) -> bool:
+        return not (self._fault or self._asked)
+
     def hang_up(self) -> None:
         deliver([(box, None) for box in list(self._asked.values())])
 

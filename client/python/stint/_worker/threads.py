@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Threads for `def` runs that overlap. The worker bounds their number: it sends
-no more runs than --threads. They are daemons, since a run may never end."""
+no more runs than --threads. A suspended workflow keeps a further one. They are
+daemons, since a run may never end."""
 from __future__ import annotations
 
 import contextlib
+import math
 import queue
 import threading
 from collections.abc import Callable
@@ -19,6 +21,7 @@ class Threads:
         self._work: queue.SimpleQueue[Work | None] = queue.SimpleQueue()
         self._idle: list[None] = []  # an item for each; only `start` takes one
         self._count = 0
+        self._idle_max = math.inf
 
     def _add(self) -> None:
         threading.Thread(target=self._serve, daemon=True,
@@ -28,6 +31,7 @@ class Threads:
     def prepare(self, n: int) -> None:
         """Starts threads before there is work, since each start would delay
         all runs behind it."""
+        self._idle_max = n or math.inf
         with contextlib.suppress(RuntimeError):  # `start` will say so
             for _ in range(min(n, PREPARED_MAX)):
                 self._add()
@@ -35,15 +39,17 @@ class Threads:
 
     def start(self, work: Work) -> None:
         """Raises RuntimeError if the system has no more threads."""
-        if self._idle:
+        try:
             self._idle.pop()
-        else:
+        except IndexError:
             self._add()
         self._work.put(work)
 
     def _serve(self) -> None:
         while work := self._work.get():
             answer = work()
+            if len(self._idle) >= self._idle_max:
+                return answer()
             self._idle.append(None)  # first: the answer brings the next run
             answer()
             del work, answer  # they hold the arguments and the result

@@ -48,6 +48,8 @@ class Undos:
         self._flow = flow
         self._counts: collections.Counter[str] = collections.Counter()
         self._pairs = Pairs()
+        if flow.run._warm is not None:
+            flow.run._warm.on_steps.append(self._pairs.catch_up)
         #: The name of each undo with its count, and its JSON.
         self.unstored: collections.deque[tuple[str, str]] = collections.deque()
         #: The last of those that has come after a step with its name.

@@ -81,6 +81,11 @@ class Pairs:
                 "Take back the changed condition, and requeue. Guard such a "
                 "change with run.patched" % given, "INVALID"))
 
+    def catch_up(self, _: object) -> bool:
+        """Is told that other processes have stored steps, and perhaps undos."""
+        self._missing = None
+        return True
+
     def check_name(self, name: str, new: Step, steps: Mapping[str, Step],
                    names: StepNames, has_given: Callable[[str], bool]) -> None:
         """Raises Trouble if an undo that is not stored only renames one that

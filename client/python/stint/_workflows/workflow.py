@@ -31,15 +31,16 @@ from .branches.racing_waits import Overlaps, is_raced
 from .branches.thread_waits import ThreadWait
 from .branches.wait_task import WaitTask
 from .journal.checked import CheckedReplay
-from .journal.journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line,
-                              Manner, Step, Trouble, Waits, deliver, finish)
+from .journal.journal import (AWAITING, BLOCKING, CANCEL, Box, Journal, Leaves,
+                              Line, Manner, Step, Trouble, Waits, deliver,
+                              finish)
 from .journal.replay import Replay
 from .journal.turns import Turns
 from .pause import Pause, Paused
 from .start_over import next_arguments
 from .steps.keys import step_key
 from .steps.names import StepNames
-from .steps.patches import OldWay, Patch, is_to_begin
+from .steps.patches import OldWay, Patch, is_to_begin, is_void
 from .steps.rounds import StepRounds
 from .steps.slots import spend
 from .steps.work import inside, is_of_first_release, try_of
@@ -134,7 +135,7 @@ class Workflow:
     _next: dict[str, Any] | None = None  # the arguments of start_over
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
-    _is_loading = _is_storing = False
+    _is_loading = _is_storing = _has_noted_end = False
     undos: Undos | None = None  # once the function has given one
     _saver: str | None = None  # the step that has saved the state last
     _open_call: str | None = None  # one whose children go on
@@ -258,19 +259,23 @@ class Workflow:
             if kind == "call" and name.partition("#")[0] not in self.detached:
                 self._note_branch(asyncio.current_task(), kind, name)
         journal, key = self.journal, name  # A wait may keep an old name.
-        journal.check()
-        if self._pause is not None:
-            self._note_dropped(kind, name)
+        wait, given = work if isinstance(work, Wait) else None, work
+        seen, n_begun = self._seen, self.names.n_begun
+        is_due = is_again = False
+        if (warm := self.run._warm) is None:
+            journal.check()
         else:
-            journal.seen[name], n_begun = self._seen, self.names.n_begun
-            wait = work if isinstance(work, Wait) else None
+            place = warm.place(seen)
+            is_due = await warm.enter(self, manner, name, place)
+        while is_due or self._pause is None:  # once in each run
+            journal.seen[name], work = seen, given
             try:
                 if self._held or self._withholds:
                     await self._follow_failures(manner, name)
                 self._callers.add(caller := _caller())
                 if kind == "step":
                     self._working[name] = caller
-                else:
+                elif not is_again:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     if not journal.is_loaded:
@@ -326,6 +331,8 @@ class Workflow:
                     self._open.note_outcome(kind, key, value)
                     if wait and value is not None:
                         self.waits.note_signal(wait.step)
+                if warm is not None:
+                    warm.unsure.clear()
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
@@ -348,6 +355,8 @@ class Workflow:
             except Waits:
                 if kind == "call":
                     self._open_call = name
+                if warm is not None:
+                    warm.note_stall(name, place)
             except Leaves:
                 if not (self._starts_over()
                         or check_mode.is_on and self._checked.ahead):
@@ -366,13 +375,12 @@ class Workflow:
                     self.names.follow_branch()
                 if self._held or self._watchers and self.is_idle():
                     self._tell()
-        try:
-            await self._settle(manner)
-        except asyncio.CancelledError:
-            self._note_cancel(kind, name)
-            if self._pause is None:
-                self.retrying.pop(name, None)
-            raise
+            is_due = is_again = await self._stall(manner, kind, name)
+            if not is_due:
+                break
+        else:
+            self._note_dropped(kind, name)
+            await self._stall(manner, kind, name)
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
         pause = self._stop(name)
@@ -564,6 +572,26 @@ class Workflow:
         wait = self._thread_waits.get(name)
         return list(wait.calls.copy()) if wait else []
 
+    async def _stall(self, manner: Manner, kind: str, name: str) -> bool:
+        """Is told that a step cannot end in this run. Returns True if the
+        function has stayed warm, and its next run has come."""
+        warm = self.run._warm
+        if task := asyncio.current_task() if manner.is_async else None:
+            self._branches.waiting.add(task)
+        try:
+            await self._settle(manner)
+            return warm is not None and await warm.pause(self, manner, name)
+        except asyncio.CancelledError:
+            self._note_cancel(kind, name)
+            if self._pause is None:
+                self.retrying.pop(name, None)
+            if warm is not None:
+                warm.forget(self, name)
+            raise
+        finally:
+            if task:
+                self._branches.waiting.discard(task)
+
     async def _settle(self, manner: Manner) -> None:
         """Lets the other branches of a gather or a TaskGroup go on until they
         wait, too. Between two steps they may need a few turns of the loop, or
@@ -572,23 +600,18 @@ class Workflow:
             if check_mode.is_on and not self._pause:
                 self._checked.await_threads()
             return await self._until(manner, self.is_idle)
-        branches, task = self._branches, asyncio.current_task()
-        branches.waiting.add(task)
-        try:
-            while True:
-                await self._until(manner, self.is_idle)
-                for _ in range(SETTLE_TURNS):
-                    await asyncio.sleep(0)
-                if not self.is_idle():
-                    continue
-                if (self._pause or self._has_ended or self.run._reason
-                        or self.journal.is_retry_due()):
-                    return None
-                if not branches.may_go_on(self.names.n_begun):
-                    return None
-                await asyncio.sleep(POLL_S)
-        finally:
-            branches.waiting.discard(task)
+        while True:
+            await self._until(manner, self.is_idle)
+            for _ in range(SETTLE_TURNS):
+                await asyncio.sleep(0)
+            if not self.is_idle():
+                continue
+            if (self._pause or self._has_ended or self.run._reason
+                    or self.journal.is_retry_due()
+                    or self.run._warm and self.run._warm.is_pausing()
+                    or not self._branches.may_go_on(self.names.n_begun)):
+                return None
+            await asyncio.sleep(POLL_S)
 
     async def _load(self, manner: Manner) -> None:
         while not self.journal.is_loaded:
@@ -658,6 +681,52 @@ class Workflow:
         self.journal.hang_up()
         self._tell()
 
+    # ---- Staying warm: see warm.py ------------------------------------------
+
+    def only_waits(self) -> bool:
+        """Tells whether the run would end with nothing but a pause."""
+        return self.journal.version is not None and not (
+            self._pause or self._has_ended or self._next or self._withholds
+            or any(one is not None for one in list(self.retrying.values()))
+            or self.undos and self.undos.late
+            or self._stored_waits and self._stored_waits.is_unproven())
+
+    async def prepare_pause(self, manner: Manner) -> bool:
+        """Does what `end` does at a pause. Returns False if the function cannot
+        go on later."""
+        self.journal.stop_cancelled(manner)
+        if not await self.journal.load_own(manner):
+            return False
+        self._overlaps.report()
+        if self.replay.last and not self._has_noted_end:
+            self._has_noted_end = True
+            self.names.note_end(self.journal.steps, self.replay, False)
+        while self.raised:
+            failure, cause = self.raised.pop(0)
+            self._show(failure.step, cause)
+        return True
+
+    async def prepare_run(self, manner: Manner) -> list[Step] | None:
+        """Forgets what holds only for one run. Returns the steps that other
+        processes have stored, or None if only a replay can take those in."""
+        self.journal.renew_run()
+        if (steps := await self.journal.read(manner)) is None:
+            return None
+        if new := await self.journal.merge(manner, steps):
+            if any(is_void(one) or one["name"].startswith(CANCEL + "#")
+                   or self._generated and "generated" in one for one in new
+                   ) or self._stored_waits and self._stored_waits.has_kept():
+                return None
+            self.replay.catch_up(new)
+            self._old_way = self._stored_waits = None
+            self._has_noted_end = False
+            vars(self).pop("_rounds", None)
+        self._is_fresh, self._open_call = False, None
+        self.retrying.clear()
+        self._turns.clear()
+        self.waits.renew_run(steps)
+        return new
+
     # ---- The end of the run -------------------------------------------------
 
     def _stop(self, name: str, error: BaseException | None = None,
@@ -683,7 +752,8 @@ class Workflow:
                    vars: Mapping[str, Any]) -> BaseException:
         """Returns the exception that ends the run."""
         self.check_outside("start_over")
-        self.journal.check()
+        if not (self.run._warm and self.run._warm.drop()):
+            self.journal.check()
         if self._has_ended and self._pause is None:
             warn(self.run, "start_over comes after the function has ended, and "
                  "does nothing. Its branch has lost a race, or an await is "
@@ -811,6 +881,7 @@ class Workflow:
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
+        is_dropped = self.run._warm is not None and self.run._warm.drop()
         while self._next and self._open and not (
                 self._pause or self.run._reason):
             if rest := self._open.rest():
@@ -823,6 +894,8 @@ class Workflow:
                 raised, (KeyboardInterrupt, GeneratorExit)):
             return
         self._has_ended = True
+        if is_dropped:
+            self.enforce_pause(raised)
         self._has_returned = raised is None and self._pause is None
         if self._pause is None:
             self._overlaps.note_action()

@@ -5,6 +5,7 @@ tests/vectors/workflows.
 All scenarios go through their stages together. When each has reached the end of
 its stage, nothing moves, so one `stint check` and one kill serve them all."""
 
+import contextlib
 import json
 import subprocess
 import sys
@@ -12,7 +13,7 @@ import time
 from pathlib import Path
 
 from players import GROUPS, NodeTesting, Player, PythonTesting, Worker, ask
-from trials import OPEN, Json, Trial, n_hanging, objects_in, trials_of
+from trials import OPEN, WARM, Json, Trial, n_hanging, objects_in, trials_of
 
 import stint
 
@@ -123,6 +124,13 @@ def clear(player: Player, t: Trial) -> None:
         player.client.act("delete", {"group": group, "tag": t.id}, now=True)
 
 
+def drop(player: Player, t: Trial) -> None:
+    """A deployment would replace the processes. An edit drops the function of
+    only this trial, and so does the requeue of one that has ended."""
+    with contextlib.suppress(stint.StateError):
+        player.client.set_priority(t.id, t.n_begun)
+
+
 def wants_kill(t: Trial) -> bool:
     return any("kill" in event for event in t.coming.get("do", ()))
 
@@ -136,7 +144,7 @@ def play(player: Player, trials: list[Trial]) -> None:
             if t.fault:
                 clear(player, t)
         trials = [t for t in trials if not t.fault]
-        if trials and isinstance(player, Worker):
+        if trials and isinstance(player, Worker) and not player.is_warm:
             check(player, trials)
         for t in trials:
             if t.fault or not t.coming:
@@ -148,6 +156,8 @@ def play(player: Player, trials: list[Trial]) -> None:
         for t in moving:
             t.n_begun += 1
             t.deploy()
+            if player.is_warm and "deploy" in t.stage:
+                drop(player, t)
         if is_kill:
             player.kill()
         for t in moving:
@@ -223,8 +233,8 @@ def main(language: str, name: str, only: str = "") -> bool:
     else:
         testing = PythonTesting if language == "python" else NodeTesting
         with (
-            Worker(language, n_most)
-            if name == "worker"
+            Worker(language, n_most, name)
+            if name in ("worker", *WARM)
             else testing(name == "replay") as player
         ):
             play(player, trials)

@@ -5,6 +5,7 @@ they read."""
 
 import json
 import os
+import random
 import time
 from pathlib import Path
 from typing import Any
@@ -19,8 +20,14 @@ from stint import (
     current_run,
     task,
 )
+from stint._workflows.warm import Warm
 
 type Call = dict[str, Any]
+
+WARM = os.getenv("TABLE_WARM")
+if WARM == "turns":  # A process drops its functions at random.
+    adopt = Warm.adopt
+    Warm.adopt = lambda *given: random.random() < 0.7 and adopt(*given)
 
 
 def hang() -> None:
@@ -177,4 +184,7 @@ def flow(given: Call) -> list[Any]:
 
 
 for name, declared in json.loads(Path("functions.json").read_text()).items():
-    task(name=name, **declared["options"])(undo if declared["undoes"] else flow)
+    keep_warm = 600 if WARM and not declared["undoes"] else None
+    task(name=name, keep_warm=keep_warm, **declared["options"])(
+        undo if declared["undoes"] else flow
+    )

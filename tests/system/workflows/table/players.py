@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from trials import Json
+from trials import WARM, Json
 
 import stint
 
@@ -20,6 +20,7 @@ GROUPS = ("main", "other")
 
 class Player(contextlib.ExitStack):
     client: Any
+    is_warm = False
     patience_s = 0.0  # for a stage to reach its end
 
     def work(self) -> None:
@@ -32,10 +33,15 @@ class Worker(Player):
 
     patience_s = float(os.environ.get("PATIENCE", "120"))
 
-    def __init__(self, language: str, n_hanging: int) -> None:
+    def __init__(self, language: str, n_hanging: int, name: str) -> None:
         super().__init__()
+        self.is_warm, self._n = name in WARM, 1 + (name == "turns")
         self.client, groups = stint.Client(), ["--group", ",".join(GROUPS)]
         flags = ["--concurrency", str(n_hanging + 4), "--grace", "1"]
+        if self.is_warm:
+            os.environ["TABLE_WARM"] = WARM[name]
+            flags += ["--processes", "1"]
+            flags += ["--threads", flags[1]] * (language == "python")
         if language == "go":
             self._serve, self._check = (
                 ["../app", *flags],
@@ -58,13 +64,15 @@ class Worker(Player):
 
     def _start(self) -> None:
         with open("../worker.log", "a") as log:
-            self._process = subprocess.Popen(
-                self._serve, stdout=log, stderr=log
-            )
+            self._processes = [
+                subprocess.Popen(self._serve, stdout=log, stderr=log)
+                for _ in range(self._n)
+            ]
 
     def _kill(self) -> None:
-        self._process.kill()
-        self._process.wait()
+        for process in self._processes:
+            process.kill()
+            process.wait()
 
     def kill(self) -> None:
         """Kills the worker, and starts another one."""
@@ -72,7 +80,8 @@ class Worker(Player):
         self._start()
 
     def work(self) -> None:
-        assert self._process.poll() is None, "the worker has ended"
+        for process in self._processes:
+            assert process.poll() is None, "the worker has ended"
         time.sleep(0.1)
 
     def n_running(self) -> int:

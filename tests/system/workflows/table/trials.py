@@ -3,6 +3,8 @@
 
 import collections
 import json
+import os
+import random
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -11,7 +13,10 @@ type Json = dict[str, Any]
 
 ROOT = Path(__file__).parents[4]
 VECTORS = ROOT / "tests/vectors"
+N_SAMPLED = 8  # scenarios for a warm player, without $MANY
 OPEN = ("QUEUED", "ASSIGNED", "RUNNING")
+# The players whose functions have keep_warm, each with its $TABLE_WARM.
+WARM = {"warm": "always", "turns": "turns"}
 SCENARIO_KEYS = {
     "name",
     "code",
@@ -202,7 +207,7 @@ class Trial:
 def trials_of(player: str, only: str) -> list[Trial]:
     """Returns the scenarios whose id or name has `only`, but for those in which
     the manual lets this player differ."""
-    lacks = set()
+    lacks = {"overlap"} if player in WARM else set()  # of versions in a process
     for one in json.loads((VECTORS / "workflow_differences.json").read_text()):
         assert one["says"] in (ROOT / one["page"]).read_text(), one
         lacks.update(one["lack"] if player in one["players"] else ())
@@ -211,8 +216,12 @@ def trials_of(player: str, only: str) -> list[Trial]:
         for path in sorted(VECTORS.glob("workflows/*.json"))
         for n, scenario in enumerate(json.loads(path.read_text()), 1)
     ]
-    return [
+    fitting = [
         t
         for t in every
         if not t.needs() & lacks and only in f"{t.id} {t.scenario['name']}"
     ]
+    if player in WARM and not (only or os.getenv("MANY")):
+        drawn = random.Random(player).sample(fitting, N_SAMPLED)
+        return [t for t in fitting if t in drawn or t.id == "sessions-1"]
+    return fitting

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
 REPLAY_TICK_S = 0.01  # A replay tells the worker of one step in this time.
 CANCEL = "cancelled by asyncio"  # see branches/lost_races.py
+_ENDED = "COMPLETED", "FAILED"
 # How a value begins that can be stored as a large one.
 _RESULT = re.compile(r'\{"(result|outcomes)":')
 
@@ -169,13 +170,23 @@ def is_large(text: str) -> bool:
 
 def _has_ended(answer: dict[str, Any]) -> bool:
     """Tells if a frame "stepped" is about a step that has ended."""
-    return "stored" in answer or answer.get("step", {}).get("status") in (
-        "COMPLETED", "FAILED")
+    return "stored" in answer or answer.get("step", {}).get("status") in _ENDED
+
+
+def _head_of(run: Run) -> str:
+    return '{"type":"step","run":%s,"n":' % encode_basestring(run.run_id)
 
 
 class Journal:
+    #: Stands for the loaded steps, if the function may stay warm.
+    version: str | None = None
+    # For such a function, the steps that have ended since the last load.
+    _ended: set[str] | None = None
+
     def __init__(self, run: Run, line: Line) -> None:
         self._run, self._line = run, line
+        if run._warm is not None:
+            self.version, self._ended = "", set()
         #: The steps that earlier runs have stored, by their names.
         self.steps: dict[str, Step] = {}
         #: Those of the name CANCEL, which are no steps of the function.
@@ -205,8 +216,16 @@ class Journal:
         self._numbers = itertools.count(1)  # 0 is for frames without an answer
         #: The box for each answer that is due, by the number of its frame.
         self.asked: dict[int, Box] = {}
-        self._head = ('{"type":"step","run":%s,"n":'
-                      % encode_basestring(run.run_id))
+        self._head = _head_of(run)
+
+    def renew_run(self) -> None:
+        """Is told that a warm function has got its next run."""
+        self._head, self._retry_due = _head_of(self._run), math.inf
+        self._is_retry = self._run.task.get("attempt", 1) > 1
+        self.is_changed = False
+        self.callers.clear()
+        # A replay may take this run over, and must not get our answers.
+        self._numbers = itertools.count(1 << 40)
 
     def hear(self, answer: dict[str, Any]) -> None:
         """Takes a frame "stepped"."""
@@ -364,17 +383,69 @@ class Journal:
             run.is_last_attempt = False  # The task has all its retries again.
         return answer
 
-    async def load(self, manner: Manner) -> None:
+    async def read(self, manner: Manner) -> list[Step] | None:
+        """Returns all steps, or with a `version` those that are open or new.
+        Returns None if the steps of that version do not count any more."""
         page: dict[str, Any] = {"next": "0"}
+        since, steps = self.version, []
         while "next" in page:
             page = await self._exchange(
-                manner, '"op":"load","detail":"%s"' % page["next"])
-            self.steps.update((step["name"], step) for step in page["steps"])
+                manner, '"op":"load","detail":"%s"' % page["next"]
+                + ("" if since is None else ',"since":"%s"' % since))
+            if since and not page["cached"]:
+                return None
+            steps += page["steps"]
+            since = since and page["version"]
+        self.version = page.get("version")  # A worker of 0.5.0 has none.
+        return steps
+
+    async def _load_large(self, manner: Manner, step: Step) -> None:
+        if "large_result" in step and "blob" not in step:
+            await self.load_value(manner, step)
+            if step["kind"] == "part":  # a page of a call's results
+                step["outcomes"] = step.pop("result")
+
+    def _update(self, steps: Iterable[Step]) -> list[Step]:
+        """Returns the steps that are new, or have another status."""
+        new = []
+        for step in steps:
+            old = self.steps.get(step["name"], {})
+            if old.get("status") != step["status"]:
+                new.append(step)
+            if step["kind"] == "part":  # It keeps the results that it has.
+                step.update(old | step)
+            elif old.get("status") in _ENDED:
+                continue
+            self.steps[step["name"]] = step
+            if step["status"] == "FAILED":
+                self.failed[step["name"]] = step["index"]
+        return new
+
+    async def load_own(self, manner: Manner) -> bool:
+        """Loads what this run has stored, so that `version` stands for it.
+        Returns False if Redis has lost some of that."""
+        if (steps := await self.read(manner)) is None:
+            return False
+        self._update(one for one in steps
+                     if not one["name"].startswith(CANCEL + "#"))
+        ended, self._ended = self._ended or set(), set()
+        ended -= {one["name"] for one in steps if one["status"] in _ENDED}
+        return all(self.steps.get(name, {}).get("status") in _ENDED
+                   for name in ended)
+
+    async def merge(self, manner: Manner, steps: list[Step]) -> list[Step]:
+        """Takes in what `read` has returned, and returns the new steps."""
+        new = self._update(steps)
+        for step in new:
+            await self._load_large(manner, step)
+        return new
+
+    async def load(self, manner: Manner) -> None:
+        self.version = self.version and ""  # An earlier load was cancelled.
+        self.steps.update((step["name"], step)
+                          for step in await self.read(manner) or ())
         for step in list(self.steps.values()):
-            if "large_result" in step and "blob" not in step:
-                await self.load_value(manner, step)
-                if step["kind"] == "part":  # a page of a call's results
-                    step["outcomes"] = step.pop("result")
+            await self._load_large(manner, step)
         while cancel := self.steps.pop(
                 "%s#%d" % (CANCEL, len(self.cancels) + 1), None):
             self.cancels.append(cancel)
@@ -417,6 +488,8 @@ class Journal:
         result now. Otherwise pass the answer to `step_of`."""
         self.is_changed = True
         self.open.pop(name, None)
+        if self._ended is not None:
+            self._ended.add(name)
         how = ('"large":true' if "blob" in found
                else '"brief":true,"large":true' if is_large(result)
                else '"brief":true')
@@ -455,6 +528,8 @@ class Journal:
     def step_of(self, name: str, answer: dict[str, Any]) -> Step:
         """Returns the step of an answer, and notes if it has failed."""
         step: Step = answer["step"]
+        if self._ended is not None and step["status"] in _ENDED:
+            self._ended.add(name)
         if step["status"] == "FAILED":
             self.failed[name] = step["index"]
         return step

@@ -20,6 +20,11 @@ def _last_of(steps: Mapping[str, Step]) -> str:
                 if step.get("kind", "part") != "part"), default=(0, 0, ""))[2]
 
 
+def _ended_of(steps: Mapping[str, Step]) -> set[str]:
+    return {name for name, step in steps.items()
+            if step.get("kind", "part") != "part" and step["status"] in _ENDED}
+
+
 class Replay:
     """Keeps a replay from reporting an old progress, and from saving an old
     state.
@@ -53,6 +58,13 @@ class Replay:
         self._held[frame["type"]] = frame
         return True
 
+    def catch_up(self, new: list[Step]) -> None:
+        """Is told of the steps that a warm function has missed."""
+        steps = {step["name"]: step for step in new}
+        if last := _last_of(steps):
+            self.goes_on, self.last, self._is_past = True, last, False
+            self._ahead |= _ended_of(steps)
+
     def note_effect(self, warning: str) -> None:
         if self.goes_on and not self._is_in_step():
             self._delayed.add(warning)
@@ -62,9 +74,7 @@ class Replay:
         if self.last is None:
             self.last = _last_of(steps)
             self._is_past = not self.last
-            self._ahead = {one for one, step in steps.items()
-                           if step.get("kind", "part") != "part"
-                           and step["status"] in _ENDED}
+            self._ahead = _ended_of(steps)
         if name in steps and self._repeated:
             warn(self._run, "step %s is new, and runs once for each round that "
                  "its loop has passed. To spare the workflows under way, "

@@ -51,6 +51,10 @@ def is_to_begin(step: Step | None) -> bool:
     return step is None or step["status"] == "RETRYING"
 
 
+def is_void(step: Step) -> bool:
+    return step["kind"] == "part" and bool(step["name"].endswith(_VOID))
+
+
 class OldWay:
     """Holds back the new steps of a run that has come to the old way of a
     patch. One of them decides for all."""

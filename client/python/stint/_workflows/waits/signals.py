@@ -155,6 +155,9 @@ class StoredWaits:
                     str(step["until"]), f"+{step['until'] - step['start']}")):
             raise wait.misfit(name, "has another timeout")
 
+    def has_kept(self) -> bool:
+        return bool(self._kept)
+
     def is_unproven(self) -> bool:
         return bool(self._changed) and not self._counted.has_begun(self._last)
 

@@ -38,6 +38,10 @@ class _Later(Exception):
         self.until, self.index = until, index
 
 
+def _is_dated(step: Step) -> bool:
+    return step.get("status") == "WAITING" and bool(step.get("until"))
+
+
 class Waiting:
     def __init__(self, run: Run, journal: Journal, overlaps: Overlaps,
                  has_ended: Callable[[], bool]) -> None:
@@ -69,8 +73,14 @@ class Waiting:
     @cached_property
     def _has_dated(self) -> bool:
         return self._run._has_steps and any(
-            step.get("status") == "WAITING" and step.get("until")
-            for step in self._journal.steps.values())
+            map(_is_dated, self._journal.steps.values()))
+
+    def renew_run(self, steps: list[Step]) -> None:
+        """Is told that a warm function goes on. `steps` has all open ones."""
+        self._has_dated = any(map(_is_dated, steps))
+        self._has_waited, self._first = False, None
+        self._rival = self._listener = ""
+        self._looking.clear()
 
     async def in_turn(self, turns: Turns, name: str, work: Work) -> Any:
         """Does a wait or a call that has not ended, in an `async def`."""
