@@ -26,6 +26,7 @@ struct replay {
     const json_t *task;
     struct check_journal journal;
     bool may_skip; /* The function may skip steps because of its saved state. */
+    bool lacks_session; /* The value that its task has loaded is not known. */
     int64_t timeout_ms;
     struct verdict *verdict; /* Its kind is that of the first new step. */
 };
@@ -56,12 +57,16 @@ static json_t *page_make(const json_t *steps, const char *from)
                                                 : NULL);
 }
 
-static json_t *value_load(const struct replay *r, const char *name)
+/* Loads the value of a session, or else the large value of a step. */
+static json_t *value_load(struct replay *r, const char *name, bool is_session)
 {
     struct stint_err err = {0};
-    char *text =
-        stint_private_step_value(r->s, check_text(r->task, "group_name"),
-                                 check_text(r->task, "id"), name, &err);
+    auto load =
+        is_session ? stint_private_replay_session : stint_private_step_value;
+    char *text = load(r->s, check_text(r->task, "group_name"),
+                      check_text(r->task, "id"), name, &err);
+    if (is_session && text == nullptr && err.code != STINT_INVALID)
+        r->lacks_session = true;
     json_t *value =
         text != NULL ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
     free(text);
@@ -105,9 +110,23 @@ static json_t *new_step_make(struct replay *r, const json_t *frame)
                      "start", now_ms, "stop", waits ? 0 : now_ms, "until", 0);
 }
 
+/* Takes over `answer`. */
+static int answer_send(const struct replay *r, const json_t *frame,
+                       json_t *answer)
+{
+    json_t *head =
+        json_pack("{s:s, s:s, s:I}", "type", "stepped", "run", RUN, "n",
+                  (json_int_t)json_number_value(json_object_get(frame, "n")));
+    json_object_update(head, answer);
+    json_decref(answer);
+    return check_child_send(r->child, head);
+}
+
 static int step_answer(struct replay *r, const json_t *frame)
 {
     const char *name = check_text(frame, "name");
+    if (check_is(frame, "op", "session"))
+        return answer_send(r, frame, value_load(r, name, true));
     json_t *stored = json_object_get(r->journal.by_name, name);
     if (stored != NULL || check_is(frame, "op", "complete"))
         check_journal_meet(&r->journal, name);
@@ -122,18 +141,13 @@ static int step_answer(struct replay *r, const json_t *frame)
     json_t *answer =
         check_is(frame, "op", "load")
             ? page_make(r->journal.steps, check_text(frame, "detail"))
-        : check_is(frame, "op", "value") ? value_load(r, name)
+        : check_is(frame, "op", "value") ? value_load(r, name, false)
         : json_is_true(json_object_get(frame, "brief"))
             ? json_pack("{s:b}", "stored", 1)
             : json_pack("{s:o}", "step",
                         stored != NULL ? json_incref(stored)
                                        : new_step_make(r, frame));
-    json_t *head =
-        json_pack("{s:s, s:s, s:I}", "type", "stepped", "run", RUN, "n",
-                  (json_int_t)json_number_value(json_object_get(frame, "n")));
-    json_object_update(head, answer);
-    json_decref(answer);
-    return check_child_send(r->child, head);
+    return answer_send(r, frame, answer);
 }
 
 /* ---- One run ---------------------------------------------------------------- */
@@ -148,7 +162,7 @@ static int run_send(const struct replay *r)
         run_frame_begin(&frame, RUN, r->timeout_ms,
                         clock_wall_ms() + r->timeout_ms) < 0 ||
         buf_add_str(&frame, task) < 0 ||
-        run_frame_end(&frame, (struct run_frame){.must_leave = true}) < 0 ||
+        run_frame_end(&frame, (struct run_frame){.must_leave = true, .has_sessions = true}) < 0 ||
         check_child_send_text(r->child, frame.data, frame.len) < 0;
     free(task);
     buf_close(&frame);
@@ -341,6 +355,8 @@ void check_replay(struct check_child *c, stint *s, json_t *workflow,
         if (!patch_note(&r, last) &&
             (fails_beside(&r, last) || !failure_note(&r, last, VERDICT_FAILS)))
             end_judge(&r, last, is_at_rest);
+        if (r.lacks_session)
+            *v = (struct verdict){.kind = VERDICT_UNCHECKED};
         json_decref(last);
     }
     check_journal_close(&r.journal);

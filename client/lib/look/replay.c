@@ -7,6 +7,7 @@
 
 #include "bounds.h"
 #include "err.h"
+#include "names/key_text.h"
 #include "status.h"
 #include "task/journal.h"
 #include "task/seal.h"
@@ -14,6 +15,7 @@
 
 enum { RECORD = 1, PAYLOAD, DUE, STATE = 6 }; /* in a reply of task_status */
 enum { NEXT = 2, FIRST_ROW, ROW = 3 };        /* in a reply of load_steps */
+enum { VALUE = 2, VERSION };                  /* in a reply of session */
 
 static int no_memory(struct stint_err *err)
 {
@@ -204,4 +206,77 @@ char *stint_private_step_value(stint *s, const char *group, const char *id,
     return status_locate(s, group, id, part, err)
                ? NULL
                : large_value_load(s, part, id, name, err);
+}
+
+/* Finds the key of the session `name` in a field of the record, which is given
+ * as " KEY=". Returns what follows that key there, or NULL. */
+static const char *key_find(char limit[static KEY_STORED_CAP],
+                            const char *record, const char *field,
+                            const char *name)
+{
+    const char *at = strstr(record, field);
+    size_t len = strlen(name);
+    for (at = at != nullptr ? at + strlen(field) : ""; *at && *at != ' ';) {
+        const char *from = at, *end = at + strcspn(at, "=+ ");
+        if (key_line_next(limit, &from, end) > len &&
+            strncmp(limit, name, len) == 0 && limit[len] == '/')
+            return end;
+        at += strcspn(at, "+ ");
+        at += *at == '+';
+    }
+    return nullptr;
+}
+
+/* `version` is "=VERSION" from the record, or another text if any will do. */
+static char *session_read(stint *s, const char *part, const char *limit,
+                          const char *version, struct stint_err *err)
+{
+    char why[KEYRING_WHY] = "the value has changed since the task began";
+    struct args a;
+    size_t len;
+    args_init(&a);
+    args_add_str(&a, limit);
+    struct redisReply *r = client_call(s, SCRIPT_SESSION, part, &a, err);
+    args_close(&a);
+    if (r == nullptr)
+        return nullptr;
+    const char *stored = reply_str(r, VALUE, &len);
+    json_t *o = len > 0 ? json_read(stored, len, 0, nullptr)
+                        : json_pack("{s:n}", "result");
+    char *text = nullptr, *end = nullptr;
+    bool is_same = *version != '=' ||
+                   (strtoll(version + 1, &end, 10) == reply_i64(r, VERSION) &&
+                    end != version + 1);
+    if (is_same && o != nullptr && seal_open(nullptr, "", o, why) == 0)
+        text = json_write(json_object_get(o, "result"),
+                          JSON_COMPACT | JSON_ENCODE_ANY);
+    if (text == nullptr)
+        err_set(err, STINT_STATE, "%s", why);
+    json_decref(o);
+    client_reply_free(r);
+    return text;
+}
+
+char *stint_private_replay_session(stint *s, const char *group, const char *id,
+                                   const char *name, struct stint_err *err)
+{
+    char limit[KEY_STORED_CAP], *text = nullptr;
+    group_name part;
+    size_t len;
+    if (status_locate(s, group, id, part, err))
+        return nullptr;
+    struct redisReply *r = status_call(s, part, "runs 0 brief", &id, 1, err);
+    if (r == nullptr)
+        return nullptr;
+    const char *record = reply_str(r, RECORD, &len);
+    const char *rest = key_find(limit, record, " sessions=", name);
+    if (rest == nullptr)
+        rest = key_find(limit, record, " limits=", name);
+    if (rest != nullptr)
+        text = session_read(s, part, limit, rest, err);
+    else
+        err_set(err, STINT_INVALID, "the task has no key of the session %.128s",
+                name);
+    client_reply_free(r);
+    return text;
 }

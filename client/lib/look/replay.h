@@ -25,4 +25,11 @@ STINT_API char *stint_private_step_value(stint *s, const char *group,
                                          const char *id, const char *name,
                                          struct stint_err *err);
 
+/* Returns the JSON that the task would load from the session `name`, which you
+ * free(), or NULL. Errors: INVALID if the task has no key of it. STATE if the
+ * value is no longer the one with which the task began. */
+STINT_API char *stint_private_replay_session(stint *s, const char *group,
+                                             const char *id, const char *name,
+                                             struct stint_err *err);
+
 #endif
