@@ -48,7 +48,14 @@ class RunSessions {
      * @param {Error} err @returns {never} */
     #fail(err) {
         this.#fault ??= err;
-        this.#flowGet()?.journal.hangUp(err);
+        const flow = this.#flowGet();
+        if (flow !== undefined)
+            flow.journal.mustLeave = true;
+        if (flow?.stepName() !== undefined) { // The worker would fail the steps that stay open.
+            flow.journal.hangUp(err);
+            for (const name of flow.journal.open.keys())
+                this.#send(JSON.stringify({type: 'step', run: this.#run.runId, n: 0, op: 'abandon', name}));
+        }
         throw err;
     }
 
