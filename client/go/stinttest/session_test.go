@@ -2,120 +2,128 @@
 
 //go:build unix
 
-package stinttest
+package stinttest_test
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"stint.invalid/stint"
+	"stint.invalid/stint/stinttest"
 )
 
-var client *stint.Client
+var (
+	client  *stint.Client
+	refunds = make(chan string, 10)
+)
 
-const idle = 100 * time.Millisecond
+func respond(history []string) string { return fmt.Sprint(len(history)) }
 
-func respond(_ context.Context, history []string) (string, error) {
-	return "re " + history[len(history)-1], nil
+func refund(data string) error {
+	refunds <- data
+	return nil
 }
 
-// The recipe begins.
-
-type Message struct{ Key, Text, From string }
-
-// send returns false if the task has ended.
-func send(ctx context.Context, id, name string, data any) (bool, error) {
-	err := client.Job("", id).Signal(ctx, name, data)
-	if errors.Is(err, stint.ErrState) || errors.Is(err, stint.ErrNotFound) {
-		return false, nil
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
 	}
-	return true, err
+	return value
 }
 
-var chat = stint.Define("chat", func(ctx context.Context, key string) ([]string, error) {
-	var history []string
-	for last := ""; ; {
-		m, err := stint.WaitFor[Message](ctx, "message", idle)
-		if errors.Is(err, stint.ErrNoSignal) {
-			return history, nil
-		} else if err != nil {
-			return nil, err
-		} else if m.From == last { // A step that runs again sends its signal again.
-			continue
-		}
-		last, history = m.From, append(history, m.Text)
-		reply, err := stint.Step(ctx, "respond", func(ctx context.Context) (string, error) { return respond(ctx, history) })
-		if err == nil {
-			_, err = stint.Step(ctx, "reply", func(ctx context.Context) (bool, error) { return send(ctx, m.From, "reply", reply) })
-		}
-		if err != nil {
-			return nil, err
-		}
-		history = append(history, reply)
+// The recipe of guides begins.
+
+var chats = stint.NewSession[[]string]("chat", 30*24*time.Hour)
+
+var onMessage = stint.Define("on_message", func(ctx context.Context, text string) (string, error) {
+	history, err := chats.Load(ctx)
+	if err != nil {
+		return "", err
 	}
+	reply := respond(append(history, text))
+	return reply, chats.Store(ctx, append(history, text, reply))
 }, stint.WithRetryFailed(3))
-
-var tell = stint.Define("tell", func(ctx context.Context, m Message) (string, error) {
-	m.From = stint.RunOf(ctx).ID
-	for range 3 {
-		id, err := stint.Step(ctx, "start", func(ctx context.Context) (string, error) {
-			job, err := chat.Queue(ctx, client, m.Key, stint.WithUniqueKey("chat/"+m.Key))
-			if err != nil {
-				return "", err
-			}
-			_, err = send(ctx, job.ID, "message", m)
-			return job.ID, err
-		})
-		for wait := time.Second; err == nil && wait > 0; wait = min(2*wait, time.Minute) {
-			wait, err = stint.Step(ctx, "look", func(ctx context.Context) (time.Duration, error) {
-				s, err := chat.Job(client, id).Status(ctx)
-				if errors.Is(err, stint.ErrNotFound) {
-					return 0, nil
-				} else if s.Status == "QUEUED" || s.Status == "ASSIGNED" || s.Status == "RUNNING" {
-					return wait, nil
-				}
-				return 0, err
-			})
-			if reply, err := stint.WaitFor[string](ctx, "reply", wait); !errors.Is(err, stint.ErrNoSignal) {
-				return reply, err
-			}
-		}
-		if err != nil {
-			return "", err
-		}
-	}
-	return "", stint.Permanent(errors.New("three sessions have ended without a reply"))
-}, stint.WithRetryFailed(5))
 
 // The recipe ends.
 
-func TestTheGuideHasTheSession(t *testing.T) {
-	source, _ := os.ReadFile("session_test.go")
-	_, recipe, _ := strings.Cut(string(source), "// The recipe begins.\n\n")
-	recipe, _, _ = strings.Cut(recipe, "\n// The recipe ends.")
-	page, err := os.ReadFile("../../../docs/guides/sessions.md")
-	if err != nil || recipe == "" || !strings.Contains(string(page), recipe) {
-		t.Fatal("the guide has another recipe", err)
+// The recipe of reference begins.
+
+type Payment struct{ Workflow, Data, Gone string }
+
+var payments = stint.NewSession[Payment]("payment", 30*24*time.Hour)
+
+var meet = stint.Define("meet", func(ctx context.Context, news Payment) (any, error) {
+	old, err := payments.Load(ctx)
+	known := Payment{cmp.Or(old.Workflow, news.Workflow), cmp.Or(old.Data, news.Data), cmp.Or(old.Gone, news.Gone)}
+	if err != nil || known == old { // It has come twice.
+		return nil, err
+	} else if known.Data != "" && known.Gone != "" {
+		err = refund(known.Data)
+	} else if known.Data != "" && known.Workflow != "" {
+		err = client.Job("", known.Workflow).SignalOnce(ctx, "paid", known.Data, "paid")
+		if errors.Is(err, stint.ErrState) || errors.Is(err, stint.ErrNotFound) { // Gone follows.
+			err = nil
+		}
+	}
+	return nil, cmp.Or(err, payments.Store(ctx, known))
+}, stint.WithRetryFailed(10))
+
+// The recipe ends.
+
+func TestTheManualHasTheRecipes(t *testing.T) {
+	for _, folder := range []string{"guides", "reference"} {
+		_, recipe, _ := strings.Cut(string(must(os.ReadFile("session_test.go"))), "// The recipe of "+folder+" begins.\n\n")
+		recipe, _, _ = strings.Cut(recipe, "\n// The recipe ends.")
+		if page := must(os.ReadFile("../../../docs/" + folder + "/sessions.md")); recipe == "" || !strings.Contains(string(page), recipe) {
+			t.Error("the page has another recipe:", folder)
+		}
 	}
 }
 
-func TestASessionAnswersEachMessage(t *testing.T) {
-	client = Start(t, stint.Worker{Functions: []stint.Served{chat, tell}, Limits: map[string]stint.Limit{"chat": {Running: 1}}})
+func TestCallHasSessions(t *testing.T) {
+	run := stinttest.Run{Sessions: map[string]any{"chat/42": []string{"a", "1"}}}
+	must(stinttest.Call(t, &run, onMessage, "b", stint.WithLimits("chat/42")))
+	if text := string(run.Sessions["chat/42"].(json.RawMessage)); text != `["a","1","b","3"]` {
+		t.Fatal(text)
+	}
+}
+
+func TestSessionsOnAWorker(t *testing.T) {
+	ctx := t.Context()
+	wait := stint.Define("wait", func(ctx context.Context, _ struct{}) (string, error) {
+		return stint.WaitFor[string](ctx, "paid", stint.Forever)
+	})
+	client = stinttest.Start(t, stint.Worker{Functions: []stint.Served{onMessage, meet, wait}, Sessions: []stint.AnySession{chats, payments}})
 	client.Timeout = time.Minute
-	for i := range 8 {
-		text := fmt.Sprint(i)
-		job, err := tell.Queue(t.Context(), client, Message{Key: "a", Text: text}, stint.WithLimits("chat/a"))
-		if err != nil {
-			t.Fatal(err)
+	must(onMessage.Queue(ctx, client, "a", stint.WithLimits("chat/ü b")))
+	must(must(onMessage.Queue(ctx, client, "b", stint.WithLimits("chat/ü b"))).Wait(ctx))
+	if got := must(chats.Get(ctx, client, "ü b")); !slices.Equal(got, []string{"a", "1", "b", "3"}) || must(chats.Get(ctx, client, "7")) != nil {
+		t.Fatal(got)
+	}
+	// w tells the workflow, h is the webhook, s stops the workflow, and g is its undo.
+	for _, events := range []string{"wh", "hw", "hhw", "whh", "wsgh", "wshg", "wshgh", "shwg"} {
+		job := must(wait.Queue(ctx, client, struct{}{}))
+		for _, event := range events {
+			if news, ok := map[rune]Payment{'w': {Workflow: job.ID}, 'h': {Data: events}, 'g': {Gone: "yes"}}[event]; ok {
+				must(must(meet.Queue(ctx, client, news, stint.WithLimits("payment/"+events))).Wait(ctx))
+			} else {
+				must(0, job.Act(ctx, stint.Stop))
+			}
 		}
-		if reply, err := job.Wait(t.Context()); reply != "re "+text {
-			t.Fatal(reply, err)
+		got, err := job.Wait(ctx)
+		if err != nil && len(refunds) > 0 {
+			got = <-refunds
 		}
-		time.Sleep(idle * time.Duration(i) / 5) // The next one comes before, at or after the session's end.
+		if got != events || len(refunds) > 0 {
+			t.Fatal(events, got, err, len(refunds))
+		}
 	}
 }
