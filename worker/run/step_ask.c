@@ -18,7 +18,7 @@
 #include "text/json_text.h"
 #include "text/utf8.h"
 
-#define N_DIGITS_MAX 16 /* as many as 2^53 has */
+#define N_DIGITS_MAX 16  /* as many as 2^53 has */
 #define SINCE_LEN    400 /* as VERSION_MAX in cached_steps.lua */
 
 static const char *const ops[STEP_OP_N] = {

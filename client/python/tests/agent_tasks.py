@@ -84,6 +84,16 @@ async def solve_loaded(plan):
     return await asyncio.gather(branch("one"), branch("two"))
 
 
+@stint.task(keep_warm=600)
+async def solve_warm(plan):
+    run, answers = stint.current_run(), []
+    with open(plan["log"], "a") as log:
+        log.write("start\n")
+    while (id := await run.wait_for("go")) != "end":
+        answers.append(await ask({**plan, "id": id}))
+    return answers
+
+
 @stint.task
 def solve_sync(plan):
     return agent.run_sync(json.dumps(plan), deps=plan).output

@@ -14,6 +14,7 @@ from urllib.request import Request, urlopen
 import stint
 from model_provider import TOKENS, Provider, sentence
 from test_client import PROGRAM, Server
+from worker_case import Turns
 
 HERE = Path(__file__).resolve().parent
 MANY = bool(os.environ.get("MANY"))
@@ -225,6 +226,32 @@ class Python(Cases, WithWorker):
         self.assertEqual(self.provider.turns("sync"), [0, 1, 1])
         self.check(self.solve("streamed", 0, function="solve_streamed",
                               faults={0: ["cut"]}), "")
+
+
+class Warm(Turns, WithWorker):
+    @classmethod
+    def start_worker(cls):
+        for name in "ab":
+            cls.start(PROGRAM, "worker", "--python", "agent_tasks", "--name",
+                      name, "--processes", "1", "--log-level", "error")
+
+    solve = Cases.solve
+
+    def test_it_catches_up_with_the_runs_of_another_process(self):
+        self.server.stint("limit", "llm", "--rate", "1000000/3600")
+        self.only("a")
+        job = self.solve("warm", tools=("look", "child"), function="solve_warm")
+        for n, name in enumerate("aba", 1):
+            self.only(name)
+            self.go(job, f"run{n}")
+            self.until(lambda n=n: self.last_pause(job) and self.client
+                       .task_steps(job.id)[-1]["name"] == f"go#{n + 1}")
+        self.client.signal_task(job.id, "end", name="go")
+        self.assertEqual(job.get(600), [f"run{n} says 1. saw-0 sub1"
+                                        for n in (1, 2, 3)])
+        for n in 1, 2, 3:
+            self.assertEqual(self.provider.turns(f"run{n}"), [0, 1])
+        self.assertEqual(Cases.looks(self, job), ["0"] * 3 + ["start"] * 2)
 
 
 class Node(Cases, WithWorker):

@@ -209,6 +209,22 @@ class Running(unittest.TestCase):
                          [TimeoutError])
 
 
+class Warm(unittest.TestCase):
+    def test_a_pause_closes_the_connections(self):
+        worker = subprocess.Popen(
+            [PROGRAM, "worker", "--url", server.url, "--python", "warm_django",
+             "--group", "warm", "--threads", "2", "--processes", "1",
+             "--log-level", "error"], cwd=HERE,
+            env=dict(os.environ, STINT_PYTHON=sys.executable,
+                     DATABASE=str(FOLDER / "warm.db")))
+        self.addCleanup(worker.wait)
+        self.addCleanup(worker.terminate)
+        for function, starts in ("plain", 1), ("awaits", 1), ("atomic", 2):
+            id = client.queue_task(function, group_name="warm")
+            self.assertEqual(client.results([id], WAIT_S, group="warm"),
+                             [{"starts": starts, "was_open": starts > 1}])
+
+
 class Steps(unittest.TestCase):
     def test_a_queryset_is_a_list_and_a_row_has_its_loaded_relations(self):
         job = jobs.lists.delay()

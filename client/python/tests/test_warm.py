@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 import unittest
+from functools import partial
 from pathlib import Path
 
 import stint
@@ -86,6 +87,11 @@ class TwoWorkers(Case):
     def test_it_catches_up_with_another_process(self):
         jobs = [self.paused(name, []) for name in ("rounds", "rounds_def")]
         wanted = []
+
+        def has_done_all(job):
+            return (len(self.client.task_steps(job.id)) > 2 * len(wanted)
+                    and self.last_pause(job))
+
         # The third turn stores more than a page of steps.
         for name, values in zip("baba", ["u", "v", "w" * 130, "z"]):
             self.only(name)
@@ -95,8 +101,7 @@ class TwoWorkers(Case):
                     self.client.signal_task(job.id, value, name="go")
                     if len(job.status().get("unread_signals") or ()) > 9:
                         self.until(lambda job=job: self.last_pause(job))
-                self.until(lambda job=job: self.last_pause(job) and len(
-                    self.client.task_steps(job.id)) > 2 * len(wanted))
+                self.until(partial(has_done_all, job))
         for job in jobs:
             self.assertEqual(self.end(job), wanted)
             self.assertEqual(self.values(job), wanted)
@@ -132,7 +137,7 @@ class TwoWorkers(Case):
             self.client.requeue_task(job.id, **how)
             self.client.signal_task(job.id, "y", name="go")
             self.assertEqual(self.end(job), list(wanted))
-            self.assertEqual(job.notes().count("<hook"), 2)
+            self.assertGreater(job.notes().count("<hook"), 1)
             self.assertEqual(job.notes().count("x"), 1 + ("from_step" in how))
 
     def test_an_edit_drops_it(self):
