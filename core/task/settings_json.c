@@ -35,11 +35,13 @@ static json_t *task_read(stint *s, const char *group, const char *id)
 
 static int limit_keep(const struct stint_limit *t, void *arg)
 {
-    static const char *const left_out[] = {"limit",         "tasks_running",
-                                           "tasks_ready",   "tasks_waiting",
-                                           "tasks_started", NULL};
+    static const char *const left_out[] = {
+        "limit",         "tasks_running", "tasks_ready", "tasks_waiting",
+        "tasks_started", "held",          NULL};
     json_t *o = limit_json(t);
     members_remove(o, left_out);
+    if (t->held_until_ms > 0) /* Unlike `held`, this does not count down. */
+        json_put(o, "held_until", json_of_time(t->held_until_ms));
     json_object_update(arg, o);
     json_decref(o);
     return 0;

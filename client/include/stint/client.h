@@ -1438,6 +1438,8 @@ struct stint_limit {
     int64_t weight;
     /* How long the limit is still held, or 0. */
     double held_s;
+    /* When that hold ends, or 0. */
+    int64_t held_until_ms;
 };
 
 /* Receives one limit, which is valid during the call. Return non-zero to

@@ -173,12 +173,10 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
 }
 
 /* Writes when the limit's hold ends, to the second. */
-static const char *hold_end(const struct trouble_look *l,
-                            const struct stint_limit *t,
+static const char *hold_end(const struct stint_limit *t,
                             char text[static TIME_TEXT_LEN])
 {
-    int64_t ms = l->now_ms + (int64_t)(t->held_s * 1000);
-    return time_text_write((ms + 999) / 1000 * 1000, text);
+    return time_text_write((t->held_until_ms + 999) / 1000 * 1000, text);
 }
 
 static int limit_keep(const struct stint_limit *t, void *arg)
@@ -203,7 +201,7 @@ static void limits_judge(struct trouble_look *l, const struct trouble_group *g,
             continue;
         f.words = t.is_paused ? &trouble_limit_paused : &trouble_limit_held;
         f.action = t.is_paused ? "resume-limit" : "lift-hold";
-        f.detail = hold_end(l, &t, until);
+        f.detail = hold_end(&t, until);
         f.name = limits[i];
     }
     int is_closed = f.action != NULL;
@@ -365,7 +363,7 @@ static int pause_tell(const struct stint_limit *t, void *arg)
             .group = p->group,
             .subject = t->name,
             .name = t->name,
-            .detail = hold_end(p->look, t, until),
+            .detail = hold_end(t, until),
             .n = due_at(p, t),
             .action = t->is_paused ? "resume-limit" : "lift-hold",
             .filter.limit_key = t->name};

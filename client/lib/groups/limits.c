@@ -254,7 +254,9 @@ static int limits_tell(struct listing *l, const struct redisReply *r)
             .n_started = reply_i64(r, i + 5),
             .is_paused = value_of(set, "paused") > 0,
             .weight = value_of(set, "weight"),
-            .held_s = held_ms < 0 ? 0 : (double)held_ms / 1000};
+            .held_s = held_ms < 0 ? 0 : (double)held_ms / 1000,
+            .held_until_ms =
+                held_ms < 0 ? 0 : reply_i64(r, 0) / 1000 + held_ms};
         rc = limit_tell(l, &t);
     }
     return rc;
