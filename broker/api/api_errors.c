@@ -6,10 +6,17 @@
 #include "look/failures.h"
 #include "task/public_json.h"
 
+static json_t *keys_json(const struct stint_failure *f, bool are_retried)
+{
+    json_t *keys = stint_private_failure_keys(f, are_retried);
+    return keys ? json_incref(keys) : json_new_object();
+}
+
 static int row_add(const struct stint_failure *f, void *rows)
 {
-    json_t *row = failure_json(f), *keys = stint_private_failure_keys(f);
-    json_put(row, "ended_by_key", keys ? json_incref(keys) : json_new_object());
+    json_t *row = failure_json(f);
+    json_put(row, "ended_by_key", keys_json(f, false));
+    json_put(row, "retrying_by_key", keys_json(f, true));
     json_add(rows, row);
     return 0;
 }

@@ -1099,6 +1099,8 @@ export interface WorkerStatus {
     heartbeat_age_ms: number;
     /** It is there only until the worker's code has loaded. */
     loading?: true;
+    /** It is there only while it leaves these functions to other workers. */
+    stands_back_from?: string[];
     /** The name that it was given. */
     shown: string;
     /** The functions that it can run, with commas between them. */

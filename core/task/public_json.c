@@ -250,6 +250,13 @@ json_t *worker_json(const struct stint_worker_status *w)
     json_put(o, "busy", json_of_number(w->busy));
     if (w->is_loading)
         json_put(o, "loading", json_true());
+    json_t *left = json_new_array();
+    for (int64_t i = 0; i < w->n_standings; i++)
+        if (w->standings[i].stands_back)
+            json_add(left, json_of_text(w->standings[i].function));
+    if (json_array_size(left) > 0)
+        json_put(o, "stands_back_from", json_incref(left));
+    json_decref(left);
     return o;
 }
 

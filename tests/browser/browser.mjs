@@ -58,7 +58,7 @@ function launch() {
 async function newPage() {
     browser ??= await launch();
     const context = await browser.newContext({reducedMotion: 'reduce',
-        timezoneId: 'Europe/Berlin'});
+        timezoneId: 'Europe/Berlin', ignoreHTTPSErrors: true}); // A test signs its own certificate.
     context.setDefaultTimeout(PATIENCE_MS);
     const page = await context.newPage();
     await page.addInitScript(() => {

@@ -151,14 +151,14 @@ export async function deaths() {
         ['-s', join(process.env.STINT_HOME, 'redis/redis.sock'), ...words], {encoding: 'utf8', timeout: 120000});
     const {url} = await broker('--namespace', 'deaths');
     // A worker that started so many seconds ago. Its last heartbeat came `silent` s ago; null lets it leave.
-    const pretend = (name, started, silent, group = 'ferry') => redis('FCALL', 'stint_fleet_heartbeat', '1',
-        '{deaths}', '1', '0', name, JSON.stringify({name, groups: [group], status: 'ACTIVE',
+    const pretend = (name, started, silent, groups = ['ferry', 'tram']) => redis('FCALL', 'stint_fleet_heartbeat', '1',
+        '{deaths}', '1', '0', name, JSON.stringify({name, groups, status: 'ACTIVE',
             started_ms: Date.now() - 1000 * started, lease_ms: silent ? 1000 * silent : 600000}),
         silent === null ? '0' : silent ? '1' : '600000');
     const dead = async () => (await (await fetch(`${url}/api/v1/troubles?reminders=1`)).json()).troubles
         .filter((t) => t.code === 'worker_dead').map((t) => t.name).sort().join();
     await until('Redis has run for a minute', () => /uptime_in_seconds:(\d+)/.exec(redis('INFO'))[1] > 60);
-    pretend('bystander', 7200, 0, 'main');
+    pretend('bystander', 7200, 0, ['main']);
     for (const name of ['a', 'b', 'c']) pretend(name, 7200, 1800);
     pretend('brief', 10, 0);
     pretend('brief', 10, null);
@@ -166,9 +166,9 @@ export async function deaths() {
     await page.getByText('3 workers have died').waitFor();
     equal('deaths share a line', 1, await page.locator('[aria-label=Problems] > [data-code=worker_dead]').count());
     await check(page, 'insight-deaths');
-    pretend('heir', 900, 600);
+    pretend('heir', 900, 600, ['tram', 'ferry']);
     await until('of a worker that died in their place, only its own death is left', async () => await dead() === 'heir');
-    pretend('last', 120, 0);
+    pretend('last', 120, 0, ['bus', 'ferry', 'tram']);
     await problem(page, 'worker_dead').first().waitFor({state: 'detached'});
     pretend('last', 120, null);
     pretend('other', 7200, 60);

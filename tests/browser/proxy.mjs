@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Brokers behind a proxy, below /stint: sessions, wrong passwords, users whom the
-// proxy signs in, and the audit log.
+// proxy signs in, and the audit log. Also a broker that serves TLS itself.
+import {execFileSync} from 'node:child_process';
+import {tmpdir} from 'node:os';
+
 import {check} from './a11y.mjs';
 import {choose, contains, equal, expect, go, ok, open, press, rows, toast, until, use}
     from './browser.mjs';
@@ -67,6 +70,30 @@ export async function sessions() {
     await page.reload();
     await heading.waitFor();
     ok('the login can be reloaded');
+}
+
+export async function overTls() {
+    const [key, certificate] = ['key', 'certificate'].map((name) => `${tmpdir()}/${name}.pem`);
+    execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1',
+        '-nodes', '-keyout', key, '-out', certificate, '-subj', '/CN=localhost'], {stdio: 'ignore'});
+    const {url} = await broker('--tls-certificate', certificate, '--tls-key', key,
+        '--users-file', process.env.USERS_FILE);
+    contains('the broker serves TLS', 'https://', url);
+    expect(/status of 401/);
+    const page = await open('#/groups', url);
+    await logIn(page.locator('main'), 'boss', 'secret-of-boss');
+    await press(page, 'Pause side');
+    await toast(page, 'until it is resumed');
+    await press(page, 'Resume side');
+    await toast(page, 'handed out again');
+    equal('its session is sent only over TLS', [true], (await page.context().cookies(url)).map((c) => c.secure));
+    await go(page, '#/events?group_name=main', 'Events');
+    await page.locator('.head .live').waitFor();
+    await page.mouse.move(0, 0); // A table stands still under the mouse.
+    queue({function: 'echo', id: 'over-tls'}, 1);
+    await rows(page).filter({hasText: 'over-tls'}).filter({hasText: 'COMPLETED'}).waitFor();
+    await press(page, 'Log out');
+    await page.locator('h1', {hasText: 'Log in'}).waitFor();
 }
 
 export async function audit() {

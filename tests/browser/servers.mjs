@@ -34,11 +34,13 @@ export async function brokerWithLogin(...options) {
     throw new Error('the broker did not start');
 }
 
-// Queues the task n times.
-export function queue(task, n, ...options) {
+export function queueAll(tasks, ...options) {
     execFileSync(process.env.STINT, ['queue-task', '--file', '-', ...options],
-        {input: `${JSON.stringify(task)}\n`.repeat(n), timeout: 120000});
+        {input: tasks.map((task) => `${JSON.stringify(task)}\n`).join(''), timeout: 120000});
 }
+
+// Queues the task n times.
+export const queue = (task, n, ...options) => queueAll(Array(n).fill(task), ...options);
 
 // Passes each request on, with more headers, to the URL that target() returns.
 // Returns its own URL.

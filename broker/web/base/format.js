@@ -121,7 +121,9 @@ export function shortId(id) {
     return id.length <= 30 ? id : `${id.slice(0, 16)}…${id.slice(-10)}`;
 }
 
-/* "1 task", "12,000 tasks" */
-export function tasks(n) {
-    return `${count(n)} ${Number(n) === 1 ? 'task' : 'tasks'}`;
+/* A count with the words that follow it: "1 run", "2 runs", "1 child waits" */
+export function counted(n, one, many = `${one}s`) {
+    return `${count(n)} ${Number(n) === 1 ? one : many}`;
 }
+
+export const tasks = (n) => counted(n, 'task');

@@ -3,7 +3,8 @@
 import {fill, h, toast} from '../base/dom.js';
 import {get, post, seg} from '../base/api.js';
 import {confirm} from '../widgets/dialog.js';
-import {bytes, count, duration, short, shortId} from '../base/format.js';
+import {address} from '../widgets/filter.js';
+import {bytes, count, counted, duration, short, shortId} from '../base/format.js';
 import {badge, bar, button, facts, groupLink, text, when} from '../widgets/parts.js';
 import {Table} from '../widgets/table.js';
 
@@ -77,11 +78,13 @@ function table(state) {
             worker.release && h('span', {class: 'sub'}, 'release ', text(worker.release, 24))]},
         {label: 'State', cell: (worker) => [badge(worker.status),
             worker.loading && isLive(worker) && h('span', {class: 'sub'}, 'still loading its code'),
+            isLive(worker) && worker.stands_back_from?.map((name) => h('span', {class: 'sub warn-text'},
+                'stands back from ', h('a', {href: address({function: name}, null, 'errors')}, text(name, 60)))),
             troubles(worker).map((t) => h('div', {class: 'bad-text'}, `Problem: ${t}.`))]},
         {label: 'Busy', cell: (worker) => isLive(worker) && [
             `${count(worker.running)} / ${count(worker.concurrency)}`,
             bar(worker.running, worker.concurrency,
-                `${worker.running} of ${worker.concurrency} slots`)]},
+                `${worker.running} of ${counted(worker.concurrency, 'slot')}`)]},
         {label: 'Groups', class: 'opt', cell: (worker) => words(worker.groups)
             .map((name, i) => [i > 0 && ', ', groupLink(name)])},
         {label: 'Host load', class: 'num opt', cell: (worker) => (worker.load === null
@@ -113,9 +116,8 @@ export function page(ctx) {
         const live = workers.filter(isLive);
         const slots = live.reduce((n, w) => n + w.concurrency, 0);
         const busy = live.reduce((n, w) => n + w.running, 0);
-        fill(sum, `${count(live.length)} ${live.length === 1 ? 'worker' : 'workers'}, `
-            + `${count(busy)} of ${count(slots)} slots in use`, live.length < workers.length
-            && `; ${count(workers.length - live.length)} dead`);
+        fill(sum, `${counted(live.length, 'worker')}, ${count(busy)} of ${counted(slots, 'slot')} in use`,
+            live.length < workers.length && `; ${count(workers.length - live.length)} dead`);
         empty.hidden = workers.length > 0;
     };
     ctx.head('Workers');

@@ -74,7 +74,7 @@ export function page(ctx) {
         h('div', {class: 'card flush'}, table.node, note));
     async function look() {
         const told = await get('/backlog', null, ctx.signal);
-        const state = await statesOf(told.backlog.filter(isLimit).map((l) => l.group_name), ctx.signal);
+        const state = await statesOf(told.backlog.filter(isLimit).map((l) => [l.group_name, l.name]), ctx.signal);
         const limited = new Set(told.backlog.filter((l) => l.reason === 'limit').map((l) => l.group_name));
         rows = told.backlog.map((l) => ({...l, hasLimits: limited.has(l.group_name),
             ...isLimit(l) && state(l.group_name, l.name)}));

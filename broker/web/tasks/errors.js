@@ -3,7 +3,7 @@
 import {h} from '../base/dom.js';
 import {ageNote, get, madeAt} from '../base/api.js';
 import {address} from '../widgets/filter.js';
-import {count} from '../base/format.js';
+import {count, counted} from '../base/format.js';
 import {Table} from '../widgets/table.js';
 import {groupLink, limitBadges, select, spark, taskPath, text, when} from '../widgets/parts.js';
 import {statesOf} from '../widgets/holds.js';
@@ -15,7 +15,7 @@ const SPANS = {hours: '24 hours', days: '14 days'};
 export const keyOf = (e) => `${e.group_name} ${e.function} ${e.error_digest}`;
 export const filterOf = ({group_name, function: name, error_digest}) =>
     ({status: 'FAILED,TIMEOUT,EXPIRED', group_name, function: name, error_digest});
-const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
+export const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
 export const endedOf = (e) => e.count - e.runs - e.retrying;
 
 /* Does the error hit mainly one key of a limit, such as one customer? */
@@ -41,8 +41,8 @@ function counts(e) {
         e.retrying > 0 && h('div', null, h('a', {href: address(retriesOf(e)), class: 'bad-text'},
             `${count(e.retrying)} retrying`)),
         e.runs > 0 && h('div', null, h('a', {href: '#/schedules', class: 'bad-text'},
-            `${count(e.runs)} scheduled ${e.runs === 1 ? 'run' : 'runs'}`)),
-        e.failed_runs > e.count && h('span', {class: 'sub'}, `${count(e.failed_runs)} failed runs`)];
+            counted(e.runs, 'scheduled run'))),
+        e.failed_runs > e.count && h('span', {class: 'sub'}, counted(e.failed_runs, 'failed run'))];
 }
 
 export function page(ctx) {
@@ -59,7 +59,8 @@ export function page(ctx) {
         const {errors, complete, missing} = told;
         const ago = ageNote(madeAt(told));
         age.textContent = ago && `Counted${ago}`;
-        const state = await statesOf(errors.filter(isOneKey).map((e) => e.group_name), ctx.signal);
+        const state = await statesOf(errors.filter((e) => e.limit_key).map((e) => [e.group_name, e.limit_key]),
+            ctx.signal);
         rows = errors.filter((e) => !release || e.first_release === release)
             .map((e) => ({...e, ...e.limit_key && state(e.group_name, e.limit_key)}));
         show();

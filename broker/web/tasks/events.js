@@ -3,7 +3,7 @@
  * all pages share one answer however busy the workers are. */
 import {h} from '../base/dom.js';
 import {get, seg} from '../base/api.js';
-import {count, time, visible} from '../base/format.js';
+import {count, counted, time, visible} from '../base/format.js';
 import {badge, field, groupLink, taskLink, text} from '../widgets/parts.js';
 import {suggestions} from '../widgets/suggestions.js';
 import {Table} from '../widgets/table.js';
@@ -70,7 +70,7 @@ export function page(ctx) {
         rows.show(list, {anew});
         note.hidden = list.length > 0;
         note.textContent = events.length > 0
-            ? `None of the newest ${count(events.length)} events contains this text.`
+            ? `None of the newest ${counted(events.length, 'event')} contains this text.`
             : 'There are no events. A group keeps them only after you turn them on, on its page.';
     };
     const setState = (word) => {

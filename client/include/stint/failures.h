@@ -50,8 +50,9 @@ struct stint_failure {
     /* The failed runs of all these tasks. A task's earlier runs count in the
      * row for the error of its last run. */
     int64_t failed_runs;
-    /* The limit with a key, such as "customer/acme", that most of these tasks
-     * name, or NULL. Only the first 200 such limits of a row are counted. */
+    /* The limit with a key, such as "customer/acme", that sets these tasks apart,
+     * or NULL: many of them name it, and few of the function's last 100 completed
+     * tasks do. Only the first 200 such limits of a row are counted. */
     const char *limit_key;
     /* How many of `count` name it. */
     int64_t limit_count;

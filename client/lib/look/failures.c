@@ -28,9 +28,13 @@ enum {
     SCAN_PAGE = 5000, /* The time is checked after each page. */
     PAGE_FAILURES = 1000,
     LOOK_MS_MAX = 3000,
+    SAMPLE_TASKS = 100,   /* completed ones, with which a row is compared */
+    SAMPLES_SCAN = 20000, /* how many tasks are looked at for all samples */
     HOUR_MS = 3600000,
     KEY_CAP = ERROR_DIGEST_LEN + STINT_NAME_LEN + 1 + sizeof(group_name)
 };
+
+enum stage { ENDED, RETRIED, GONE_ON /* a schedule */ };
 
 /* A row and the memory of its strings. */
 struct row {
@@ -45,7 +49,8 @@ struct row {
     group_name first_group;
     char first_id[STINT_ID_LEN + 1];
     json_t *limits; /* owned: how many tasks name each limit with a key */
-    json_t *ended;  /* owned: the same for the tasks that have ended */
+    json_t *by_stage[GONE_ON]; /* owned: the same for the tasks of one stage */
+    bool has_rivals;           /* One of its tasks names several such limits. */
     /* The task that has failed most often, and so may have failed first. */
     struct {
         group_name group;
@@ -109,35 +114,21 @@ static struct row *tally_row(struct tally *y, const struct stint_status *t)
     return r;
 }
 
-/* Returns the new count, 0 if there is no room, and -1 without memory. */
-static int64_t count_raise(json_t **counts, const char *limit)
+/* Returns -1 without memory. */
+static int count_raise(json_t **counts, const char *limit)
 {
     if (*counts == NULL)
         *counts = json_object();
     json_t *before = json_object_get(*counts, limit);
     if (before == NULL && json_object_size(*counts) == LIMITS_MAX)
         return 0;
-    int64_t n = json_integer_value(before) + 1;
-    return json_object_set_new(*counts, limit, json_integer(n)) ? -1 : n;
+    return json_object_set_new(*counts, limit,
+                               json_integer(json_integer_value(before) + 1));
 }
 
-/* Counts one more task of this limit. Returns -1 without memory. */
-static int row_note_limit(struct row *r, const char *limit, bool has_ended)
-{
-    int64_t n = count_raise(&r->limits, limit);
-    if (n < 0 || (has_ended && count_raise(&r->ended, limit) < 0))
-        return -1;
-    if (n > r->pub.limit_count) {
-        r->pub.limit_count = n;
-        r->pub.limit_key =
-            json_object_iter_key(json_object_iter_at(r->limits, limit));
-    }
-    return 0;
-}
-
-/* Counts the limits of a task that have a key. Returns -1 without memory. */
-static int row_note_limits(struct row *r, const struct stint_status *t,
-                           bool has_ended)
+/* Counts the limits of a task that have a key in `all`, and in `some` unless that
+ * is NULL. Returns how many it has, or -1 without memory. */
+static int keys_count(const struct stint_status *t, json_t **all, json_t **some)
 {
     if (t->options == NULL || strstr(t->options, "\"limits\":") == NULL)
         return 0;
@@ -145,23 +136,25 @@ static int row_note_limits(struct row *r, const struct stint_status *t,
     if (options == NULL)
         return errno == ENOMEM ? -1 : 0;
     const json_t *limits = json_object_get(options, "limits");
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < json_array_size(limits); i++) {
+    int n = 0;
+    for (size_t i = 0; n >= 0 && i < json_array_size(limits); i++) {
         const json_t *one = json_array_get(limits, i);
+        const char *limit = json_string_value(one);
         size_t first = 0; /* A task may name a limit twice. */
         while (!json_equal(json_array_get(limits, first), one))
             first++;
-        if (first == i && json_is_string(one) &&
-            strchr(json_string_value(one), '/') != NULL)
-            rc = row_note_limit(r, json_string_value(one), has_ended);
+        if (first == i && limit != NULL && strchr(limit, '/') != NULL)
+            n = count_raise(all, limit) || (some && count_raise(some, limit))
+                    ? -1
+                    : n + 1;
     }
     json_decref(options);
-    return rc;
+    return n;
 }
 
 /* Counts a failure that happened at `ms`. Returns its row, or NULL. */
 static struct row *tally_count(struct tally *y, const struct stint_status *t,
-                               int64_t ms, bool has_ended)
+                               int64_t ms, enum stage stage)
 {
     struct row *r = tally_row(y, t);
     if (r == NULL) {
@@ -173,7 +166,10 @@ static struct row *tally_count(struct tally *y, const struct stint_status *t,
         row_set_latest(r, t);
     }
     row_set_first(r, t, ms);
-    y->lacks_memory |= row_note_limits(r, t, has_ended) != 0;
+    int n_keys = keys_count(t, &r->limits,
+                            stage != GONE_ON ? &r->by_stage[stage] : NULL);
+    y->lacks_memory |= n_keys < 0;
+    r->has_rivals |= n_keys > 1;
     int64_t hours = ms < y->now_ms ? (y->now_ms - ms) / HOUR_MS : 0;
     if (hours < STINT_FAILURE_HOURS)
         r->pub.hours[STINT_FAILURE_HOURS - 1 - hours]++;
@@ -205,7 +201,7 @@ static void row_note_runs(struct row *r, const struct stint_status *t,
 static int tally_add(const struct stint_status *t, void *arg)
 {
     struct tally *y = arg;
-    struct row *r = tally_count(y, t, y->q.st->stop_ms, true);
+    struct row *r = tally_count(y, t, y->q.st->stop_ms, ENDED);
     if (r != NULL)
         row_note_runs(r, t, y->q.st);
     return y->lacks_memory;
@@ -224,7 +220,7 @@ static int tally_add_retried(const struct stint_status *t, void *arg)
     failed.status = st.status;
     st.stop_ms = st.stop_ms != 0 ? st.stop_ms : st.next_ms;
     int fits = run_filter_fits(&y->filter, &failed, st.stop_ms);
-    struct row *r = fits == 1 ? tally_count(y, t, st.stop_ms, false) : NULL;
+    struct row *r = fits == 1 ? tally_count(y, t, st.stop_ms, RETRIED) : NULL;
     if (r != NULL) {
         r->pub.retrying++;
         row_note_runs(r, t, &st);
@@ -234,7 +230,7 @@ static int tally_add_retried(const struct stint_status *t, void *arg)
 
 static void tally_add_run(const struct stint_status *t, int64_t ms, void *arg)
 {
-    struct row *r = tally_count(arg, t, ms, false);
+    struct row *r = tally_count(arg, t, ms, GONE_ON);
     if (r != NULL) {
         r->pub.runs++;
         r->pub.failed_runs++;
@@ -359,9 +355,64 @@ static int row_compare(const void *a, const void *b)
     return strcmp(x->key, y->key);
 }
 
+/* The latest completed tasks of a function. */
+struct sample {
+    json_t *limits; /* owned: as in struct row */
+    int64_t n;
+};
+
+static int sample_add(const struct stint_status *t, void *arg)
+{
+    struct sample *good = arg;
+    good->n++;
+    return keys_count(t, &good->limits, NULL) < 0;
+}
+
+/* Chooses the key that sets the row's tasks apart. Its share of them counts twice
+ * as much as its share of the sample. So a key that all tasks name still wins
+ * against one that just has much traffic. */
+static void row_choose_key(struct row *r, const struct sample *good)
+{
+    const char *limit;
+    json_t *value;
+    int64_t best = INT64_MIN;
+    json_object_foreach (r->limits, limit, value) {
+        int64_t n = json_integer_value(value);
+        int64_t n_good =
+            json_integer_value(json_object_get(good->limits, limit));
+        int64_t score =
+            2 * n * (good->n > 0 ? good->n : 1) - n_good * r->pub.count;
+        if (score > best || (score == best && n > r->pub.limit_count)) {
+            best = score;
+            r->pub.limit_key = limit;
+            r->pub.limit_count = n;
+        }
+    }
+}
+
+/* If a sample cannot be read, its row gets the key that most of its tasks name. */
+static void tally_choose_keys(struct tally *y, stint *s, const char *group)
+{
+    uint64_t scanned = 0;
+    for (struct row *r = y->rows; r < y->rows + y->n; r++) {
+        struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+        struct stint_err ignored = {0};
+        struct sample good = {0};
+        o.status = "COMPLETED";
+        o.group = y->by_group ? r->group : group;
+        o.function = r->function;
+        o.limit = SAMPLE_TASKS;
+        if (r->has_rivals && scanned < SAMPLES_SCAN &&
+            search_open(&y->q, s, &o, sample_add, &good, &ignored) == 0)
+            scanned +=
+                search_page(&y->q, &ignored) ? SAMPLES_SCAN : y->q.scanned;
+        row_choose_key(r, &good);
+        json_decref(good.limits);
+    }
+}
+
 static void tally_tell(struct tally *y, stint_failure_fn fn, void *arg)
 {
-    qsort(y->rows, y->n, sizeof(*y->rows), row_compare);
     for (struct row *r = y->rows; r < y->rows + y->n; r++) {
         r->pub.function = r->function;
         r->pub.error_digest = r->digest;
@@ -393,12 +444,15 @@ static int failures_count(stint *s, const struct stint_search_options *o,
         return err_set(err, STINT_NOMEM, "out of memory");
     int rc = tally_all(&y, s, &full, err);
     name_map_close(&y.by_key);
+    qsort(y.rows, y.n, sizeof(*y.rows), row_compare);
+    tally_choose_keys(&y, s, full.group);
     tally_tell(&y, fn, arg);
     if (complete != NULL)
         *complete = rc == 0 && !y.is_cut;
     for (size_t i = 0; i < y.n; i++) {
         json_decref(y.rows[i].limits);
-        json_decref(y.rows[i].ended);
+        json_decref(y.rows[i].by_stage[ENDED]);
+        json_decref(y.rows[i].by_stage[RETRIED]);
     }
     free(y.rows);
     return rc;
@@ -411,9 +465,10 @@ int stint_failures(stint *s, const struct stint_search_options *o,
     return failures_count(s, o, false, fn, arg, complete, err);
 }
 
-json_t *stint_private_failure_keys(const struct stint_failure *f)
+json_t *stint_private_failure_keys(const struct stint_failure *f,
+                                   bool are_retried)
 {
-    return ((const struct row *)f)->ended;
+    return ((const struct row *)f)->by_stage[are_retried ? RETRIED : ENDED];
 }
 
 int stint_private_failures_by_group(stint *s,

@@ -110,6 +110,8 @@ stands_back bad held
 id=$(tail -n 1 held.ids)
 contains "why names the rule" "stands back from held" "$("$STINT" why "$id")"
 contains "and the worker" "Worker bad." "$("$STINT" why "$id")"
+is_listed() { [[ $("$STINT" workers --json) =~ \"stands_back_from\":\[[^]]*\"held\" ]]; }
+until_true 30 "the list of workers has it" is_listed
 is_explained() { [[ $("$STINT" doctor --json) = *"Some workers stand back from held"* ]]; }
 until_true 30 "doctor names the rule, too" is_explained
 rm held.bad

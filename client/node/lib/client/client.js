@@ -64,6 +64,8 @@ const COUNTS = {
 // Makes a worker's row of its record. end: of its lease.
 function workerRow(name, end, o, nowMs) {
     const isDead = end < nowMs;
+    const left = (o.standing ?? []).filter((one) => one.stands_back)
+        .map((one) => one.function);
     return {
         name, host: o.host ?? '', pid: o.pid ?? 0,
         groups: (o.groups ?? []).join(','),
@@ -79,6 +81,7 @@ function workerRow(name, end, o, nowMs) {
         skew_ms: o.skew_ms ?? 0,
         ...Object.fromEntries(WORKER_COUNTS.map((key) => [key, o[key] ?? 0])),
         ...(o.loading && !isDead ? {loading: true} : {}),
+        ...(left.length > 0 ? {stands_back_from: left} : {}),
         runs: o.runs ?? [], troubles: o.troubles ?? []};
 }
 

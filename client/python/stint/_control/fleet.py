@@ -36,6 +36,8 @@ def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
         o = {}
     if left_ms < 0:
         o.update(status="DEAD", running=0, busy=0, loading=False)
+    left = [one["function"] for one in o.get("standing", ())
+            if one.get("stands_back")]
     return {
         "name": name, "shown": o.get("name", ""),
         "release": release_of(name),
@@ -48,6 +50,7 @@ def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
         "load": o.get("load"), "runs": o.get("runs", []),
         "troubles": o.get("troubles", []),
         **({"loading": True} if o.get("loading") else {}),
+        **({"stands_back_from": left} if left else {}),
         "busy": o.get("busy", o.get("running", 0))}
 
 
