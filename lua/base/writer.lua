@@ -58,8 +58,12 @@ end
 
 local list = writer.list
 
--- Notes the command `cmd key a b`. Both a and b may be absent.
+-- Notes the command `cmd key a b`. Both a and b may be absent. The keys of all UNLINK commands
+-- share one list.
 function writer.put(w, cmd, key, a, b)
+    if cmd == 'UNLINK' then
+        key, a = '', key
+    end
     local l = list(w, cmd, key)
     local n = #l
     l[n + 1] = a
@@ -149,26 +153,24 @@ function writer.check_types(w)
     end
 end
 
--- Sends the commands of one pass, and returns the next pass that has commands, or nil. The keys of
--- all UNLINK commands go out together.
+-- Sends the commands of one pass, and returns the next pass that has commands, or nil.
 local function send_pass(order, pass)
-    local following, unlinked
+    local following
     for k = 1, #order do
         local l = order[k]
         if l.pass > pass then
             following = following and following < l.pass and following or l.pass
-        elseif l.pass == pass and l.cmd == 'UNLINK' then
-            unlinked = unlinked or {}
-            unlinked[#unlinked + 1] = l.key
         elseif l.pass == pass then
             local n = #l
             for i = 1, n, 1000 do
-                redis.call(l.cmd, l.key, unpack(l, i, i + 999 < n and i + 999 or n))
+                local last = i + 999 < n and i + 999 or n
+                if l.key == '' then
+                    redis.call(l.cmd, unpack(l, i, last))
+                else
+                    redis.call(l.cmd, l.key, unpack(l, i, last))
+                end
             end
         end
-    end
-    for i = 1, unlinked and #unlinked or 0, 1000 do
-        redis.call('UNLINK', unpack(unlinked, i, math.min(i + 999, #unlinked)))
     end
     return following
 end

@@ -198,14 +198,29 @@ function indexes.follow_limits(w)
     end
 end
 
+-- If the call has noted the limits of all these tasks, it adds their keys to `texts`, and returns true.
+-- So new tasks with limits are indexed in one go.
+local function join_limits(w, ids, texts)
+    local keyed = w.keyed
+    for i = 1, keyed and #ids or 0 do
+        if not keyed[ids[i]] then
+            return false
+        end
+    end
+    for i = 1, keyed and #ids or 0 do
+        texts[i], keyed[ids[i]] = tags.joined(texts[i], keyed[ids[i]]), nil
+    end
+    return keyed ~= nil
+end
+
 -- Called when the writer has sent `list`, which is an HSET or HDEL of payloads.
 function indexes.follow(w, list)
     if list.cmd == 'HDEL' then
         write_tags(w.base, list, {})
     else
         local ids, texts = read_tags(list)
-        write_tags(w.base, ids, texts, 'own')
         w.n_stored = (#ids > 1 or texts[1]) and #ids
+        write_tags(w.base, ids, texts, not join_limits(w, ids, texts) and 'own' or nil)
     end
 end
 

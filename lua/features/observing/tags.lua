@@ -123,7 +123,7 @@ function tags.write(base, ids, texts, kind, skips_same)
     if is ~= 'hash' and (is ~= 'none' or not next(texts)) then
         return not next(texts)
     end
-    local old_entries, untagged, entries, tagged = {}, {}, {}, {}
+    local old_entries, untagged, entries, tagged, n, n_tagged = {}, {}, {}, {}, 0, 0
     for i, old in ipairs(reads.fetch(hash, ids)) do
         local id, text = ids[i], texts[i]
         if old and kind then
@@ -137,10 +137,14 @@ function tags.write(base, ids, texts, kind, skips_same)
             end
         end
         if text and not (skips_same and old == text) then
-            tagged[#tagged + 1], tagged[#tagged + 2] = id, text
-            for tag in gmatch(text, '%S+') do
-                entries[#entries + 1], entries[#entries + 2] = tags.score_of(tag), id .. ' ' .. tag
-            end
+            tagged[n_tagged + 1], tagged[n_tagged + 2], n_tagged = id, text, n_tagged + 2
+            local at = 1
+            repeat -- gmatch costs as much as the rest.
+                local blank = find(text, ' ', at, true)
+                local tag = at == 1 and not blank and text or sub(text, at, (blank or 0) - 1)
+                entries[n + 1], entries[n + 2], n = tags.score_of(tag), id .. ' ' .. tag, n + 2
+                at = blank and blank + 1
+            until not at
         end
     end
     return send('ZREM', set, old_entries) and send('HDEL', hash, untagged)
