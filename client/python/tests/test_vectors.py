@@ -168,6 +168,14 @@ class Vectors(unittest.TestCase):
             r'f {"args":["1e-05,",1e-5,"\\",{"\"e+16]":1e16},"\\\"e-07}",'
             r'-2.5e-7,"\\u001f\u001F",1e-10]}')
 
+    def test_a_lone_real_on_either_side_of_an_exponent(self):
+        for real, text in ((1e-4, "0.0001"), (9.9e-5, "9.9e-5"), (1e16, "1e16"),
+                           (9e15, "9000000000000000.0"), (0.0, "0.0")):
+            for sign, factor in ("", 1), ("-", -1):
+                self.assertEqual(
+                    Task({"function": "f", "args": [factor * real]}).text,
+                    b'f {"args":[%b]}' % (sign + text).encode())
+
     def test_a_row_costs_a_few_calls_whatever_its_strings_hold(self):
         rows = [{"id": "0e-0123e-4e-%d" % i, "name": "x", "n": i, "price": 1.5}
                 for i in range(500)]

@@ -38,9 +38,11 @@ class Unfit(ValueError):
     behind a name: "holds a set"."""
 
 
-def _walk(values: Iterable[Any], room: int, texts: list[Any]) -> None:
+def _walk(values: Iterable[Any], room: int, texts: list[Any],
+          odd: list[Any]) -> None:
     """Checks all but the strings and the keys, which it adds to `texts`. It
-    makes no call for the usual scalars."""
+    adds instances of subclasses, and reals with an exponent, to `odd`. It makes
+    no call for the usual scalars."""
     for v in values:
         kind = type(v)
         if kind is str:
@@ -49,20 +51,27 @@ def _walk(values: Iterable[Any], room: int, texts: list[Any]) -> None:
             if not -2**63 <= v < 2**63:
                 raise Unfit("holds an integer of more than 64 bits")
         elif kind is float:
-            if not math.isfinite(v):
-                raise Unfit("holds a number that is not finite")
-        elif kind is bool or v is None:
-            pass
-        elif (kind is dict or isinstance(v, DICTS)) and room:
+            if not (1e-4 <= v < 1e16 or -1e16 < v <= -1e-4 or v == 0):
+                if not math.isfinite(v):
+                    raise Unfit("holds a number that is not finite")
+                odd.append(v)
+        elif kind is dict and room:
             texts += v
-            _walk(v.values(), room - 1, texts)
-        elif isinstance(v, (list, tuple, *DICTS)):
-            if room == 0:
+            _walk(v.values(), room - 1, texts, odd)
+        elif (kind is list or kind is tuple) and room:
+            _walk(v, room - 1, texts, odd)
+        elif kind is not bool and v is not None:
+            odd.append(v)
+            if not isinstance(v, (list, tuple, *DICTS)):
+                _walk((_scalar(v),), room, texts, odd)
+            elif not room:
                 raise Unfit("must not be nested deeper than %d"
                             % JSON_DEPTH_MAX)
-            _walk(v, room - 1, texts)
-        else:
-            _walk((_scalar(v),), room, texts)
+            elif isinstance(v, DICTS):
+                texts += v
+                _walk(v.values(), room - 1, texts, odd)
+            else:
+                _walk(v, room - 1, texts, odd)
 
 
 def _scalar(v: Any) -> str | int | float:
@@ -78,13 +87,16 @@ def _scalar(v: Any) -> str | int | float:
     raise Unfit("holds a %s, which JSON cannot represent" % type(v).__name__)
 
 
-def check(v: Any, depth: int = JSON_DEPTH_MAX) -> None:
-    """Raises Unfit as `dumps` would."""
+def check(v: Any, depth: int = JSON_DEPTH_MAX) -> bool:
+    """Raises Unfit as `dumps` would. Returns True if the value is *usual*: it
+    holds no instance of a subclass, and no real with an exponent."""
     texts: list[Any] = []
+    odd: list[Any] = []
     try:
-        _walk((v,), depth, texts)
+        _walk((v,), depth, texts, odd)
     finally:  # A wrong key comes first, since it stands before its value.
         _check_texts(texts)
+    return not odd
 
 
 def _check_texts(texts: list[Any]) -> None:
@@ -168,9 +180,14 @@ def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
         return repr(v)
     if type(v) is list and len(v) <= _SHORT and depth and (flat := _flat(v)):
         return flat
-    check(v, depth)
-    return _with_upper_escapes(encode_basestring(v) if type(v) is str
-                               else _with_short_exponents(_encode(v)))
+    return written(v, check(v, depth))
+
+
+def written(v: Any, is_usual: bool) -> str:
+    """Returns the JSON of a value, given what `check` has returned for it."""
+    text = encode_basestring(v) if type(v) is str else _encode(v)
+    return _with_upper_escapes(text if is_usual
+                               else _with_short_exponents(text))
 
 
 def canonical(v: Any) -> str:
@@ -180,7 +197,7 @@ def canonical(v: Any) -> str:
 
 
 def _with_upper_escapes(text: str) -> str:
-    if "\\u00" in text:
+    if "\\" in text and "\\u00" in text:  # One character is found sooner.
         return _ESCAPE.sub(
             lambda m: "\\u00" + m[1].upper() if m[1] else m[0], text)
     return text

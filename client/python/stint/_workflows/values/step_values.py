@@ -141,12 +141,13 @@ def _refuse_undone(value: Any) -> None:
             left += one.values() if type(one) in DICTS else one
 
 
-def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
-    """Returns the JSON, and the members beside it. Raises Unfit if the value
-    does not fit its annotation."""
+def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any], bool]:
+    """Returns the JSON, the members beside it, and whether the value itself is
+    usual JSON. Raises Unfit if the value does not fit its annotation."""
     try:
-        return _json.dumps(value if codec.is_plain
-                           else codec.encode_result(value)), {}
+        data = value if codec.is_plain else codec.encode_result(value)
+        is_usual = _json.check(data)
+        return _json.written(data, is_usual), {}, is_usual and codec.is_plain
     except Unfit as why:
         _refuse_undone(value)
         if codec._adapter is not None and not (
@@ -158,7 +159,8 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
                 tagger = Tagger(n_related)
                 text = _json.dumps(tagger.data_of(value, False))
                 if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
-                    return text, {"tagged": True} if tagger.has_tag else {}
+                    return (text, {"tagged": True} if tagger.has_tag else {},
+                            False)
                 loss = "%s, and its data is too large" % why
             except TooMany:
                 raise
@@ -166,7 +168,7 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
                 loss = str(rest if codec.is_plain else why)
             if tagger.n_related == n_related:  # Without them it is no smaller.
                 break
-    return "null", {"lost": loss}
+    return "null", {"lost": loss}, False
 
 
 def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any],
@@ -323,14 +325,16 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
     the value as a replay gets it."""
     run, loss, codec = flow.run, None, codec_of(fn)
     try:
-        text, beside = _text(codec, value)
-        if type(value) is int and codec.is_plain and not beside:
-            return text, beside, value
+        if type(value) is int and codec.is_plain and value.bit_length() < 64:
+            return repr(value), {}, value
+        text, beside, is_usual = _text(codec, value)
         loss = beside.get("lost")
         size = _size(text)
         if size > LARGE_BYTES_MAX:
             raise Unfit(outcome.TOO_LARGE % size)
         data = _json.loads(text)
+        if is_usual:
+            return text, beside, data
         read = _read(codec, name, data, beside, [])
         if (codec._adapter is None or beside) and loss is None:
             _warn_of_change(run, "step " + name.partition("#")[0], codec, value,
