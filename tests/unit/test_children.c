@@ -8,8 +8,10 @@
 #include <jansson.h>
 #include <signal.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "run/process/offspring.h"
 #include "time/clock.h"
 
 /* There are none. */
@@ -619,6 +621,22 @@ TEST(task_over_a_frame_is_refused)
     job_free(&j);
     works(&f, 0);
     teardown(&f);
+}
+
+TEST(a_new_process_ends_the_quiet_between_failures)
+{
+    for (int i = 0; i < 20; i++) {
+        (void)offspring_may_exist(0);
+        usleep(2000);
+        int64_t began_ms = clock_mono_ms();
+        pid_t pid = fork();
+        if (pid == 0)
+            _exit(0);
+        assert_int_equal(waitpid(pid, NULL, 0), pid);
+        assert_true(offspring_may_exist(began_ms));
+        usleep(2000);
+        assert_true(offspring_may_exist(began_ms)); /* for a neighbour, too */
+    }
 }
 
 TEST_MAIN(NO_FIXTURES)

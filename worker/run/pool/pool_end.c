@@ -166,7 +166,8 @@ static enum leftover leftover_find(struct pool_run *e, const json_t *frame)
         return LEFT_ALIVE;
     if ((is_cancelled || has_failed) && resident_has_ended(&e->entry->resident))
         return LEFT_ALIVE;
-    if (has_failed && !is_cancelled && programs_signal(e, 0).n_own > 0)
+    if (has_failed && !is_cancelled && offspring_may_exist(e->came_ms) &&
+        programs_signal(e, 0).n_own > 0)
         return LEFT_ALIVE;
     return left;
 }

@@ -3,6 +3,7 @@
 #include "offspring.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,11 +12,13 @@
 #include <unistd.h>
 
 #include "orphan.h"
+#include "time/clock.h"
 
 #define DEPTH_MAX   32 /* generations; each keeps two files open */
 #define FLAGS_FIELD 9  /* in /proc/PID/stat */
 #define START_FIELD 22
 #define PF_EXITING  4 /* one of these flags */
+#define TRUST_MS    500 /* In more time, the pids may come round again. */
 
 enum owner { OWNER_UNKNOWN, OWNER_RUN, OWNER_OTHER };
 
@@ -181,4 +184,32 @@ void offspring_signal(struct offspring *o, int signal_number)
     children_visit(&s, o->root, OWNER_UNKNOWN, 0, 0);
     if (o->brand != 0 && o->n_own == 0) /* it may have adopted more meanwhile */
         children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->brand);
+}
+
+/* Returns the pid that the kernel has given out last, or 0 if it does not tell. */
+static long last_pid_read(void)
+{
+    char text[24] = "";
+    int fd = open("/proc/sys/kernel/ns_last_pid", O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    ssize_t n = read(fd, text, sizeof(text) - 1);
+    close(fd);
+    return n > 0 ? strtol(text, NULL, 10) : 0;
+}
+
+int offspring_may_exist(int64_t since_mono_ms)
+{
+    /* The last pid has stayed the same from one of these times to the other. */
+    static thread_local struct {
+        long pid;
+        int64_t from_ms, to_ms;
+    } quiet;
+    long pid = last_pid_read();
+    int64_t now_ms = clock_mono_ms();
+    if (pid == 0 || pid != quiet.pid || now_ms - quiet.to_ms > TRUST_MS)
+        quiet.from_ms = now_ms;
+    quiet.pid = pid;
+    quiet.to_ms = now_ms;
+    return quiet.from_ms >= since_mono_ms;
 }

@@ -26,5 +26,9 @@ struct offspring {
 /* Counts, and sends the signal; 0 sends none. Never signals root or the
  * caller. */
 void offspring_signal(struct offspring *o, int signal_number);
+/* Returns 0 if it is known that no process has started since that time of the
+ * monotonic clock. Failures that follow each other closely ask this first,
+ * because a search reads a file for each thread. */
+int offspring_may_exist(int64_t since_mono_ms);
 
 #endif

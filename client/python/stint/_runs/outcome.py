@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
 import os
 import signal
@@ -57,13 +58,17 @@ def clean(text: str, most: int, end: bool = False) -> str:
     return data.decode("utf-8", "ignore")
 
 
+@functools.lru_cache(1024)
+def _is_ours(file: str) -> bool:
+    return os.path.abspath(file).startswith(PACKAGE)
+
+
 def _own_traceback(tb: TracebackType | None) -> TracebackType | None:
     """Returns the traceback without the frames that call the task."""
     frames: list[TracebackType] = []
     while tb is not None:
-        file = os.path.abspath(tb.tb_frame.f_code.co_filename)
-        if not file.startswith(PACKAGE) and (frames or
-                                           file != contextlib.__file__):
+        file = tb.tb_frame.f_code.co_filename
+        if not _is_ours(file) and (frames or file != contextlib.__file__):
             frames.append(tb)
         tb = tb.tb_next
     for one in reversed(frames):
@@ -87,8 +92,8 @@ def _traceback_lines(e: BaseException, tb: TracebackType | None) -> list[str]:
         if len(_frames) >= _LOCATIONS_KEPT:
             _frames.clear()
         frames = _frames[key] = traceback.format_tb(tb)
-    last = traceback.format_exception(type(e), e, tb, limit=0)
-    return [_HEADING, *frames, *(line for line in last if line != _HEADING)]
+    last = traceback.TracebackException(type(e), e, tb, limit=0, compact=True)
+    return [_HEADING, *frames, *last.format_exception_only()]
 
 
 def _error_of(e: BaseException) -> str:
