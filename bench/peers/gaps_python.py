@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: MIT
 """The package for Python in bench/gaps: its functions, and its driver."""
+import asyncio
 import functools
 import os
+import sys
 from typing import Any
 
 import stint
@@ -91,12 +93,21 @@ def main() -> None:
         outbox.wake()
         return ids
 
+    def series(r: Request) -> list[str]:
+        call = idle.options(group=r.group)
+        return [call.delay(r.arg).id for _ in range(r.count)]
+
+    async def aseries(r: Request) -> list[str]:
+        call = idle.options(group=r.group)
+        return [(await call.adelay(r.arg)).id for _ in range(r.count)]
+
     def one(_: object) -> int:
         return 1
 
     c, idle = stint.default_client(), stint.task(name="idle")(echo.__wrapped__)
     calls: Calls = {
         "queue": lambda r: [idle.options(group=r.group).delay(r.arg).id],
+        "series": series,
         "unique": lambda r: [
             idle.options(group=r.group, unique=True).delay(r.arg).id],
         "bulk": lambda r: c.queue_tasks(r.task() for _ in range(r.count)),
@@ -118,6 +129,13 @@ def main() -> None:
         "counts": lambda r: one(c.task_counts(group=r.group)),
         "remote": lambda r: one(remote.delay(r.arg).get()),
     }
+    if sys.argv[1:] == ["asyncio"]:  # The first call of all drivers is "bulk".
+        with asyncio.Runner() as loop:
+            aio = stint.aio.Client()
+            return drive({
+                "series": lambda r: loop.run(aseries(r)),
+                "bulk": lambda r: loop.run(aio.queue_tasks(
+                    [r.task() for _ in range(r.count)]))}, "")
     calls["load"] = calls["result"]
     if "PGHOST" in os.environ:
         db, calls["outbox"] = psycopg.connect(), insert

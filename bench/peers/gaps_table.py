@@ -38,6 +38,7 @@ class Input:
 
 VALUE = Input("100 B", times=20), Input("50 KB", arg=ROWS, times=5)
 MANY = Input("10 tasks", 10, times=5), Input("1,000 tasks", 1000)
+SERIES = Input("500 of 100 B", 500), Input("20 of 50 KB", 20, ROWS)
 ONCE = Input("10 tasks", 10), Input("1,000 tasks", 1000)
 BACKLOG = Input("10 tasks", 10, times=10, got=1), Input(
     "1,000 tasks", 1000, times=10, got=1)
@@ -65,6 +66,7 @@ class Feature:
 
 FEATURES = {
     "queue": Feature("queue a task", "queue", VALUE),
+    "series": Feature("queue tasks one after the other", "series", SERIES),
     "unique": Feature("queue a duplicate of a unique task", "unique", VALUE),
     "bulk": Feature("queue many tasks", "bulk", MANY),
     "ids": Feature("queue many tasks with their own ids", "ids", MANY),
@@ -143,6 +145,8 @@ def interfaces(build: str) -> dict[str, Interface]:
             script("stint", "python"), python(
                 "stint", *worker, "--python", "gaps_python", "--threads", "32"),
             "stint-python", ("--python", "gaps_python")),
+        "asyncio": Interface(script("stint", "python", "asyncio"), [c, "work"],
+                             "stint-python"),
         "node": Interface(["node", node], [
             *worker, "--node", node, "--concurrency", "32"], "stint-node",
             ("--node", node)),

@@ -246,6 +246,38 @@ class Together(Case):
                              % (n, n))
         self.assertEqual(self.queued(), list(range(300)))
 
+    def test_calls_after_a_lone_one_keep_their_order_and_gather_again(self):
+        async def main():
+            for n in range(3):
+                await echo.adelay(n)
+            for first in 3, 7:
+                await asyncio.gather(*map(echo.adelay, range(first, first + 4)))
+
+        asyncio.run(main())
+        self.assertEqual(self.sizes(), [1, 1, 1, 1, 3, 4])
+        self.assertEqual([t["args"][0] for t in self.client.list()],
+                         list(range(11)))
+
+    def test_options_are_checked_once(self):
+        tags = ["a"]
+        tagged = echo.options(tags=tags)
+        asyncio.run(tagged.adelay(0))
+        with mock.patch.object(record, "_form", None):
+            asyncio.run(tagged.adelay(1))
+        tags.append("b")
+        self.assertEqual(asyncio.run(tagged.adelay(2)).status()["tags"], tags)
+
+    def test_a_connection_that_redis_has_closed_costs_no_try(self):
+        async def main():
+            await echo.adelay(1)
+            self.server.redis.client_kill_filter(_type="normal")
+            self.server.redis.ping()  # Redis has closed it by now.
+            await asyncio.sleep(0.01)
+            await echo.adelay(2)
+
+        asyncio.run(main())
+        self.assertEqual(self.sizes(), [1, 1])
+
     def test_a_call_is_bounded_in_bytes(self):
         self.together(*(echo.adelay("x" * 200000) for _ in range(3)))
         self.assertEqual(sorted(self.sizes()), [1, 2])

@@ -15,7 +15,7 @@ from .._connection import call_order, open as _open, testing_switch
 from .._connection.aio_wire import (ClusterWire, FiberDeadline, SentinelWire,
                                     Wire)
 from .._queueing.encryption import keys_load
-from .._queueing.record import Task
+from .._queueing.record import Form, Task
 from .._queueing.send import resume
 from .._queueing.send_together import Gatherer
 from .._runs import tracing
@@ -63,8 +63,11 @@ async def call(client: _Sync, fn: Callable[[_Sync], T]) -> T:
 
 
 async def queue(client: _Sync, options: Mapping[str, Any],
-                duplicate: Duplicate | None = None) -> str:
-    """Queues one task. A simple one goes with others of the same moment."""
+                duplicate: Duplicate | None = None, form: Form | None = None,
+                on_form: Callable[[Task], None] | None = None) -> str:
+    """Queues one task. A simple one goes with others of the same moment. Pass
+    the form of an earlier task as to Task. Without one, on_form may get the
+    task that has a new form."""
     twin = _for_fibers(client)
     if twin is None:
         return await call(client, lambda c: c.queue_tasks(
@@ -73,7 +76,11 @@ async def queue(client: _Sync, options: Mapping[str, Any],
     number = call_order.next_number()
     with tracing.sending([options]) as (traced,):
         whole, context = hooked(traced)
-        t = Task(whole, 0, keys_load(), context)
+        t = Task(whole, 0, keys_load(), context,
+                 form if whole is traced else None)
+        t.has_additions = whole is not traced
+        if form is None and on_form is not None:
+            on_form(t)
         if t.is_simple and not check_mode.is_on:
             gatherer = link.gatherer = link.gatherer or Gatherer(link)
             why = await gatherer.send(t)

@@ -15,9 +15,11 @@ from typing import Any
 _TICK_S = 0.05
 
 
-def _task(work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+def _task(work: Coroutine[Any, Any, None],
+          is_eager: bool = False) -> asyncio.Task[None]:
     """The task belongs to no caller. A run would cancel it when it ends."""
-    return contextvars.Context().run(asyncio.ensure_future, work)
+    return asyncio.Task(work, loop=asyncio.get_running_loop(),
+                        context=contextvars.Context(), eager_start=is_eager)
 
 
 class Lane:
@@ -35,22 +37,23 @@ class Lane:
         self._connection: Any = None  # from the first write on
         self._writer: asyncio.Task[None] | None = None
 
-    def send(self, command: bytes, seconds: float) -> asyncio.Future[Any]:
-        """Returns the reply. If Redis is silent for so many seconds, all
+    def send(self, commands: list[bytes],
+             seconds: float) -> list[asyncio.Future[Any]]:
+        """Returns the replies. If Redis is silent for so many seconds, all
         commands that are due fail."""
         loop = asyncio.get_running_loop()
-        self._unsent.append(command)
-        reply = loop.create_future()
-        self._due.append((reply, seconds))
+        self._unsent += commands
+        replies = [loop.create_future() for _ in commands]
+        self._due += [(reply, seconds) for reply in replies]
         self._patience_s = min(self._patience_s, seconds)
         if self.flight is None:
             self._watch(loop, loop.time())
-            self.flight = _task(self._fly())
+            self.flight = _task(self._fly(), is_eager=True)
             self.flight.add_done_callback(lambda _: self._fail(
                 ConnectionError("the call was cancelled")))
         else:
             self._write_more()
-        return reply
+        return replies
 
     def close_if_unwanted(self) -> None:
         """Ends the lane if all its callers have been cancelled."""

@@ -21,12 +21,19 @@ from .url import Url, password_read
 
 Address = tuple[str, int]
 Commands = Sequence[Sequence[Any]]
+_Turn = contextlib.AbstractAsyncContextManager[None]
 
 
 @functools.cache
 def _version() -> tuple[int, ...]:
     import redis
     return tuple(map(int, redis.__version__.split(".")[:2]))
+
+
+def _has_news(reader: Any) -> bool:
+    """Tells whether an idle connection is closed, or has got something."""
+    return bool(reader is None or reader._buffer or reader.at_eof()
+                or reader.exception())
 
 
 def _pool(url: Url, address: Address) -> Any:
@@ -70,7 +77,26 @@ def _pool(url: Url, address: Address) -> Any:
                 await self.disconnect()
                 raise
 
-    return connection.ConnectionPool(
+    class Quick(connection.ConnectionPool):  # type: ignore[misc]
+        """Keeps one connection at hand, as driver.py does."""
+
+        _spare: Any = None
+
+        async def get_connection(self, *args: Any) -> Any:
+            one, self._spare = self._spare, None
+            if one is not None:
+                if not _has_news(one._reader):
+                    return one
+                await super().release(one)
+            return await super().get_connection(*args)
+
+        async def release(self, one: Any) -> None:
+            if self._spare is None:
+                self._spare = one
+            else:
+                await super().release(one)
+
+    return Quick(
         connection_class=Own, max_connections=CALLS_MAX + INBOXES_MAX,
         db=0 if who else url.db, username=own.get(who + "user") or None,
         password=own.get(who + "password") or None, socket_timeout=None,
@@ -78,28 +104,30 @@ def _pool(url: Url, address: Address) -> Any:
 
 
 @contextlib.asynccontextmanager
-async def _borrowed(pool: Any, is_single: bool) -> AsyncIterator[Any]:
-    """Lends a connection. is_single: no reply is due after one with an
-    error."""
-    from redis.exceptions import ResponseError
+async def _borrowed(pool: Any, turn: _Turn,
+                    is_single: bool) -> AsyncIterator[Any]:
+    """Lends a connection when its turn has come. is_single: no reply is due
+    after one with an error."""
+    async with turn:
+        one = await pool.get_connection(*["FCALL"] * (_version() < (5, 3)))
+        try:
+            era = getattr(pool, "stint_era", 0)
+            if getattr(one, "stint_era", 0) < era:
+                one.stint_era = era
+                await one.disconnect()  # sending connects again
+            yield one
+        except BaseException as why:
+            from redis.exceptions import ResponseError
 
-    one = await pool.get_connection(*["FCALL"] if _version() < (5, 3) else [])
-    try:
-        era = getattr(pool, "stint_era", 0)
-        if getattr(one, "stint_era", 0) < era:
-            one.stint_era = era
-            await one.disconnect()  # sending connects again
-        yield one
-    except BaseException as why:
-        if not is_single or type(why) is not ResponseError:
-            await one.disconnect()
-        raise
-    finally:
-        await pool.release(one)
+            if not is_single or type(why) is not ResponseError:
+                await one.disconnect()
+            raise
+        finally:
+            await pool.release(one)
 
 
-async def _exchange(pool: Any, commands: Commands) -> list[Any]:
-    async with _borrowed(pool, len(commands) == 1) as one:
+async def _exchange(pool: Any, turn: _Turn, commands: Commands) -> list[Any]:
+    async with _borrowed(pool, turn, len(commands) == 1) as one:
         await one.send_packed_command(
             list(map(pack, commands)) if all(map(is_frequent, commands))
             else one.pack_commands(commands))
@@ -138,11 +166,6 @@ class Pools:
             self._pools[address] = _pool(self._source, address)
         return self._pools.get(address, self._source)
 
-    @contextlib.asynccontextmanager
-    async def _borrow(self, pool: Any) -> AsyncIterator[Any]:
-        async with self._turns[pool], _borrowed(pool, False) as one:
-            yield one
-
     async def send_in_order(self, address: Address, commands: Commands,
                             seconds: float, on_sent: Callable[[], None]
                             ) -> list[Any]:
@@ -150,9 +173,10 @@ class Pools:
         when no later one can overtake them."""
         lane = self._lanes.get(address)
         if lane is None or not lane.is_open:
+            pool = self._pool_of(address)
             lane = self._lanes[address] = Lane(
-                functools.partial(self._borrow, self._pool_of(address)))
-        replies = [lane.send(pack(one), seconds) for one in commands]
+                functools.partial(_borrowed, pool, self._turns[pool], False))
+        replies = lane.send(list(map(pack, commands)), seconds)
         on_sent()
         try:
             return ([await replies[0]] if len(replies) == 1
@@ -171,15 +195,11 @@ class Pools:
     async def send(self, address: Address, commands: Commands,
                    seconds: float) -> list[Any]:
         pool = self._pool_of(address)
-
-        async def in_turn() -> list[Any]:
-            if commands[0][0] == "BZPOPMIN":  # it must not hold up the calls
-                return await _exchange(pool, commands)
-            async with self._turns[pool]:
-                return await _exchange(pool, commands)
-
+        # A command that blocks must not hold up the calls.
+        turn: _Turn = (contextlib.nullcontext() if commands[0][0] == "BZPOPMIN"
+                       else self._turns[pool])
         # Not wait_for: it would wait until the cancelled exchange has ended.
-        task = asyncio.ensure_future(in_turn())
+        task = asyncio.ensure_future(_exchange(pool, turn, commands))
         task.add_done_callback(lambda _: task.cancelled() or task.exception())
         try:
             await asyncio.wait([task], timeout=seconds)

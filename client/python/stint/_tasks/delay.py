@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextvars
 import copy
+import functools
 import importlib
 import time
 from collections.abc import Mapping
@@ -27,7 +28,7 @@ from .._outbox.insert import ainsert, insert
 from .._queueing import inheritance
 from .._queueing.option_types import Options
 from .._queueing.options import defaults_read
-from .._queueing.record import Form
+from .._queueing.record import Form, Task
 from .._runs.run import _running
 
 P = ParamSpec("P")
@@ -73,6 +74,19 @@ class Call(Generic[P, R]):
         return {**_task_options(self.name, *call, options),
                 MODULE: self._handler.settings["module"]}
 
+    def _form_of(self, options: Mapping[str, Any]
+                 ) -> tuple[Form | None, Mapping[str, Any]]:
+        form, of, named = self._prepared
+        if of != options:  # The program may have changed a list in them.
+            return None, self._task(([], {}), options)
+        return form, named
+
+    def _keep_form(self, named: Mapping[str, Any], t: Task) -> None:
+        if not (self._has_default_key or t.has_additions):
+            self._prepared = t.form, {
+                name: value.copy() if isinstance(value, (list, dict)) else value
+                for name, value in self._options.items()}, named
+
     def _queue(self, client: Client, call: Arguments,
                is_awaited: bool = False) -> tuple[str, Watch | None]:
         """Returns the id, and the watch if Redis has noted one."""
@@ -82,15 +96,11 @@ class Call(Generic[P, R]):
             options = {**options, "unique": unique_key.key_of(
                 link, self._group, self.name, call,
                 self._handler.signature.shortest(*call))}
-        form, of, named = self._prepared
-        if of != options:  # The program may have changed a list in them.
-            form, named = None, self._task(([], {}), options)
+        form, named = self._form_of(options)
         t = client._queue_one({**named, "args": call[0], "vars": call[1]}, form,
                               watch := Watch(link) if is_awaited else None)
-        if form is None and not (self._has_default_key or t.has_additions):
-            self._prepared = t.form, {
-                name: value.copy() if isinstance(value, (list, dict)) else value
-                for name, value in options.items()}, named
+        if form is None:
+            self._keep_form(named, t)
         return t.duplicate[1] if t.duplicate else t.id, (
             watch if t.watch else None)
 
@@ -127,7 +137,10 @@ class Call(Generic[P, R]):
         if self._has_default_key:
             id, _ = await aio_calls.call(client, lambda c: self._queue(c, call))
         else:
-            id = await aio_calls.queue(client, self._task(call, self._options))
+            form, named = self._form_of(self._options)
+            id = await aio_calls.queue(
+                client, {**named, "args": call[0], "vars": call[1]},
+                form=form, on_form=functools.partial(self._keep_form, named))
         return self._job(client, id)
 
     def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:
