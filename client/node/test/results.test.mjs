@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import {Client, startWorker, task} from '../index.js';
+import {Job} from '../lib/client/job.js';
 import {Groups} from '../lib/connection/routing.js';
 import {STINT, Server} from './server.mjs';
 
@@ -27,6 +28,9 @@ test('many results', async (context) => {
     assert.deepEqual(await client.results(ids), values);
     assert.deepEqual(await client.results([`main/${ids[2]}`, ids[1], ids[1]]), [2, 1, 1]);
     assert.deepEqual(await client.results([]), []);
+    const wait = context.mock.method(client, 'wait');
+    assert.equal(await new Job(client, ids[2], 'main').result(), 2);
+    assert.equal(wait.mock.callCount(), 0, 'the job of a completed task needs one read');
     await assert.rejects(client.results([ids[1], 'nowhere']), {code: 'NOTFOUND'});
     await assert.rejects(client.results([ids[1], await client.queueTask('fail')]), /RangeError/);
     await assert.rejects(client.results([await client.queueTask('unserved')], {timeout: 0}), {code: 'TIMEOUT'});

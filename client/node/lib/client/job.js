@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
 // The job that delay() returns: it gives the status and the result of a task.
 'use strict';
+const {abortable} = require('../base/abort.js');
 const {StintError, TaskFailed} = require('../base/errors.js');
+const {isGroup} = require('../base/ids.js');
 const {lostRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, idText, namesCheck} = require('../base/option_names.js');
 const {setTimeout} = require('../base/real_timers.js');
 const {inSeconds} = require('../base/time.js');
 const {memory} = require('../connection/testing_switch.js');
 const {withResult} = require('../control/large_values.js');
+const {completedRead} = require('../control/status.js');
 const {valueRead} = require('../functions/typed_values.js');
 const {currentRun} = require('../runs/current.js');
 const {masksGuarded} = require('../runs/held_objects.js');
@@ -75,6 +78,13 @@ class Job {
         return woken && (woken.ended ?? this.status({output: true}));
     }
 
+    /** Returns what result() needs if one call shows that the task has completed. */
+    async #readCompleted() {
+        const found = await this.#client[GROUPS]().timed().look(this.group, [this.id], 'outcomes');
+        const [record = '', text, , outcome = ''] = found.get(this.id) ?? [];
+        return text === '+' ? completedRead(record, outcome) : undefined;
+    }
+
     async result(options = {}) {
         namesCheck(options, ['timeout', 'signal']);
         waitingWarn();
@@ -85,6 +95,8 @@ class Job {
         this.#origin = undefined;
         if (origin && startMs - origin.atMs < YOUNG_MS && timeout * 1000 > YOUNG_MS)
             ended = await this.#awaitYoung(origin, timeout * 1000 - YOUNG_MS, signal);
+        else if (this.#client[AWAIT_YOUNG] && !memory.active && isGroup(this.group))
+            ended = await abortable(signal, () => this.#readCompleted());
         if (ended !== undefined)
             left = Math.max(0, timeout - (performance.now() - startMs) / 1000);
         // It waits again if somebody has requeued the task.

@@ -124,12 +124,30 @@ const resultStored = (value) => heldMasked(value, errorJson);
  * @param {any} json @param {string} whose such as "the value of step pay"
  * @param {boolean} [isAnywhere] The steps of 0.4.0 have masks under any name. */
 function masksGuarded(json, whose, isAnywhere = false) {
+    return mayHaveMask(json) ? guarded(json, whose, isAnywhere) : json;
+}
+
+/** It allocates nothing, and so is much quicker than `guarded`.
+ * @param {any} json @returns {boolean} */
+function mayHaveMask(json) {
+    if (json === null || typeof json !== 'object')
+        return json === UNSTORED;
+    if (Array.isArray(json))
+        return json.some(mayHaveMask);
+    for (const key in json)
+        if (mayHaveMask(json[key]))
+            return true;
+    return false;
+}
+
+/** @param {any} json @param {string} whose @param {boolean} isAnywhere */
+function guarded(json, whose, isAnywhere) {
     if (json === null || typeof json !== 'object')
         return json;
     let copy;
     for (const key of Object.keys(json)) {
         const one = json[key], isMask = one === UNSTORED && (isAnywhere || CREDENTIALS.has(key));
-        const value = masksGuarded(one, whose, isAnywhere);
+        const value = guarded(one, whose, isAnywhere);
         if (isMask || value !== one)
             Object.defineProperty(copy ??= copyOf(json), key, isMask ? {get: maskGetter(key, whose)} : {value});
     }
