@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"math"
@@ -46,6 +47,13 @@ func unmarshalInto(text json.RawMessage, into any) error {
 
 func decode(text []byte, into any) error {
 	if !hasLongNumber(text) {
+		// For these, v2 is much faster. It gives the same value, or refuses what v1 lets pass.
+		switch into.(type) {
+		case *any, *[]any, *map[string]any:
+			if reflect.ValueOf(into).Elem().IsNil() && jsonv2.Unmarshal(text, into) == nil {
+				return nil
+			}
+		}
 		return json.Unmarshal(text, into)
 	}
 	d := json.NewDecoder(bytes.NewReader(text))

@@ -146,6 +146,11 @@ func TestBytesInBothAlphabets(t *testing.T) {
 		outer{inner{&data}, "-_-_", map[string][][]byte{"a": {data, data}}})
 }
 
+func TestValuesWithoutATypeAreReadLeniently(t *testing.T) {
+	equal(t, must(unmarshal[any]([]byte(`[1, {"a": null}]`))), any([]any{1.0, object{"a": nil}}))
+	equal(t, must(unmarshal[object]([]byte(`{"a": 1, "a": "\ud800"}`))), object{"a": "\ufffd"})
+}
+
 func TestDurations(t *testing.T) {
 	for _, d := range []Duration{1, -1, 60e9, math.MaxInt64, math.MinInt64} {
 		equal(t, must(unmarshal[Duration](must(marshal(d, 100)))), d)
