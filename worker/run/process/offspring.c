@@ -17,7 +17,7 @@
 #define DEPTH_MAX   32 /* generations; each keeps two files open */
 #define FLAGS_FIELD 9  /* in /proc/PID/stat */
 #define START_FIELD 22
-#define PF_EXITING  4 /* one of these flags */
+#define PF_EXITING  4   /* one of these flags */
 #define TRUST_MS    500 /* In more time, the pids may come round again. */
 
 enum owner { OWNER_UNKNOWN, OWNER_RUN, OWNER_OTHER };
