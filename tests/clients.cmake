@@ -88,6 +88,7 @@ stint_add_test(python/test_agents_conformance
   WITH pydantic-ai-new pydantic-ai-needs python-testing
   ENV ${python_env} PYTHONDONTWRITEBYTECODE= DIR ${PROJECT_SOURCE_DIR}/client/python/tests
   COMMAND ${python} -m pytest -p no:cacheprovider test_agents_conformance.py)
+python_test(test_warm_many ENV MANY=1 MODULES test_warm.NeverWarm test_warm.AlwaysWarm test_warm.InTurns)
 # Workflows with 10,000 steps, and with 10,000 children.
 python_test(test_workflow_worker_many ENV MANY=1
   MODULES test_workflow_worker.Workflows.test_many_steps_and_children)
@@ -109,7 +110,7 @@ set(of_testing event_order generated_defaults last_attempt mocked_tasks races re
   sessions spans step_warnings streams
   testing testing_replay undo workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} outbox trace
-  agents_differential agents_guide)
+  agents_differential agents_guide warm_agents)
 foreach(name IN LISTS names)
   node_test(${name} ${name})
 endforeach()
@@ -126,4 +127,16 @@ foreach(age old new)
   node_test(agents_differential-${age} agents_differential WITH ai-sdk-${age} node-testing)
   node_test(agents_guide-${age} agents_guide WITH ai-sdk-${age} node-testing typescript)
 endforeach()
+node_test(warm_agents warm_agents WITH ai-sdk-new node-testing)
+# The tests of branches and deployments, with workflows that stay warm.
+set(warm_modes NODE_OPTIONS=--require=${PROJECT_SOURCE_DIR}/client/node/test/warm_modes.cjs)
+foreach(mode always turns)
+  foreach(name races open_branches patches)
+    node_test(warm_${mode}_${name} ${name} WITH node-testing ENV WARM=${mode} ${warm_modes})
+  endforeach()
+  foreach(name races step_names step_rounds)
+    node_test(warm_${mode}_${name}_many ${name} WITH node-testing ENV WARM=${mode} ${warm_modes} MANY=1)
+  endforeach()
+endforeach()
+node_test(warm_many warm ENV MANY=1)
 node_test(workflow_worker_many workflow_worker ENV MANY=1)

@@ -334,6 +334,11 @@ export interface FunctionOptions extends TaskOptions {
     retry_on?: Retried | readonly Retried[];
     /** With false, each run has a process to itself. Use it for a handler that blocks. */
     concurrent?: boolean;
+    /** When the workflow pauses, its process keeps the handler suspended for up to so many
+     * seconds. If the workflow comes back there, the handler goes on without a replay. */
+    keep_warm?: Span;
+    /** The same as keep_warm. */
+    keepWarm?: Span;
     /** The process is replaced if it uses more memory than this after a run. Pass bytes,
      * or a string such as '512M'. */
     max_rss?: number | string;

@@ -68,6 +68,7 @@ endforeach()
 system_test(system/test_table_python test_table WITH python-testing ARGS python)
 system_test(system/test_table_python_many test_table ENV MANY=1 "PLAYERS=warm turns" ARGS python)
 system_test(system/test_table_node test_table WITH node-testing ARGS node)
+system_test(system/test_table_node_many test_table ENV MANY=1 "PLAYERS=warm turns" ARGS node)
 system_test(system/test_table_go test_table ARGS go)
 
 # Some run under the users of deploy/users.acl, too: see users.sh.

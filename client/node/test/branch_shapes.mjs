@@ -20,12 +20,14 @@ const KINDS = {
 
 const isRace = (branches) => branches.join('').length % 3 === 0;
 
-export const shape = task('shape', {retry_failed: 1, retry_delay: 0.02}, async (run, file, branches) => {
-    appendFileSync(file, '\n');
+const OPTIONS = {retry_failed: 1, retry_delay: 0.02, keep_warm: process.env.WARM ? 600 : 0};
+
+export const shape = task('shape', OPTIONS, async (run, file, branches) => {
+    let order = '';
     const branch = async (kinds, b) => {
         for (const [i, kind] of [...kinds].entries()) {
             await KINDS[kind](run, `${b}${kind}${i}`).catch(() => {});
-            appendFileSync(file, `${b}${kind}${i} `);
+            appendFileSync(file, `\n${order += `${b}${kind}${i} `}`);
         }
     };
     if (isRace(branches))
@@ -33,6 +35,7 @@ export const shape = task('shape', {retry_failed: 1, retry_delay: 0.02}, async (
     else
         await Promise.all(branches.map(branch));
     await run.sleep('end', 0.01);
+    appendFileSync(file, `\n${order}`);
 });
 
 export function drawn(n, seed = 1) {

@@ -103,3 +103,19 @@ scenario('steps of another branch are no new way', async () => {
     await job.result();
     assert.deepEqual(done.toSorted(), ['label', 'pay', 'weigh']);
 });
+
+scenario('new code follows old code that has voided the marker', async () => {
+    const limited = patched({limits: ['gate']});
+    const packed = (code) => (run) => code(run).then(() => run.waitFor('packed')), newCode = packed(limited);
+    await t.client.setLimit('gate', {running: 1});
+    await t.client.pauseLimit('gate');
+    const job = await queue(newCode);
+    await t.run();
+    deploy(packed(old));
+    await t.client.resumeLimit('gate');
+    await t.run();
+    deploy(newCode);
+    await t.client.signalTask(job.id, true, {name: 'packed'});
+    await job.result();
+    assert.deepEqual(done, ['pay']);
+});

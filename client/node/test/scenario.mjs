@@ -19,6 +19,7 @@ export const outputOf = async (job) => (await runsOf(job)).map((run) => run.outp
 // Makes `fn` the handler of `flow`.
 export function deploy(fn) {
     body = fn;
+    globalThis.warmDeploy?.(fn); // see warm_modes.cjs
 }
 
 export function queue(fn, options = {}, ...args) {

@@ -35,7 +35,7 @@ export const text: string = await job.result();
 
 declare const day: Schema<string, Date>, flag: Schema<boolean | undefined, boolean>;
 const one = task('one', {schema: day, retry_on: RangeError}, (run, when) => when.getDay());
-const two = task('two', {schema: [day, flag], result: day, max_rss: '1G',
+const two = task('two', {schema: [day, flag], result: day, max_rss: '1G', keep_warm: '5m',
                          retry_on: [TypeError, (err) => err.code === 'EPIPE']},
                  async (run, when, isFull) => isFull ? when.toJSON() : '');
 const dated = task('dated', {result: day}, (run, n: number) => String(n));

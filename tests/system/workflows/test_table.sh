@@ -7,8 +7,7 @@
 . "$(dirname "$0")/../lib.sh"
 . "$here/doc_lib.sh"
 
-language=$1 sources=$here/workflows/table players="testing replay worker"
-[ "$language" != python ] || players+=" warm turns"
+language=$1 sources=$here/workflows/table players="testing replay worker warm turns"
 doc_clients
 if [ "$language" = go ]; then
     players="stinttest worker"

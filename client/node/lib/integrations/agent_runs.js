@@ -110,7 +110,7 @@ class Agent {
 
     /** @param {Note} note of a stored step */
     add(note) {
-        if (this.#taken.has(keyOf(note)))
+        if (this.#taken.has(keyOf(note)) || this.#free.has(keyOf(note)))
             return;
         this.#free.set(keyOf(note), note);
         if (note.after !== undefined)
@@ -277,6 +277,8 @@ class Agents {
     #notes;
     /** @type {string[]} the names of the calls that release 0.5.0 has stored */
     #old = [];
+    /** @type {object | undefined} the steps that these are from. A warm copy gets others in each run. */
+    #steps;
 
     /** @param {import('../workflows/workflow.js').Workflow} flow */
     constructor(flow) {
@@ -288,18 +290,22 @@ class Agents {
     async named(name) {
         if (this.#notes === undefined && this.#flow.replay !== undefined)
             await this.#flow.load().catch(() => {}); // The step that follows gets the same error.
-        if (this.#notes === undefined) {
+        if (this.#steps !== this.#flow.journal.steps) {
+            this.#steps = this.#flow.journal.steps;
             const {noted = [], rest = []} = Object.groupBy(this.#flow.journal.steps.values(),
                                                            (step) => step.agent ? 'noted' : 'rest');
             this.#notes = Map.groupBy(noted.map((step) => step.agent), (note) => note.name);
             this.#old = rest.filter(isOfOldRelease).map((step) => step.name);
+            this.#agents.forEach((agent, its) => this.#withNotes(agent, its));
         }
-        return this.#agents.getOrInsertComputed(name, () => {
-            const agent = new Agent(this.#flow, name);
-            if (!this.#old.some((one) => one.startsWith(plain(name).slice(0, KEPT)))) // or the order decides
-                this.#notes.get(fitted(name))?.forEach((note) => agent.add(note));
-            return agent;
-        });
+        return this.#agents.getOrInsertComputed(name, () => this.#withNotes(new Agent(this.#flow, name), name));
+    }
+
+    /** @param {Agent} agent @param {string} name */
+    #withNotes(agent, name) {
+        if (!this.#old.some((one) => one.startsWith(plain(name).slice(0, KEPT)))) // or the order decides
+            this.#notes.get(fitted(name))?.forEach((note) => agent.add(note));
+        return agent;
     }
 
     /** Returns the first call of a run.

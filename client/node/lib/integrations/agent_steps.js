@@ -125,7 +125,7 @@ class AgentSteps {
             return flow.begin('step', name, () => Promise.reject(note));
         const rules = {...this.#rules(name, {limits, costs}), notes: {agent: note}};
         const response = unpacked(await flow.begin(
-            'step', name, (counted, timers) => flow.step(counted, work, undefined, rules, timers), undefined, note.count));
+            'step', name, (counted, timers) => flow.step(counted, work, undefined, rules, timers), undefined, note));
         const calls = callsIn(response.parts ?? response.content);
         if (calls !== '')
             this.#open.push({calls, prompt: digests.prompt, note, sdkOptions});

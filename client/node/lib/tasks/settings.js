@@ -18,12 +18,13 @@ const {ofFunction} = require('../queueing/inheritance.js');
  * @property {import('../functions/typed_values.js').Schema[]} [schemas] one for each argument
  * @property {import('../functions/typed_values.js').Schema} [result]
  * @property {Function[]} [retryOn]
+ * @property {number} [keepWarm] in seconds
  * @property {Record<string, unknown>} settings keys of worker.json; the worker checks them
  * @property {Record<string, any>} defaults */
 
 const SETTINGS = ['max_rss', 'max_tasks', 'grace'];
 // All that task() takes besides the options of a task.
-const OF_FUNCTION = ['collect', 'concurrent', 'schema', 'result', 'retry_on', ...SETTINGS];
+const OF_FUNCTION = ['collect', 'concurrent', 'schema', 'result', 'retry_on', 'keep_warm', ...SETTINGS];
 
 /** An option that is undefined or null leaves the default as it is.
  * @param {object} defaults @param {object} options @returns {Record<string, any>} */
@@ -73,7 +74,7 @@ function definitionRead(file, given, second, third) {
                                                             : [third, second];
     const name = nameMake(given, file);
     handlerCheck(name, handler);
-    const {collect = false, concurrent = true, schema, result, retry_on: retried,
+    const {collect = false, concurrent = true, schema, result, retry_on: retried, keep_warm: warm,
            ...defaults} = optionsJoin({}, options ?? {});
     const settings = collect && typeof collect === 'object'
         ? {collect: 'wait' in collect ? {...collect, wait: inSeconds(collect.wait)} : collect} : {};
@@ -89,8 +90,11 @@ function definitionRead(file, given, second, third) {
     if (retryOn?.some((one) => typeof one !== 'function'))
         throw new TypeError(
             `task ${name}: retry_on: must be classes of errors, or functions`);
+    const keepWarm = inSeconds(warm ?? 0);
+    if (!(typeof keepWarm === 'number' && keepWarm >= 0))
+        throw new TypeError(`task ${name}: keep_warm: must be seconds, or a span such as 90s`);
     return {name, file, handler, source: handler, collect: Boolean(collect), concurrent,
-            schemas, result, retryOn, settings, defaults};
+            schemas, result, retryOn, keepWarm, settings, defaults};
 }
 
 module.exports = {OF_FUNCTION, definitionRead, nameCheck, optionsJoin, schemasRead};

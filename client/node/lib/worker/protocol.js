@@ -18,11 +18,15 @@ const {failureFrame, traceback} = require('../runs/outcome.js');
 const {sharedUseForget, sharedWatch} = require('../runs/shared_callbacks.js');
 const {allsWatch} = require('../workflows/branches/failed_alls.js');
 const {racesWatch} = require('../workflows/branches/racing_waits.js');
+const {Journal} = require('../workflows/journal/journal.js');
+const {PAUSE} = require('../workflows/pause.js');
+const {WarmCopy} = require('../workflows/warm.js');
 const {FrameReader, FrameWriter} = require('./frames.js');
 const {answerFrame, argsCheck, bareFrame, failedFrame, invoke, invokeBare, Outcomes} = require('./invoke.js');
 const {flushed, outputFlushed, outputTap, outputUntap, outputWatch} = require('./output.js');
 const {Run} = require('./run.js');
 const {siblingsEnd, siblingsWatch} = require('./sibling_promises.js');
+const {Suspended} = require('./suspended.js');
 
 const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
@@ -61,7 +65,10 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {boolean} [hasErred] An error of its own does not excuse its timeout.
  * @property {boolean} [hasFailed] It only waits for the rest of a Promise.all.
  * @property {boolean} [isCancelLate] Its first cancel came after that.
- * @property {NodeJS.Timeout} [timer] calls giveUp */
+ * @property {NodeJS.Timeout} [timer] calls giveUp
+ * @property {WarmCopy} [copy] with keep_warm
+ * @property {boolean} [isSuspended] Its handler waits for a later run.
+ * @property {Journal} [probe] finds out whether a suspended handler can do this run */
 
 /** @param {boolean} isGuest a guest has told its worker which Redis to serve */
 function helloFrame(isGuest) {
@@ -112,6 +119,7 @@ class Child {
     #unsent = new FrameWriter();
     /** @type {ChurnMap<string, Going>} by runId */
     #runs = new ChurnMap();
+    #suspended = new Suspended();
     #isFlushDue = false;
     #outcomes = new Outcomes();
     /** @type {Set<string>} functions that were logged for blocking */
@@ -206,7 +214,9 @@ class Child {
             return;
         this.#isOver = true;
         registry.nAnnounced--;
-        for (const {run} of this.#runs.values()) {
+        this.#suspended.close();
+        for (const {run, probe} of this.#runs.values()) {
+            probe?.hangUp('shutdown');
             outputUntap(run);
             current.storage.run(run, Run.cancel, run, 'shutdown');
         }
@@ -242,7 +252,9 @@ class Child {
                 Run.saved(this.#runs.get(frame.run).run, frame.n, true);
             break;
         case 'stepped':
-            if (this.#runs.get(frame.run) !== undefined)
+            if (this.#runs.get(frame.run)?.probe !== undefined)
+                this.#runs.get(frame.run).probe.hear(frame);
+            else if (this.#runs.get(frame.run) !== undefined)
                 Run.stepped(this.#runs.get(frame.run).run, frame);
             break;
         case 'leave':
@@ -259,6 +271,7 @@ class Child {
             this.#host.onDeclare?.();
             break;
         case 'terminating':
+            this.#suspended.close();
             this.#host.onTerminating?.();
             break;
         case 'ready':
@@ -281,6 +294,7 @@ class Child {
      * @param {string} runId @param {string} reason */
     #cancel(runId, reason) {
         const named = this.#runs.get(runId);
+        named?.probe?.hangUp(reason);
         if (named)
             named.isCancelLate ??= named.hasFailed === true;
         if (named && reason === 'timeout' && !named.fault && !named.hasErred) {
@@ -304,19 +318,62 @@ class Child {
             typeof frame.task !== 'object' ||
             !Array.isArray(frame.task.args ?? []))
             throw new Error('a run without its task');
+        const keepWarm = registry.tasks.get(frame.task.function)?.keepWarm;
+        const copy = keepWarm > 0 && frame.step_clock && !checkMode.isOn ? new WarmCopy(frame.task) : undefined;
         const run = new Run(
             frame, (one, more, mayWait) => this.send(
                 typeof more === 'string' ? more : {...more, run: one.runId}, mayWait),
             (one, value) => this.#answer(one, value), this.#host.clientGet);
         const going = {run, isSole, hasDrafts: frame.drafts === true && !isGuest,
-                       giveUp: undefined};
-        this.#runs.set(run.runId, going);
-        if (isSole)
-            current.sole = run;
-        else
-            outputTap(run, isGuest);
+                       giveUp: undefined, copy};
+        this.#enter(run.runId, going);
         this.#nTaken++;
-        this.#performSoon(going); // frames that came with this one are read first
+        if (copy !== undefined) {
+            Run.keepWarm(run, copy);
+            copy.onSuspend = () => this.#suspend(going, keepWarm * 1000);
+        }
+        const earlier = copy && this.#suspended.take(run);
+        if (earlier === undefined)
+            this.#performSoon(going); // frames that came with this one are read first
+        else
+            this.#resume(earlier, going);
+    }
+
+    /** @param {string} runId @param {Going} going */
+    #enter(runId, going) {
+        this.#runs.set(runId, going);
+        if (going.isSole)
+            current.sole = going.run;
+        else
+            outputTap(going.run, this.#host.isGuest);
+    }
+
+    /** Reports a pause while the handler and its hooks stay open. Returns false if they cannot.
+     * @param {Going} going @param {number} ms */
+    #suspend(going, ms) {
+        if (going.early || going.fault || going.disturbance || going.hasErred ||
+            withSessions(going.run, PAUSE) !== PAUSE || !this.#suspended.add(going, ms))
+            return false;
+        Object.assign(going, {isSuspended: true, hasDrafts: false});
+        this.#settle(going, PAUSE);
+        return true;
+    }
+
+    /** Lets a suspended handler do a run that has not begun, or else drops that handler.
+     * @param {Going} earlier @param {Going} going */
+    async #resume(earlier, going) {
+        const {run, isSole, hasDrafts} = going;
+        going.probe = new Journal(run.runId, (text) => this.send(text, true));
+        const fits = await earlier.copy.fits(going.copy, going.probe);
+        going.probe = undefined;
+        if (!(fits && earlier.copy.isStill) || run.isCancelled || earlier.run.isCancelled) {
+            earlier.copy.drop();
+            return this.#performSoon(going);
+        }
+        this.#nBegun++;
+        sharedUseForget();
+        this.#enter(run.runId, Object.assign(earlier, {isSole, hasDrafts, isSuspended: false}));
+        return current.storage.run(earlier.run, Run.resume, earlier.run, run);
     }
 
     /** Each handler begins in a callback of its own, and not while the socket is full. So
@@ -393,7 +450,7 @@ class Child {
             if (readMs !== undefined)
                 last = `{"last":${Math.floor(performance.now() - readMs)},${last.slice(1)}`;
         }
-        this.#sendLast(run, last, going.giveUp !== undefined);
+        this.#sendLast(run, last, going.giveUp !== undefined && !going.isSuspended);
         if (this.isIdle)
             this.#host.onIdle?.();
     }

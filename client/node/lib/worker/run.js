@@ -100,6 +100,8 @@ class Run {
     #reject;
     /** @type {import('./output.js').Tap | undefined} while what it prints is diverted */
     #tap;
+    /** @type {import('../workflows/warm.js').WarmCopy | undefined} with keep_warm */
+    #copy;
 
     constructor(frame, send, answer, clientGet = undefined) {
         const task = frame.task;
@@ -192,9 +194,11 @@ class Run {
         // A replay skips steps, and would take another path after a cancel, or from a state.
         const isNew = steps.length > 1 || this.#abort?.signal.aborted ||
             (this.#replay?.hasReadState && this.task.step?.state !== undefined);
-        const text = valueFrame({type: 'emit', run: this.runId, step, new: isNew || undefined}, value);
+        const counter = step === undefined && !isNew ? this.#copy : undefined;
+        const text = valueFrame({type: 'emit', run: counter ? undefined : this.runId, step, new: isNew || undefined}, value);
+        this.#copy?.drop();
         if (!this.#isOver)
-            this.#send(text);
+            this.#send(counter?.emitted(this.runId, text) ?? text);
     }
 
     spend(limit, cost) {
@@ -221,13 +225,19 @@ class Run {
             get: () => {
                 if (this.#replay !== undefined)
                     this.#replay.hasReadState = true;
+                if (this.#copy !== undefined)
+                    this.#copy.hasReadState = true;
                 if (this.#steps?.flow.hidesState(known.step))
                     return null;
                 if (known.isOld)
                     this.#steps?.flow.oldStateNote();
                 return known.value;
             },
-            set: (value) => Object.assign(known, {value, isOld: false, step: this.#steps?.flow.stepName()})});
+            set: (value) => {
+                if (this.#copy !== undefined)
+                    this.#copy.hasReadState = true;
+                Object.assign(known, {value, isOld: false, step: this.#steps?.flow.stepName()});
+            }});
         return known;
     }
 
@@ -235,6 +245,7 @@ class Run {
     // false if the run is cancelled or over.
     save(state) {
         this.#stepsCheck();
+        this.#copy?.drop();
         const step = this.#steps?.flow.stepName();
         const text = stateText({type: 'save', run: this.runId, step}, state);
         const known = this.#state ?? this.#stateWatch();
@@ -346,6 +357,7 @@ class Run {
     #stepsGet() {
         if (this.#isInHook?.())
             throw markFinal(new Error('a hook of around() cannot have steps'));
+        this.#copy?.drop(); // The function acts, so it must not be suspended.
         if (this.#steps !== undefined)
             return this.#steps;
         this.#stepsCheck();
@@ -355,6 +367,7 @@ class Run {
             this.runId, (text, mayWait) => this.#isOver || this.#send(text, mayWait));
         const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
         flow.replay = this.#replay;
+        flow.copy = this.#copy;
         flow.defaults = this.#defaults;
         flow.isSaving = () => this.#saves.length > 0 || this.#sessions?.isLoading === true;
         this.#sessions?.turnsKeep(flow);
@@ -378,6 +391,8 @@ class Run {
         if ('error' in outcome)
             return this.#reject?.(outcome.error);
         const journal = this.#steps?.flow.journal;
+        if (outcome.isStill)
+            return this.#copy.suspend(this, journal, () => this.#end({again: outcome.again}));
         if (outcome.again !== undefined)
             this.#again = outcome.again;
         else if (this.#again !== null && journal?.steps.size > 0 && !journal.isChanged)
@@ -399,8 +414,39 @@ class Run {
         run.#resolve = resolve;
         run.#reject = reject;
         working.then(
-            (value) => run.#steps ? run.#steps.flow.handlerEnded({value}) : run.#end({value}),
-            (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
+            (value) => run.#steps ? run.#handlerEnded({value}) : run.#end({value}),
+            (error) => run.#steps ? run.#handlerEnded({error}) : reject(error));
+    }
+
+    /** @param {import('../workflows/workflow.js').Outcome} outcome */
+    #handlerEnded(outcome) {
+        this.#copy?.drop();
+        this.#steps.flow.handlerEnded(outcome);
+    }
+
+    /** For this package: lets a pause suspend the handler. Call it before that begins.
+     * @param {Run} run @param {import('../workflows/warm.js').WarmCopy} copy */
+    static keepWarm(run, copy) {
+        run.#copy = copy;
+        if (run.#state === undefined)
+            run.#stateWatch();
+    }
+
+    /** For this package: lets a suspended handler go on in the place of a run that has not begun.
+     * @param {Run} run @param {Run} next */
+    static resume(run, next) {
+        const {flow} = run.#steps, {journal} = flow, {step} = next.task;
+        for (const key of ['runId', 'fence', 'timeout', 'deadline', 'task'])
+            run[key] = next[key];
+        [run.#attempt, run.#isLast, run.#timer, run.#isOver] = [next.#attempt, next.#isLast, null, false];
+        [run.#send, run.#nSaves] = [next.#send, 0];
+        journal.clockOffsetMs = run.#clockOffsetMs = next.#clockOffsetMs;
+        journal.mustLeave = run.#mustLeave = next.#mustLeave;
+        flow.replay = run.#replay ??= new Replay(run);
+        run.#replay.hasReadState = run.#copy.hasReadState;
+        if (!run.#copy.hasReadState)
+            Object.assign(run.#state, {value: step?.state ?? null, isOld: false, step: step?.saver});
+        run.#copy.resume(flow, run.#send);
     }
 
     /** For this package: returns the run's workflow, or undefined in a direct call.

@@ -41,6 +41,12 @@ class Pause {
         return {again: PAUSE};
     }
 
+    // Is told that a warm copy goes on in another run.
+    forget() {
+        this.wait = undefined;
+        this.#warnsIfLate = false;
+    }
+
     // Is told that the handler goes on. After a pause, the run's output is closed.
     lateNote() {
         if (this.#warnsIfLate)
@@ -91,4 +97,4 @@ class Pause {
     }
 }
 
-module.exports = {Pause};
+module.exports = {PAUSE, Pause};

@@ -47,6 +47,8 @@ class Pairs {
     /** The stored undos that this run has not given, once it has a new one.
      * @type {[string, Step][] | undefined} */
     #missing;
+    /** @type {Map<string, Step> | undefined} where these are from. A warm copy gets others in each run. */
+    #steps;
     /** For each name, the stored undos in whose place this run has other calls.
      * @type {Map<string, Step[]>} */
     #replaced = new Map();
@@ -90,6 +92,9 @@ class Pairs {
      * @param {string} name @param {Step} undo @param {Map<string, Step>} steps
      * @param {import('./steps/names.js').StepNames} names @param {(name: string) => boolean} hasGiven */
     nameCheck(name, undo, steps, names, hasGiven) {
+        if (this.#steps !== steps)
+            this.#missing = undefined;
+        this.#steps = steps;
         this.#missing ??= [...steps].filter(([one]) => one.endsWith(OWED))
             .map(([one, stored]) => [one.slice(0, -OWED.length), stored]);
         this.#missing = this.#missing.filter(([one]) => !hasGiven(one));

@@ -18,7 +18,8 @@ const {traceStep} = require('../runs/tracing.js');
 const {causeResume} = require('./branches/causes.js');
 const {followed} = require('./branches/cut_off_steps.js');
 const {restEnd} = require('./branches/failed_alls.js');
-const {LOOK_MS, isOneDue, longestFired, outcomeNote, timersOf} = require('./branches/outside_awaits.js');
+const {LOOK_MS, isOneDue, isOutside, isWatched, longestFired, outcomeNote,
+       timersOf} = require('./branches/outside_awaits.js');
 const {Overlaps} = require('./branches/racing_waits.js');
 const {LEAVES, NoRoom, Trouble, WAITS} = require('./journal/journal.js');
 const {Turns} = require('./journal/turns.js');
@@ -39,8 +40,8 @@ const {Waits} = require('./waits/waits.js');
 const {refusal, warn} = require('./warn.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
-/** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
- *     frame with which its run ends at a step */
+/** @typedef {{error?: unknown, value?: unknown, again?: string, isStill?: boolean}} Outcome of a
+ *     handler, or the frame with which its run ends at a step. isStill: the handler could go on from there */
 /** @typedef {import('./steps/retries.js').Rules} Rules */
 /** @typedef {(name: string, timers: any[]) => Promise<unknown>} Work does a step. It gets the name
  *     with its count, and the timers that the handler starts together with the step */
@@ -140,6 +141,8 @@ class Workflow {
     #oldWay;
     /** @type {import('./journal/replay.js').Replay | undefined} if earlier runs have stored steps */
     replay;
+    /** @type {import('./warm.js').WarmCopy | undefined} with keep_warm */
+    copy;
     isSaving = () => false; // a run.save waits for Redis
     /** @type {Map<StepFailed, unknown>} what the functions of FAILED steps have thrown */
     #thrown = new Map();
@@ -262,11 +265,11 @@ class Workflow {
     /** Does a step.
      * @param {string} kind @param {string} given its name
      * @param {Work} work @param {Wait} [wait] if it waits for a signal
-     * @param {number} [count] see `counted` @returns {Promise<unknown>} */
-    begin(kind, given, work, wait, count) {
+     * @param {{count: number}} [note] of an agent, which has chosen the count @returns {Promise<unknown>} */
+    begin(kind, given, work, wait, note) {
         let name, key; // They differ if a wait keeps an old name.
         const promise = new StepPromise((resolve, reject) => {
-            name = key = this.counted(given, count);
+            name = key = this.counted(given, note?.count);
             this.#actingNote();
             if (this.#startsOver && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
@@ -286,6 +289,7 @@ class Workflow {
                 if (how !== undefined) {
                     this.#outcomeNote(name);
                     causeResume(this.run, key);
+                    this.copy?.endNote(key);
                 }
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps, true);
@@ -337,8 +341,7 @@ class Workflow {
             };
             const timers = timersOf(this.run);
             this.#hadBranches ||= this.#hasBranches;
-            this.journal.seen.set(name, this.#seen);
-            this.#nBusy++;
+            const seen = this.#seen;
             const fail = (err) => {
                 if (err === LEAVES && this.#unchecked?.size > 0) { // The other branches go on.
                     this.#pause.wait ??= key;
@@ -366,14 +369,20 @@ class Workflow {
                     return leave(undefined, WAITS);
                 if (kind === 'step')
                     this.#working.set(name, timers);
-                else
+                else if (this.#overlaps.open(name) === undefined)
                     this.#overlaps.begin(kind, name);
                 if (wait !== undefined)
                     wait.key = key;
                 const rename = wait && (async () => name = await this.waits.nameOf(wait));
                 return this.#do(kind, name, work, timers, rename).then((value) => leave(resolve, value), fail);
             };
-            start();
+            const enter = () => {
+                this.journal.seen.set(name, seen);
+                this.#nBusy++;
+                start();
+            };
+            this.copy?.beginNote(key, AsyncResource.bind(enter), note);
+            enter();
         });
         if (name === undefined || this.#ending !== undefined)
             return promise;
@@ -672,6 +681,7 @@ class Workflow {
         if (this.#isOver)
             return;
         this.#isOver = true;
+        const isStill = this.copy?.maySuspend && this.#isStill;
         if (this.#retrying !== undefined)
             this.#retriesPutFirst();
         const ahead = this.#startsOver && !this.replay?.hasReadState && this.names.workAhead(this.journal.steps);
@@ -727,7 +737,29 @@ class Workflow {
             warn(this.run, `${this.run.function} has returned while step ${
                 this.#pause.wait} waits, and ends without it. Is an await missing, or has that ` +
                 'step lost a race? A wait never wins against a run.step that is under way.');
-        this.#end(outcome ?? this.#pause.begin());
+        this.#end(outcome ?? {...this.#pause.begin(), isStill});
+    }
+
+    // Tells whether the handler only waits for steps, which have their own names.
+    get #isStill() {
+        return (this.#stop ?? this.#outcome) === undefined && !this.#withholds && !this.isSaving() &&
+            !this.#waits?.stored?.hasKept && !this.run.isCancelled && isWatched(this.run) && !isOutside(this.run);
+    }
+
+    /** Forgets what belongs to the run that has paused, because a warm copy goes on in another.
+     * @param {boolean} isBehind the journal has more than the handler has come to
+     * @param {Set<string>} passed the steps whose outcomes the handler has got */
+    renew(isBehind, passed) {
+        const {steps} = this.journal;
+        this.#isOver = false;
+        this.#retrying = this.#oldWay = this.#waits = this.#openCall = undefined;
+        this.#loading = Promise.resolve();
+        this.#rounds = new StepRounds(steps);
+        this.#thrown.clear();
+        this.#pause.forget();
+        this.replay.renew(steps, passed);
+        if (!isBehind)
+            this.replay.end();
     }
 
     // ---- run.step, and the waits --------------------------------------------
@@ -897,8 +929,11 @@ class Workflow {
     #rest(name, onWake) {
         if (this.#stop === undefined && this.journal.steps.has(name))
             this.replay?.stepNote(name, this.journal.steps, true);
+        const waits = this.#waits;
         return new Promise((go) => {
             onWake(() => {
+                if (waits !== this.#waits) // A later run does the wait again.
+                    return;
                 if (this.#stop !== undefined || this.#isOver)
                     return this.#pause.lateNote();
                 this.#nBusy++;

@@ -128,5 +128,8 @@ async function flow(run, given) {
     return own.results;
 }
 
+// In turns, some functions are dropped after a moment, and others never.
+const WARM = {always: [600], turns: [0.05, 0.3, 600]}[process.env.TABLE_WARM] ?? [0];
+
 for (const [name, {options, undoes}] of Object.entries(JSON.parse(readFileSync('functions.json', 'utf8'))))
-    task(name, options, undoes ? undo : flow);
+    task(name, {...options, keep_warm: WARM[Math.floor(Math.random() * WARM.length)]}, undoes ? undo : flow);

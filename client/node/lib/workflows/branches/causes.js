@@ -98,15 +98,18 @@ const callbackHook = createHook({
     }});
 
 /** Is told that a run has branches.
- * @param {object} run */
-function causesTrack(run) {
+ * @param {object} run @param {ReturnType<typeof causesOf>} [calls] those before its pause */
+function causesTrack(run, calls) {
     if (tracked.size === 0) {
         hooksStop = promiseHooks.createHook(PROMISE_HOOKS);
         callbackHook.enable();
     }
     if (!tracked.has(run))
-        tracked.set(run, {last: new Map(), open: new Map()});
+        tracked.set(run, calls ?? {last: new Map(), open: new Map()});
 }
+
+/** @param {object} run */
+const causesOf = (run) => tracked.get(run);
 
 /** Is told that the branches of a run have ended, or the run itself.
  * @param {object} run */
@@ -150,4 +153,4 @@ function causeResume(run, name) {
     open?.delete(name);
 }
 
-module.exports = {causeResume, causesForget, causesTrack, isInRace, memberNote};
+module.exports = {causeResume, causesForget, causesOf, causesTrack, isInRace, memberNote};

@@ -13,7 +13,7 @@ const {ChurnMap} = require('../../base/churn_map.js');
 const {current} = require('../../runs/current.js');
 const {isOwnSocket} = require('../../runs/shared_callbacks.js');
 const {inside} = require('../steps/current.js');
-const {causesForget} = require('./causes.js');
+const {causesForget, causesOf, causesTrack} = require('./causes.js');
 
 /** @typedef {import('../../worker/run.js').Run} Run */
 /** @typedef {() => boolean} Probe tells whether one thing is still under way */
@@ -38,6 +38,8 @@ let isWrapped = false;
 
 /** @param {any} timer */
 const isSet = (timer) => !timer._destroyed && timer.hasRef() && !timer._repeat;
+/** @param {any} thing */
+const isPending = (thing) => thing._idleTimeout > 0 && !thing._destroyed;
 
 /** @type {Record<string, (resource: any) => boolean>} */
 const IS_UNDER_WAY = {
@@ -152,6 +154,25 @@ function endNote(run) {
         hook.disable();
 }
 
+/** Is told that a run is about to be suspended. Nothing watches it until `restore`. Its timers then
+ * begin anew, as those of a replay do.
+ * @param {Run} run */
+function watchSave(run) {
+    const {probes} = watched.get(run), calls = causesOf(run);
+    /** @type {[any, number][]} */
+    const pending = [...probes.keys()].filter(isPending).map((timer) => [timer, timer._idleStart]);
+    return {
+        hasFired: () => pending.some(([timer, start]) =>
+            timer._idleTimeout > 0 && (timer._destroyed || timer._idleStart !== start)),
+        restore() {
+            watch(run);
+            watched.get(run).probes = probes;
+            pending.forEach(([timer]) => isPending(timer) && timer.refresh());
+            if (calls !== undefined)
+                causesTrack(run, calls);
+        }};
+}
+
 /** Returns the list of the timers that the handler starts until it gets the next outcome.
  * @param {Run} run @returns {any[]} */
 function timersOf(run) {
@@ -183,10 +204,14 @@ function outcomeNote(run) {
  * @param {Run} run */
 function isOutside(run) {
     const probes = watched.get(run)?.probes ?? new Map();
-    for (const [thing, probe] of probes)
-        if (!probe())
+    let isOneUnderWay = false;
+    for (const [thing, probe] of probes) {
+        if (probe())
+            isOneUnderWay = true;
+        else if (!isPending(thing)) // see watchSave
             probes.delete(thing);
-    return probes.size > 0;
+    }
+    return isOneUnderWay;
 }
 
 /** Tells whether the timeout of a watched run allows more patience.
@@ -202,4 +227,5 @@ function isFileBusy(run) {
 }
 
 module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, isFileBusy, isOneDue,
-                  isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, workflowNote};
+                  isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, watchSave,
+                  workflowNote};

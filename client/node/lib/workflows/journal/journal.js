@@ -92,6 +92,19 @@ class Journal {
         this.#send = send;
     }
 
+    /** Is told that a warm copy goes on in another run.
+     * @param {string} runId @param {Map<string, Step>} steps */
+    renew(runId, steps) {
+        this.steps = steps;
+        this.#runId = JSON.stringify(runId);
+        this.#lateMs = this.#retryMs = Infinity;
+        this.isLoaded = true;
+        this.isChanged = false;
+        this.open.clear();
+        this.restartClock?.();
+        this.#failuresNote();
+    }
+
     /** Takes a frame "stepped".
      * @param {Record<string, any>} answer */
     hear(answer) {
@@ -228,21 +241,48 @@ class Journal {
     async load() {
         for (let from = '0'; from !== undefined;) {
             const {steps, next} = await this.#exchange(`"op":"load","detail":"${from}"`);
-            for (const step of steps) {
+            for (const step of steps)
                 this.steps.set(step.name, step);
-                if (step.status === 'FAILED')
-                    this.failed.set(step.name, step.index);
-            }
             from = next;
         }
-        for (const step of this.steps.values()) {
-            if (step.large_result === undefined || step.blob)
+        this.#failuresNote();
+        await this.valuesLoad(this.steps.values());
+        this.isLoaded = true;
+    }
+
+    #failuresNote() {
+        for (const {name, status, index} of this.steps.values())
+            if (status === 'FAILED')
+                this.failed.set(name, index);
+    }
+
+    /** Loads the steps that are new since a version of the journal, or were open then. Returns undefined
+     * if that version does not count any more, or if the worker knows no versions.
+     * @param {string} since is empty for all @returns {Promise<{steps: Step[], version: string} | undefined>} */
+    async changes(since) {
+        const steps = [];
+        /** @type {Record<string, any>} */
+        let page = {next: '0', version: since};
+        for (;;) {
+            page = await this.#exchange(`"op":"load","detail":"${page.next}","since":"${since && page.version}"`);
+            if (page.version === undefined || (since && !page.cached))
+                return undefined;
+            page.steps.forEach((step) => steps.push(step));
+            if (page.next === undefined)
+                return {steps, version: page.version};
+        }
+    }
+
+    /** Gives these steps their large results.
+     * @param {Iterable<Step>} steps */
+    async valuesLoad(steps) {
+        for (const step of steps) {
+            if (step.large_result === undefined || step.blob || 'result' in step)
                 continue;
             await this.valueLoad(step);
             if (step.kind === 'part') // a page of a call's results
                 step.outcomes = step.result;
         }
-        this.isLoaded = true;
     }
 
     /** Gives a step its large result.

@@ -74,15 +74,24 @@ class Replay {
                   'into a step, or use run.call.');
     }
 
+    /** Begins with these steps. A warm copy does that in each run.
+     * @param {Map<string, Step>} steps @param {Set<string>} passed the handler has their outcomes */
+    renew(steps, passed) {
+        this.goesOn = true;
+        this.last = lastOf(steps);
+        this.#isPast = passed.has(this.last?.name);
+        this.#ahead = new Set(steps.values().filter(
+            (step) => (step.kind ?? 'part') !== 'part' && hasEnded(step) && !passed.has(step.name)));
+    }
+
     /** Is told that a step begins its work, or that the handler gets its outcome.
      * @param {string} name @param {Map<string, Step>} steps */
     stepNote(name, steps, isOutcome = false) {
         if (!this.goesOn)
             return;
         const stored = steps.get(name);
-        this.last ??= lastOf(steps);
-        this.#ahead ??= new Set([...steps.values()].filter(
-            (step) => (step.kind ?? 'part') !== 'part' && hasEnded(step)));
+        if (this.#ahead === undefined)
+            this.renew(steps, new Set());
         this.#isPast ||= stored === this.last || (stored !== undefined && !hasEnded(stored));
         if (isOutcome && !this.#isPast && name.endsWith('#2') && !steps.has(name.slice(0, -2)))
             this.#repeated = name.slice(0, -2);

@@ -43,7 +43,7 @@ class StepRounds {
     trouble(kind, name, {wait, before} = {}) {
         if (wait === undefined || (kind !== 'step' && kind !== 'call'))
             return undefined;
-        const step = this.#steps.get(name), {first, last} = this.#rounds.get(givenOf(wait.name));
+        const step = this.#steps.get(name), {first, last} = this.#rounds.get(givenOf(wait.name)) ?? {};
         const skips = step && first < step.index && step.index < wait.index &&
             step.stop > 0 && step.stop <= (wait.stop || Infinity);
         const repeats = !step && this.#steps.has(givenOf(name)) && wait.index < before && before < last;

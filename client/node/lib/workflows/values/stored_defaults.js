@@ -40,6 +40,8 @@ class Defaults {
     #run;
     /** @type {Map<string, unknown> | undefined} the stored ones, by their owners */
     #known;
+    /** @type {Journal['steps'] | undefined} where these are from. A warm copy gets others in each run. */
+    #steps;
     #nParts = 0;
     /** @type {Found[]} those that are not stored */
     #found = [];
@@ -60,7 +62,8 @@ class Defaults {
 
     /** @param {Journal} journal */
     #load(journal) {
-        const known = new Map();
+        const known = this.#known = new Map();
+        this.#steps = journal.steps;
         for (const {name, filled} of journal.steps.values()) {
             if (name?.startsWith(PART))
                 this.#nParts = Math.max(this.#nParts, Number(name.slice(PART.length)) + 1);
@@ -78,7 +81,7 @@ class Defaults {
      * @param {string} owner @param {Read} read @param {unknown} json
      * @param {unknown} [own] the defaults beside a step's result */
     async read(journal, owner, read, json, own) {
-        const known = this.#known ??= this.#load(journal), earlier = known.get(owner);
+        const known = this.#steps === journal.steps ? this.#known : this.#load(journal), earlier = known.get(owner);
         if (own === undefined && earlier === undefined)
             return this.note(owner, read, json, await read(json));
         const stored = withDefaults(own, known.get(this.#nameOf(owner)));

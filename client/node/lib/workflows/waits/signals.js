@@ -151,6 +151,10 @@ class StoredWaits {
             throw wait.misfit(name, 'has another timeout');
     }
 
+    get hasKept() {
+        return this.#kept.size > 0;
+    }
+
     get isUnproven() {
         return this.#changed.size > 0 && !this.#counted.hasComeTo(this.#last);
     }
