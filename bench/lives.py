@@ -12,8 +12,9 @@ BASE = '{stint:main}'
 WORKER = 'host-12345-0a1b2c3d'
 NOW_MS = 1800000000123
 CELERY = 'retry=-1 delay=0 crashes=-1'  # the rules of a task of Celery
-VERBS = ('queue_task', 'assign', 'report', 'settle', 'save_state', 'offer',
-         'declare_functions', 'set_limit', 'join_batch')  # all that Lives calls
+VERBS = ('queue_task', 'assign', 'start', 'report', 'settle', 'save_state',
+         'offer', 'declare_functions', 'set_limit',
+         'join_batch')  # all that Lives calls
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,12 +32,20 @@ class Case:
     saves: bool = False  # each run saves a state, which counts as its report
     # The options of the functions. With None, no worker has declared them.
     declared: str | None = ''
+    is_first: bool = False  # the tasks are queued before that declaration
+    is_late: bool = False  # the runs begin 20 to 29 ms after their assignment
+    prefetches: bool = False  # each task needs `start`, which counts as assign
 
 
 CASES = {
     'plain': Case(),
     'undeclared': Case(declared=None),
     'inherited': Case(declared='retry=3'),
+    'first': Case('retry=3', declared='retry=3', is_first=True),
+    'first_inherited': Case(declared='retry=3', is_first=True),
+    'late': Case('retry=3', is_late=True),
+    'prefetched': Case('retry=3', prefetches=True),
+    'ten': Case('retry=3', n_functions=10, step=100),
     'retry_failed': Case('retry=3'),
     'result_ttl': Case('ttl=7200000'),
     'discard_results': Case('discard=1'),
@@ -82,8 +91,8 @@ class Lives:
         call('FLUSHALL', 'SYNC')
         call('ZADD', BASE + ':workers', 2 * NOW_MS, WORKER)
         self.header = '0i'
-        for function in self.functions if case.declared is not None else ():
-            self.verb('declare_functions', 'w0 0', function, case.declared)
+        if not case.is_first:
+            self.declare()
         if 'limit=' in case.rules:
             self.verb('set_limit', 'api', 'running', 5)
         if 'batch=' in case.rules:
@@ -92,6 +101,11 @@ class Lives:
             )
         if case.is_handed:
             self.verb('offer', WORKER, -1, *self.functions)
+
+    def declare(self) -> None:
+        declared = self.case.declared
+        for function in self.functions if declared is not None else ():
+            self.verb('declare_functions', 'w0 0', function, declared)
 
     def verb(self, name: str, *words: object) -> list[str]:
         self.now_ms += 1
@@ -139,6 +153,8 @@ class Lives:
                     handed = self.call('ZPOPMIN', f'{BASE}:signal:{WORKER}')[0]
                     self.report(f'{WORKER} {-i - 2}', handed.split('\n'))
         self.read_meter()
+        if case.is_first:
+            self.declare()
 
     def report(self, worker: str, tasks: list[str]) -> None:
         """`tasks` has the id, the record and the payload of each task."""
@@ -148,7 +164,13 @@ class Lives:
             if self.case.saves:
                 self.metered('report', 'save_state', task, ticket, 1,
                              '{"state":{"started":"%s"}}' % task)
-            words += [task, ticket, 'COMPLETED @' + payload.split()[0], '']
+            late = f' ~{20 + 30 * len(words) // len(tasks) // 4}'
+            words += [task, ticket, f'COMPLETED{late * self.case.is_late} '
+                      f'@{payload.split()[0]}', '']
+        if self.case.prefetches:
+            self.metered('assign', 'start', worker, *(
+                word for task, ticket in zip(words[::4], words[1::4])
+                for word in (task, ticket + ' @noop')))
         verdicts = self.metered('report', 'report', worker, *words)[1:]
         assert verdicts[: len(tasks) // 3] == ['OK'] * (len(tasks) // 3), (
             verdicts
@@ -165,13 +187,13 @@ class Lives:
             tasks: list[str] = []
             has_more = True
             while has_more and len(tasks) < 3 * self.case.step:
+                room = self.case.step - len(tasks) // 3
                 reply = self.metered(
                     'assign',
                     'assign',
                     WORKER,
                     '%016x' % self.bits(64),
-                    self.case.step - len(tasks) // 3,
-                    0,
+                    *((0, room) if self.case.prefetches else (room, 0)),
                     *self.functions,
                 )
                 tasks += reply[3:]

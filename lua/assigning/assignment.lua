@@ -192,7 +192,7 @@ function assignment.take_simple(a, due, from)
     end
     local last = math.min(#ids, from - 1 - a.taken + (starts and a.n_run or a.n_wanted))
     local i, n_held, n_states, n_reply = from, #held, #states, #reply
-    local text, score, batch, rules, due_at, tail, stop_time, line, costs, record
+    local text, score, batch, rules, due_at, due_ms, tail, stop_time, line, costs, record
     local tally, prefix, tally_rules, event, expiry
     -- Neighbours often have the same record or the same function, and then share the work on it.
     -- From the index `first` on, the tasks have the same tally and due time.
@@ -212,20 +212,30 @@ function assignment.take_simple(a, due, from)
                 or line ~= (due.line and due.line.name) then
                 break
             end
-            record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. tail
-                .. (line and ' slot=' or '') .. (line and start or '')
+            due_ms = due_at + 0
             expiry = stop_time and starts and list(w, 'ZREM', a.base .. keys.EXPIRY)
         end
         local has_new_tally = rules ~= tally_rules or find(task, prefix, 1, true) ~= 1
         if has_new_tally then
-            tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
-            if not tally or a.breakers and a.breakers[tally.fn]
-                or a.own_modules and namesakes.own_module(a, tally.fn)
-                or a.has_heavy and memory_waits.shortage(w, tally.fn, a.now)
-                or rules.inherits and functions.has_options(w, tally.fn) then
-                break
+            tally = prefix and a.known[payloads.function_of(task)]
+            if not tally or tally == true or tally.simple_rules ~= rules then
+                tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
+                if not tally or a.breakers and a.breakers[tally.fn]
+                    or a.own_modules and namesakes.own_module(a, tally.fn)
+                    or a.has_heavy and memory_waits.shortage(w, tally.fn, a.now) then
+                    break
+                end
+                tally.simple_rules = rules -- Its next tasks with these rules need no checks.
             end
             prefix, tally_rules = tally.prefix, rules
+        end
+        if is_new or has_new_tally and rules.inherits then
+            local own = not rules.inherits and tail or functions.follow_pairs(w, tail, tally.fn)
+            if not own then
+                break
+            end
+            record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. own
+                .. (line and ' slot=' or '') .. (line and start or '')
         end
         if (is_new or has_new_tally) and starts and a.n_ready then
             keep_from_waiting(a, a.taken + i - from, tally.fn, stop_time, line)
@@ -237,11 +247,11 @@ function assignment.take_simple(a, due, from)
         if has_new_tally then
             event = w.events ~= false and events.id_list(w, status, a.worker, a.fence, tally.fn)
         end
-        if tally ~= first_tally or due_at ~= first_due then
+        if tally ~= first_tally or due_ms ~= first_due then
             if i > first and starts then
                 measures.tally(first_tally, first_due, a.now, i - first)
             end
-            first, first_tally, first_due = i, tally, due_at
+            first, first_tally, first_due = i, tally, due_ms
         end
         held[n_held + 1] = id
         states[n_states + 1], states[n_states + 2] = id, record

@@ -265,4 +265,9 @@ function series.times_lost(r)
     return n .. (n == '1' and ' time' or ' times')
 end
 
+-- Returns when a run has begun that the worker reports as `late` ms behind its recorded `start`.
+function series.real_start(start, late, now)
+    return math.max(start, math.min(start + late, now))
+end
+
 return series

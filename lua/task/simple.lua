@@ -1,8 +1,8 @@
 -- The first run of a *simple* task: one whose record has only simple fields (schema/record.toml),
 -- and at its end perhaps limits, the size of a workflow's journal, or the flag of a saved state.
 -- Most tasks are simple. Such a run changes the words at the head of the record, and its end adds
--- one count. So assign, save_state and report edit the text of the record, which costs a fifth of
--- decoding and encoding it. Any other run goes through task/moves.lua and the hooks.
+-- one count. So assign, start, save_state and report edit the text of the record, which costs a
+-- fifth of decoding and encoding it. Any other run goes through task/moves.lua and the hooks.
 --
 -- The rule that must not break: both ways leave the same data. tests/system/source/test_fast_paths.sh
 -- checks that.
@@ -151,6 +151,22 @@ function simple.read_queued(text, score, batch)
     return line and rules, due, line and sub(text, from, cut - 1), stop_time, line, costs
 end
 
+-- Takes the record of an ASSIGNED task, whose due time is at text[from]. Returns nil unless the task
+-- is simple, has no limits, and may start at `now`, as text `start`. Otherwise it returns the new
+-- record, the task's rules, its due time and its stop_time.
+function simple.started(text, from, now, start)
+    local due, after_head = match(text, '^(%d+) 0 0()', from)
+    if not due or due + 0 > now then
+        return nil
+    end
+    local rules, _, _, stop_time, _, limits_at = read_pairs(text, after_head)
+    if not rules or limits_at or stop_time and stop_time + 0 < now then
+        return nil
+    end
+    return 'RUNNING' .. sub(text, #'ASSIGNED ', after_head - #'0 0' - 1) .. start
+        .. sub(text, after_head - #' 0'), rules, due, stop_time
+end
+
 -- Takes the record of a task whose run saves its first state. `seal` is the key of that state, if
 -- it is encrypted. Returns the new record, or a false value unless the task is simple.
 function simple.saved(text, seal)
@@ -164,8 +180,8 @@ end
 -- `from` is the position of the due time in the record. Returns nil unless the task is simple and
 -- ends with that status. Otherwise it returns the new record, the task's rules, when the run began,
 -- the task's unique key and limits, and whether it has a saved state. The caller deletes that state,
--- and adds the field `counted` for a member of a batch.
-function simple.ended(text, from, status, now, stop)
+-- and adds the field `counted` for a member of a batch. The run may have begun `late` ms late.
+function simple.ended(text, from, status, now, stop, late)
     local after_due, start, after_head = match(text, '^%d+() (%d+) 0()', from)
     if not start or status ~= 'COMPLETED' and after_head <= #text then
         return nil -- The rules may ask for a retry.
@@ -187,6 +203,7 @@ function simple.ended(text, from, status, now, stop)
     local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)
     -- With a start_time, the record says when a next run would be due: see judge_success.
     local due = has_start_time and num(min(start + 0, now) + series.PERIOD) or ''
+    start = late and num(series.real_start(start + 0, late, now)) or start
     at = at + rules.n_before_count
     return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
         .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1) .. (journal or ''),

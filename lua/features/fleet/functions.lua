@@ -17,6 +17,7 @@ local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
+local records = require 'base.records'
 local texts = require 'base.texts'
 local request = require 'task.request'
 local costs = require 'features.limits.costs'
@@ -289,6 +290,20 @@ function functions.follow(w, r, fn)
         positions = is_inherited[limit] and positions .. num(i) or positions
     end
     return all[1] and concat(all, '+'), positions ~= '' and positions or nil
+end
+
+-- Does follow() for a text of the form OPTIONS|PAIRS.
+local followed = memo.of(function(both)
+    local text, pairs_text = match(both, '^(.-)|(.*)$')
+    local r = records.decode_pairs(pairs_text)
+    return functions.follow({functions = {f = text}}, r, 'f') == r.limits and records.encode_pairs(r)
+end)
+
+-- Does what follow() does, for the pairs of a simple task (task/simple.lua). Returns the new pairs,
+-- or false if the task's limits have to change.
+function functions.follow_pairs(w, pairs_text, fn)
+    local text = read_once(w, fn)
+    return not text and pairs_text or followed(text .. '|' .. pairs_text)
 end
 
 -- Gives `r` the limits `line`. At those that are new to it, it costs what its function `fn` says.

@@ -107,6 +107,8 @@ local function new_call(base, worker, argv, now, now_us)
         reply = {time},
         seen = {},    -- the ids whose results this call has counted
         results = {}, -- the results that this call has parsed, by their text
+        late = {},    -- LATE, for each of those texts that has it
+        uncounted = {}, -- result -> how many simple tasks count_simple() has yet to count
         -- The turn (base/turns.lua) of the next task that is queued again. It rises with each
         -- such task, so that the tasks keep the order in which they were reported.
         turn = now_us % 1000,
@@ -141,7 +143,7 @@ local function take_limit_words(head)
     return head, spent, held
 end
 
--- Splits the argument `ending` into its words. `head` is the status with MATCH and ADVICE.
+-- Splits an `ending` without LATE into its words. `head` is the status with MATCH and ADVICE.
 local words_of = memo.of(function(text)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
     local plain, stores = match(head or text, '^(COMPLETED.-) (%+%l*)$')
@@ -152,11 +154,9 @@ local words_of = memo.of(function(text)
     end
     local rest, digest = match(head, '^(.-) #(%x+)$')
     head = fn and digest and #digest <= 40 and rest or head
-    local before, late = match(head, '^(.-) ~(%d+)$')
-    local status, next_match, advice = match(before or head, '^(%u+) ?(%d*) ?(!?%w*)$')
-    return {head = before or head, status = status, next_match = tonumber(next_match),
-            advice = advice, late = tonumber(late), digest = digest, fn = fn, spent = spent,
-            held = held, stores = stores}
+    local status, next_match, advice = match(head, '^(%u+) ?(%d*) ?(!?%w*)$')
+    return {head = head, status = status, next_match = tonumber(next_match), advice = advice,
+            digest = digest, fn = fn, spent = spent, held = held, stores = stores}
 end)
 
 -- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
@@ -177,7 +177,7 @@ local function read_result(w, text, i)
     end
     local result = measures.new_tally(w, measures.ENDS[status], fn or '')
     result.status, result.next_match, result.advice = status, words.next_match, words.advice
-    result.late, result.digest = words.late, words.digest
+    result.digest = words.digest
     if words.advice == '!final' then
         result.advice, result.gives_up = '!never', true
     end
@@ -186,8 +186,20 @@ local function read_result(w, text, i)
     result.spent, result.held, result.stores = words.spent, words.held, words.stores
     result.is_large = words.advice == '!large' or nil
     result.has_values = result.is_large or result.stores
-    result.is_ruled = result.late or result.is_watched or result.spent or result.has_values
+    result.is_ruled = result.is_watched or result.spent or result.has_values
         or find(words.advice, '^!%d')
+    return result
+end
+
+-- Returns the result for an `ending` that is new to the call. Endings that differ only in LATE share
+-- their result, and so their tally.
+local function add_result(c, ending, i)
+    local text, head, late, rest = ending, match(ending, '^([%w !]*) ~(%d+)(.*)$')
+    if late and (rest == '' or find(rest, '^ [#$&+@]')) then
+        text, c.late[ending] = head .. rest, late + 0
+    end
+    local result = c.results[text] or read_result(c.w, text, i)
+    c.results[text], c.results[ending] = result, result
     return result
 end
 
@@ -256,13 +268,13 @@ local function after_undos(c, id, r, result)
     return own, outcome
 end
 
--- Ends one run, whatever rules its task has.
-local function end_run(c, id, r, result, outcome)
+-- Ends one run, whatever rules its task has. The run may have begun `late` ms late.
+local function end_run(c, id, r, result, outcome, late)
     local w, now = c.w, c.now
     if r.ending and undo.sends_back(w, id, r, now) then
         return
     elseif r.ending and result.status == 'COMPLETED' then
-        result, outcome = after_undos(c, id, r, result)
+        late, result, outcome = nil, after_undos(c, id, r, result)
         if not result then
             return
         end
@@ -302,8 +314,8 @@ local function end_run(c, id, r, result, outcome)
     if r.ended_round then
         archive_rounds.add(w, id, r, now, outcome)
     end
-    if result.late then
-        r.start = math.max(r.start, math.min(r.start + result.late, now))
+    if late then
+        r.start = series.real_start(r.start, late, now)
     end
     measures.tally(result, r.start, now)
     if status == 'COMPLETED' then
@@ -340,13 +352,16 @@ local function end_run(c, id, r, result, outcome)
     moves.finish(w, id, r, ended, now, outcome, result.next_match)
 end
 
--- Counts n simple tasks that have ended with `result`, and whose runs began at `start`.
-local function count_simple(c, result, rules, start, n)
-    local w = c.w
-    measures.tally(result, start, c.now, n)
-    w.counts[result.status] = (w.counts[result.status] or 0) + n
-    if rules.batch then
-        batches.move(w, rules.batch, 'pending', result.status, n)
+-- Counts the simple tasks in c.uncounted, which have these rules, and whose runs began at `start`.
+local function count_simple(c, rules, start)
+    local w, uncounted = c.w, c.uncounted
+    for result, n in next, uncounted do
+        uncounted[result] = nil
+        measures.tally(result, start, c.now, n)
+        w.counts[result.status] = (w.counts[result.status] or 0) + n
+        if rules.batch then
+            batches.move(w, rules.batch, 'pending', result.status, n)
+        end
     end
 end
 
@@ -358,9 +373,10 @@ local function end_simple(c, from)
     local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
     local i, n_states, n_running, n_finished = from, #states, #running, #finished
     local text, word, result, status, record, rules, start, unique_key, line, event
-    local kept_until, has_children, drops_key, failed, unarchived, has_state
+    local kept_until, has_children, drops_key, failed, unarchived, has_state, late
     -- Neighbours often have the same record or the same result, and then share the work on it.
     -- From the index `first` on, the tasks have the same result, rules and start.
+    local uncounted = c.uncounted
     local first, first_result, first_rules, first_start = from, nil, nil, nil
     for at = 4 * from, #argv - 3, 4 do
         local id, outcome = argv[at], argv[at + 3]
@@ -368,16 +384,16 @@ local function end_simple(c, from)
             break
         elseif texts[i] ~= text or argv[at + 2] ~= word then
             word = argv[at + 2]
-            result = c.results[word]
-            if not result or result.is_ruled then
+            result = c.results[word] or add_result(c, word, i)
+            if result.is_ruled then
                 break
-            elseif texts[i] ~= text or result.status ~= status then
-                text, status = texts[i], result.status
+            elseif texts[i] ~= text or result.status ~= status or c.late[word] ~= late then
+                text, status, late = texts[i], result.status, c.late[word]
                 if not text or find(text, c.prefix, 1, true) ~= 1 then
                     break
                 end
                 record, rules, start, unique_key, line, has_state =
-                    simple.ended(text, #c.prefix + 1, status, c.now, c.now_text)
+                    simple.ended(text, #c.prefix + 1, status, c.now, c.now_text, late)
                 if not record then
                     break
                 end
@@ -388,14 +404,17 @@ local function end_simple(c, from)
                 break -- The event may have to name the function: see events.tell.
             elseif result ~= first_result or rules ~= first_rules or start ~= first_start then
                 if i > first then
-                    count_simple(c, first_result, first_rules, first_start, i - first)
+                    uncounted[first_result] = (uncounted[first_result] or 0) + i - first
+                end
+                if rules ~= first_rules or start ~= first_start then
+                    count_simple(c, first_rules, first_start)
+                    kept_until = num(c.now + (rules.result_ttl or DAY))
+                    unarchived = w.archives ~= false and archive.is_on(w)
+                        and writer.list(w, 'ZADD', w.base .. keys.UNARCHIVED)
+                    has_children, drops_key = rules.has_children, not rules.unique_for
                 end
                 first, first_result, first_rules, first_start = i, result, rules, start
-                kept_until = num(c.now + (rules.result_ttl or DAY))
                 failed = result.has_failed and writer.list(w, 'ZADD', w.base .. keys.FAILED)
-                unarchived = w.archives ~= false and archive.is_on(w)
-                    and writer.list(w, 'ZADD', w.base .. keys.UNARCHIVED)
-                has_children, drops_key = rules.has_children, not rules.unique_for
             end
             event = w.events ~= false and events.id_list(w, status, c.worker, match(ticket, '^%d+'),
                                                          result.fn ~= measures.OTHER and result.fn)
@@ -434,8 +453,9 @@ local function end_simple(c, from)
         end
     end
     if i > first then
-        count_simple(c, first_result, first_rules, first_start, i - first)
+        uncounted[first_result] = (uncounted[first_result] or 0) + i - first
     end
+    count_simple(c, first_rules, first_start)
     return i
 end
 
@@ -476,8 +496,7 @@ end
 -- index of the last task that it has handled.
 local function report_from(c, i)
     local id, ticket, word, outcome = unpack(c.argv, 4 * i, 4 * i + 3)
-    local result, text, r = c.results[word] or read_result(c.w, word, i), c.records[i], nil
-    c.results[word] = result
+    local result, text, r = c.results[word] or add_result(c, word, i), c.records[i], nil
     if ticket ~= c.ticket then -- One call of assign gives many tasks the same ticket.
         c.ticket, c.prefix = ticket, 'RUNNING ' .. ticket .. ' ' .. c.worker .. ' '
     end
@@ -500,7 +519,7 @@ local function report_from(c, i)
         return after - 1
     end
     c.seen[id], c.reply[i + 1], c.running[#c.running + 1] = true, 'OK', id
-    end_run(c, id, r or records.decode(text), result, outcome)
+    end_run(c, id, r or records.decode(text), result, outcome, c.late[word])
     return i
 end
 

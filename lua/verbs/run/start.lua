@@ -20,6 +20,7 @@ local records = require 'base.records'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local simple = require 'task.simple'
 local events = require 'features.observing.events'
 local hooks = require 'features.hooks'
 local measures = require 'features.observing.measures'
@@ -28,7 +29,7 @@ local obstacles = require 'features.limits.obstacles'
 local slot_taking = require 'features.limits.slot_taking'
 local step_waits = require 'features.limits.step_waits'
 
-local match, sub = string.match, string.sub
+local find, match, sub = string.find, string.match, string.sub
 
 -- Parses "FENCE TOKEN @FUNCTION". Returns a tally (features/observing/measures.lua), which measures
 -- how long the function's tasks have waited. The tally's field `ticket` holds "FENCE TOKEN". Tasks
@@ -40,6 +41,7 @@ local function read_ticket(w, tallies, text)
         local ticket, fn = match(text, '^(%d+ %S+) @([%w_.:/-]+)$')
         tally = measures.new_tally(w, 'q', sub(fn or '', 1, 128))
         tally.ticket = ticket or text
+        tally.fence = match(tally.ticket, '^(%d+) %S+$')
         tallies[text] = tally
     end
     return tally
@@ -91,31 +93,77 @@ local function start(w, id, r, tally, now, paused_turn)
     return 'OK'
 end
 
+-- Does what start() does, for the simple tasks (task/simple.lua) from the index `from` on that have the
+-- same ticket and function. Returns the index of the first task that it has left.
+local function start_simple(c, from, tally)
+    local w, ids, texts, argv, handled, reply = c.w, c.ids, c.texts, c.argv, c.handled, c.reply
+    local prefix, i = 'ASSIGNED ' .. tally.ticket .. ' ' .. c.worker .. ' ', from
+    local text, record, rules, due, stop_time, assigned, running, states, event
+    while texts[i] and argv[3 + 2 * i] == argv[3 + 2 * from] and not handled[ids[i]] do
+        if texts[i] ~= text then -- Neighbours often have the same record.
+            text = texts[i]
+            if find(text, prefix, 1, true) ~= 1 or not tally.fence then
+                break
+            end
+            record, rules, due, stop_time = simple.started(text, #prefix + 1, c.now, num(c.now))
+            if not record or memory_waits.applies(w, rules, tally.fn, c.now) then
+                break
+            end
+        end
+        if i == from then
+            assigned = writer.list(w, 'SREM', w.base .. keys.ASSIGNED_OF .. c.worker)
+            running = writer.list(w, 'SADD', w.base .. keys.RUNNING_OF .. c.worker)
+            states = writer.list(w, 'HSET', w.base .. keys.STATE)
+            event = events.id_list(w, 'RUNNING', c.worker, tally.fence)
+        end
+        local id, n_states = ids[i], #states
+        handled[id], reply[i + 1], assigned[#assigned + 1], running[#running + 1] = true, 'OK', id, id
+        states[n_states + 1], states[n_states + 2] = id, record
+        measures.tally(tally, due, c.now)
+        if stop_time then
+            put(w, 'ZREM', w.base .. keys.EXPIRY, id)
+        end
+        if event then
+            event[#event + 1] = id
+        end
+        i = i + 1
+    end
+    return i
+end
+
+-- Returns the word for task i, whatever rules it has.
+local function start_any(c, i, tally)
+    local id, r = c.ids[i], c.texts[i] and records.decode(c.texts[i])
+    if not r or c.handled[id] or r.worker ~= c.worker or r.fence .. ' ' .. r.token ~= tally.ticket then
+        return 'STALE'
+    end
+    c.handled[id] = true
+    if r.status == 'ASSIGNED' then
+        return start(c.w, id, r, tally, c.now, c.is_paused and math.min(i - 1, 999))
+    end
+    return r.status == 'RUNNING' and 'OK' or 'STALE'
+end
+
 return function(KEYS, ARGV)
-    local base, worker = KEYS[1], ARGV[3]
+    local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
     local ids = {}
     for i = 4, #ARGV, 2 do
         ids[#ids + 1] = ARGV[i]
     end
-    local w, reply, tallies = hooks.writer(base, 'start'), {num(now_us)}, {}
-    local states = reads.fetch(base .. keys.STATE, ids)
-    local is_paused = reads.paused_since(base)
-    local handled = {} -- A call may name a task twice, with an old ticket and the present one.
-    for i, id in ipairs(ids) do
-        local r = states[i] and records.decode(states[i])
-        local tally, verdict = read_ticket(w, tallies, ARGV[3 + 2 * i]), 'STALE'
-        if r and not handled[id] and r.worker == worker
-            and r.fence .. ' ' .. r.token == tally.ticket then
-            handled[id] = true
-            if r.status == 'RUNNING' then
-                verdict = 'OK'
-            elseif r.status == 'ASSIGNED' then
-                verdict = start(w, id, r, tally, now, is_paused and math.min(i - 1, 999))
-            end
+    local c = {w = hooks.writer(base, 'start'), worker = ARGV[3], argv = ARGV, now = now, ids = ids,
+               texts = reads.fetch(base .. keys.STATE, ids), is_paused = reads.paused_since(base),
+               reply = {num(now_us)},
+               handled = {}} -- A call may name a task twice, with an old ticket and the present one.
+    local i, tallies = 1, {}
+    while ids[i] do
+        local tally = read_ticket(c.w, tallies, ARGV[3 + 2 * i])
+        local after = c.is_paused and i or start_simple(c, i, tally)
+        if after == i then
+            c.reply[i + 1], after = start_any(c, i, tally), i + 1
         end
-        reply[#reply + 1] = verdict
+        i = after
     end
-    writer.flush(w, now)
-    return reply
+    writer.flush(c.w, now)
+    return c.reply
 end

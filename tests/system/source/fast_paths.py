@@ -9,13 +9,13 @@ import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[3] / "bench"))
-from server import Connection  # noqa: E402
+from server import Connection, RedisError  # noqa: E402
 
 # What each shortcut returns when it declines.
 DECLINES = {
     "alike.validate": "(select(2, ...))", "alike.store": "(select(3, ...))",
     "simple.first_pairs": "nil", "simple.read_queued": "nil",
-    "simple.saved": "nil", "simple.ended": "nil",
+    "simple.started": "nil", "simple.saved": "nil", "simple.ended": "nil",
     "lone.queue": "nil", "lone.report": "nil", "new_step.complete": "nil"}
 BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
 RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
@@ -28,7 +28,9 @@ RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "limit=paced limit=wide/k", "limit=paced",
          "limit=paced cost=paced:2", "unique=KEY former=ab dup=2 level=1"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
-                                  "STOPPED @f", "COMPLETED ~2 @f"]
+                                  "STOPPED @f", "COMPLETED ~2 @f",
+                                  "COMPLETED ~1 @f", "COMPLETED ~1 @g",
+                                  "FAILED ~900 #ab @f"]
 ON_FUNCTION = ["retry=2 delay=5", "crashes=2 ttl=900000", "discard=1",
                "unique=", "limit=api", "limit=wide retry=1", "limit=one",
                "limit=paced cost=paced:2", "limit=paced limit=wide/k", "",
@@ -73,6 +75,10 @@ def load(redis, library):
     assert offered == set(DECLINES), offered ^ set(DECLINES)
     redis.call("FUNCTION", "LOAD", changed(
         library, "slow", "function {0}(...) return {1} end"))
+    general = "\nfunction assignment.take(a, id, task, r, tally, is_copy)\n"
+    assert library.count(general) == 1
+    library = library.replace(
+        general, general + "redis.call('HINCRBY', 'used', 'general', 1)\n")
     redis.call("FUNCTION", "LOAD", changed(library, "fast", """do
         local shortcut = {0}
         function {0}(...)
@@ -94,7 +100,7 @@ class Trial:
     def __init__(self, redis, seed):
         self.redis, self.seed, self.dice = redis, seed, random.Random(seed)
         self.now, self.ids, self.held = 1800000000000, [], []
-        self.last_call = None
+        self.last_call, self.prefetched = None, []
         for base in BASES.values():
             redis.call("ZADD", base + ":workers", 2 * self.now, "w")
         joined = self.call("join_batch", "main", 0, "batch=b", "batch=c")
@@ -121,9 +127,18 @@ class Trial:
         return {*(line for line in lines if not re.fullmatch(NO_RULES, line)),
                 repr(self.events(base))}
 
+    def reply(self, function, base, words):
+        """A call may be drawn with the name of a step. Both must refuse it."""
+        try:
+            return self.redis.call("FCALL", function, 1, base, 1, self.now,
+                                   *words)
+        except RedisError as why:
+            if "INVALID this name is stored as" not in str(why):
+                raise
+            return str(why)
+
     def call(self, verb, *words):
-        replies = [self.redis.call("FCALL", f"{name}_{verb}", 1, base, 1,
-                                   self.now, *words)
+        replies = [self.reply(f"{name}_{verb}", base, words)
                    for name, base in BASES.items()]
         fast, slow = map(self.data, BASES.values())
         if unwatched(replies[0]) != unwatched(replies[1]) or fast != slow:
@@ -178,9 +193,22 @@ class Trial:
     def assign(self):
         slots = self.often(self.dice.choice([1, 3, 20]), "9 o")
         reply = self.call("assign", "w", "%x" % self.dice.getrandbits(32),
-                          slots, self.often(0, 3), "f", "g")
-        self.held += [(task, " ".join(record.split()[1:3]))
-                      for task, record in zip(reply[3::3], reply[4::3])]
+                          slots, self.dice.choice([0, 0, 3, 20]), "f", "g")
+        for task, record in zip(reply[3::3], reply[4::3]):
+            status, fence, token, *_ = record.split()
+            (self.held if status == "RUNNING" else self.prefetched).append(
+                (task, f"{fence} {token}"))
+
+    def start(self):
+        n, words = self.dice.choice([1, 4, 20]), []
+        for task, ticket in self.prefetched[:n]:
+            for _ in range(self.often(1, 2)):
+                words += [task, self.often(ticket, "1 old", ticket.split()[0])
+                          + self.often(" @f", " @g", "")]
+        self.held += self.prefetched[:n]
+        del self.prefetched[:n]
+        if words:
+            self.call("start", "w", *words)
 
     def report(self):
         pick, words = self.dice.choice, []
@@ -353,9 +381,39 @@ class Trial:
                     self.assign()
                     self.report()
 
+    def ordinary_tasks_take_shortcuts(self):
+        """Tasks of four functions are queued before these are declared. Half
+        of them are prefetched, and each begins with another delay."""
+        for k, (own, declared) in enumerate([
+                ("", ""), ("retry=3", "retry=3"), ("", "retry=2 period=9"),
+                ("retry=1 unique=KEY", "ttl=900000 retry=2"),
+                ("batch=b", "discard=1"),
+                ("limit=wide", "limit=wide retry=1")]):
+            names, words = [f"f{k}{i}" for i in range(4)], []
+            json = '{"batch":"b"}' if "batch=" in own else "{}"
+            for name in names:
+                words += [name, name, "+0", "+900", own.replace("KEY", name),
+                          f"{name} {json}"]
+            self.call("queue_task", "0i 1" + self.permits, *words)
+            for name in names:
+                self.call("declare_functions", "w0 0", name, declared)
+            self.redis.call("DEL", "used")
+            n_run = 4 if "limit=" in own else 2
+            reply = self.call("assign", "w", "a1", n_run, 4 - n_run, *names)
+            ticket = " ".join(reply[4].split()[1:3])
+            for name in reply[3 + 3 * n_run::3]:
+                self.call("start", "w", name, f"{ticket} @{name}")
+            self.now += 30
+            self.call("report", "w", *[
+                word for i, name in enumerate(names)
+                for word in (name, ticket, f"COMPLETED ~{20 + i} @{name}", "")])
+            used = [int(n or 0) for n in self.redis.call(
+                "HMGET", "used", "general", "simple.started", "simple.ended")]
+            assert used == [0, 4 - n_run, 4], (own, declared, used)
+
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
-        steps += [self.step, self.save] * 2 + [self.declare]
+        steps += [self.step, self.save, self.start] * 2 + [self.declare]
         for _ in range(60):
             self.now += self.dice.choice([0, 0, 1, 5])
             self.dice.choice(steps)()
@@ -370,6 +428,8 @@ def main():
         Trial(redis, seed).called_tasks_take_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
         Trial(redis, seed).calls_end_by_shortcuts()
+        redis.call("DEL", "used", *redis.call("KEYS", "{*"))
+        Trial(redis, seed).ordinary_tasks_take_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
         Trial(redis, seed).options_take_shortcuts()
         redis.call("DEL", "used", *redis.call("KEYS", "{*"))
