@@ -6,6 +6,7 @@ target_sources(stintworker PRIVATE
   drain.c
   leave.c
   offers.c
+  pace.c
   rooms.c
   share.c
   standing.c

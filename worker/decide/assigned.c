@@ -83,7 +83,9 @@ static void assigned_await(struct worker *w)
     int slots = idle_slots(w);
     for (int i = 0; i < c->n_types; i++)
         c->types[i].n_awaiting = 0;
-    w->slots.is_held_back = worker_surplus(w) > 0;
+    w->slots.is_held_back =
+        worker_surplus(w) > 0 ||
+        (worker_is_quick(w) && w->held.in[HELD_ASSIGNED].n > 0);
     for (const struct held *h = w->held.in[HELD_ASSIGNED].first; h;
          h = h->next) {
         w->slots.is_held_back |= held_needs_ready(w, h);

@@ -12,6 +12,12 @@
 /* tick.c. Does all that is due. */
 int64_t worker_tick(struct worker *w, int64_t now_mono_ms);
 
+/* pace.c. Decides how many tasks to take beyond the slots, from how fast runs
+ * end. */
+void pace_tick(struct worker *w, int64_t now_ms);
+/* Returns until when reports and assigns are held back, or 0 if they go now. */
+int64_t pace_lull_end_ms(struct worker *w, int64_t now_ms);
+
 /* share.c. Returns 1 if the group would take some of these free slots now. */
 int share_wants(const struct worker_group *g, int slots);
 /* Shares out the free slots and the room for prefetching to the groups that

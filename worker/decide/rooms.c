@@ -223,7 +223,7 @@ int rooms_are_asked_for(const struct worker *w)
 
 int rooms_prefetch(const struct worker *w)
 {
-    if (w->is_disabled || w->slots.are_slow ||
+    if (w->is_disabled || w->slots.are_slow || worker_is_quick(w) ||
         (w->rooms.is_tight && w->rooms.widest < 0))
         return 0;
     /* A group cannot take its share while its assign is under way. */
@@ -232,7 +232,9 @@ int rooms_prefetch(const struct worker *w)
         if (g->assigning > 0 || (g->lost_prefetched && g->stay == GROUP_SERVED))
             return 0;
     }
-    return w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
+    /* Each task costs a `start`, so several must share an `assign`. */
+    int n = w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
+    return worker_has_backlog(w) && n > 0 && n < w->slots.prefetch / 2 ? 0 : n;
 }
 
 /* Returns 1 if the next assign may be wide. It may not while we have a

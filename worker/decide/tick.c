@@ -7,22 +7,7 @@
 
 #include "decide/decide.h"
 
-#define SENDING_MAX    2 /* reports under way at once */
-#define RATE_WINDOW_MS 20
-
-/* C functions may take microseconds, less than a call to Redis. So a worker
- * without programs takes more tasks than it has slots: as many as it runs in
- * AHEAD_MS at its present rate. These tasks are RUNNING at once, unless they
- * depend on the moment of their start (assigned.c). To prefetch them instead
- * would save no time, as each then needs `start`, a call like `assign`. */
-#define AHEAD_MS  5
-#define AHEAD_MAX 2000
-#define LULL_MS   2 /* see lull_end_ms */
-#define LULL_MIN  8 /* the fewest tasks ahead for a lull */
-
-/* While steps are being sent, an assign waits for the end of a lull, and then
- * behind those steps. The tasks that are taken ahead have to last that long. */
-#define AHEAD_OF_STEPS_MS 15
+#define SENDING_MAX 2 /* reports under way at once */
 
 /* ---- Heartbeats ---------------------------------------------------------- */
 
@@ -167,24 +152,6 @@ static int64_t tick_parents(struct worker *w, int64_t now_ms)
 
 /* ---- Taking tasks -------------------------------------------------------- */
 
-/* Decides how many tasks to take beyond the slots, from how fast runs end. A
- * worker with programs takes none, because programs take too long. */
-static void tick_rate(struct worker *w, int64_t now_ms)
-{
-    struct worker_slots *s = &w->slots;
-    int64_t window = now_ms - s->rate_mono_ms;
-    if (window < RATE_WINDOW_MS)
-        return;
-    int has_steps = w->steps.sent_mono_ms > s->rate_mono_ms;
-    int64_t ahead =
-        s->n_ended * (has_steps ? AHEAD_OF_STEPS_MS : AHEAD_MS) / window;
-    s->ahead = w->config->executors[EXECUTOR_PROGRAM] != NULL ? 0
-               : ahead > AHEAD_MAX                            ? AHEAD_MAX
-                                                              : (int)ahead;
-    s->n_ended = 0;
-    s->rate_mono_ms = now_ms;
-}
-
 /* Notes which groups may have due tasks. Returns when the next are due. */
 static int64_t groups_look(struct worker *w, int64_t now_ms)
 {
@@ -270,29 +237,6 @@ static int64_t tick_executors(struct worker *w, int64_t now_ms)
     return next;
 }
 
-/* Returns until when reports and assigns are held back, or 0 if they go now.
- *
- * Processes end their runs one by one, and a call for each would cost Redis and
- * the worker more than the run. So these calls gather while half of the tasks
- * taken ahead are left. Workflows wait for each of their steps, which would
- * queue behind those calls. So while steps are being sent, the calls gather
- * until a slot is free. */
-static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
-{
-    struct worker_slots *s = &w->slots;
-    if (w->config->n_pools > 0 && s->ahead >= LULL_MIN &&
-        worker_used_slots(w) > w->config->concurrency + s->ahead / 2 &&
-        now_ms < s->called_mono_ms + LULL_MS)
-        return s->called_mono_ms + LULL_MS;
-    if (w->steps.sent_mono_ms >= s->called_mono_ms && s->ahead > 0 &&
-        worker_used_slots(w) + worker_asked_slots(w) >=
-            w->config->concurrency &&
-        now_ms < s->called_mono_ms + AHEAD_MS)
-        return s->called_mono_ms + AHEAD_MS;
-    s->called_mono_ms = now_ms;
-    return 0;
-}
-
 /* Does the part of a tick that needs Redis. */
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
@@ -301,7 +245,9 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     next = sooner(next, steps_tick(w, now_ms));
     next = sooner(next, emit_tick(w, now_ms));
     next = sooner(next, step_clock_tick(w, now_ms));
-    int64_t lull_ms = lull_end_ms(w, now_ms);
+    int64_t lull_ms = pace_lull_end_ms(w, now_ms);
+    if (lull_ms > 0 && w->slots.gathers_long) /* Runs wait for these, too. */
+        next = sooner(next, tick_parents(w, now_ms));
     if (lull_ms > 0)
         return sooner(next, lull_ms);
     next = sooner(next, groups_look(w, now_ms));
@@ -335,7 +281,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
 int64_t worker_tick(struct worker *w, int64_t now_ms)
 {
     int64_t next = tick_executors(w, now_ms);
-    tick_rate(w, now_ms);
+    pace_tick(w, now_ms);
     spent_tick(w);
     next = sooner(next, held_tick_undated(w, now_ms, 0));
     next = sooner(next, zones_tick(w, now_ms));

@@ -298,8 +298,10 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
                  log_n("concurrency", w->config->concurrency),
                  log_text("text", "its function does not return"));
     }
+    int64_t took_ms = w->clock.mono_ms() - h->run_mono_ms;
     w->slots.n_ended += !result->is_unrun;
-    if (w->slots.are_slow && w->clock.mono_ms() < h->run_mono_ms + WAIT_MS)
+    w->slots.n_brief += !result->is_unrun && took_ms < WAIT_MS / 2;
+    if (took_ms < WAIT_MS)
         w->slots.are_slow = 0;
     w->record.n_runs += !result->is_unrun;
     w->held.n_live -= h->live_ms > 0;

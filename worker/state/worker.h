@@ -470,7 +470,7 @@ struct worker_slots {
     int follow_min; /* FOLLOW_MIN, or fewer in the simulator */
     /* How many tasks to take beyond the slots, while runs end quickly. */
     int ahead;
-    int gathers_long; /* See lull_end_ms in decide/tick.c. */
+    int gathers_long; /* See decide/pace.c. */
     /* ASSIGNED tasks wait until they can begin at once. Tasks taken ahead would
      * overtake them, so none are. */
     int is_held_back;
