@@ -13,6 +13,10 @@ AHEAD_IN = {"drain": report.SPEED[1], "queue in bulk": report.SPEED[0],
             "queue one after the other": report.CALLS[0],
             "time to the result": RESULT}
 NO_RIVAL = "bee-queue"  # It keeps no results.
+# For each row of turns.ASYNC_ROWS, as ratios to BlitzQ.
+BESIDE_BLITZQ = {"Redis's CPU": (report.ASYNC_REDIS, (1.1, 1, 1.2, 1.2)),
+                 "all CPU": (report.ASYNC_CPU, (0.5, 0.5, 0.5, 0.8)),
+                 "rate": (report.ASYNC_RATE, (2, 2, 2, 1))}
 
 
 class Goal(NamedTuple):
@@ -56,7 +60,7 @@ class Run:
         theirs = self.value(key, measure)
         if ours and theirs:
             yield Goal(f"{language}: {what}", self.peers[key]["title"],
-                       ours / theirs, bound, measure in (RESULT, DAY_CPU))
+                       ours / theirs, bound, not measure.name.endswith("_s"))
 
     def goals(self) -> Iterator[Goal]:
         yield from self.beside("Node.js", "an ordinary day, Redis's CPU",
@@ -68,6 +72,10 @@ class Run:
             for what, measure in AHEAD_IN.items():
                 yield from self.beside(language, what, measure,
                                        self.best(language, measure), 1)
+        for what, (measures, bounds) in BESIDE_BLITZQ.items():
+            for measure, bound in zip(measures, bounds):
+                yield from self.beside("Python", f"{measure.title}, {what}",
+                                       measure, "blitzq", bound)
         for option, ratio in self.results["costs"].items():
             yield Goal(f"Redis's CPU with `{option}`", "a plain task", ratio,
                        None)

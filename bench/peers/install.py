@@ -192,6 +192,15 @@ def pip(key: str, wanted: dict[str, str], may_install: bool) -> None:
          *names], "pip")
 
 
+# ---- A newer Redis -----------------------------------------------------------
+
+def new_redis() -> str:
+    """Returns the path of the newest Redis that the tests use."""
+    fetch = os.path.join(HERE, "..", "..", "tests", "fetch")
+    folder = run([fetch, "redis-new"], "tests/fetch").splitlines()[-1]
+    return os.path.join(folder, "bin", "redis-server")
+
+
 # ---- Our own clients ---------------------------------------------------------
 
 def client_path(name):

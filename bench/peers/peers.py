@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: MIT
 """The peers: one table row each. A peer acknowledges a task after its run if
-it can, and keeps results only in the rows `day`, `mixed`, `flood` and `result`.
-In Python and Node.js a task may be retried three times, and one process runs
-the functions. Other options that cost time are off. A comment above a row names
-other settings that were tried and were no faster."""
+it can, and keeps results only in the rows `day`, `mixed`, `flood`, `result` and
+those for `async def`. In Python and Node.js a task may be retried three times,
+and one process runs the functions. Other options that cost time are off. A
+comment above a row names other settings that were tried and were no faster."""
 
 import os
 import re
@@ -25,6 +25,8 @@ LONE = ("pickup", "result")
 EVERYDAY = (*LONE, "day", "waiting")
 # Like the peers, it has all its processes before the turn begins.
 PRELOAD = "--preload --concurrency 64 --processes 64"
+ASYNC = "--processes 1 --concurrency 200"
+ASYNC_COUNTS = {"first": 15000, "later": 15000, "ten": 15000, "napping": 6000}
 
 
 @dataclass
@@ -38,6 +40,10 @@ class Counts:
     together: int = 0
     mixed: int = 0
     flood: int = 0
+    first: int = 0
+    later: int = 0
+    ten: int = 0
+    napping: int = 0
 
     def quick(self):
         return Counts(*(n and max(n // 20, 100) for n in astuple(self)))
@@ -65,12 +71,16 @@ class Peer:
     workers: dict = field(default_factory=dict)  # word: argv; default "work"
     turn: type = Turn
     program: str = ""  # of the build directory, which it needs
-    redis: tuple = (7, 0)  # the oldest that it accepts
     has_yesterday: bool = False  # `day` begins with Stint's tasks of a day ago
 
     def rows(self):
         counted = [row for row, n in asdict(self.counts).items() if n]
         return [*counted, *self.more_rows]
+
+    def named(self) -> dict[str, str]:
+        """Returns what the tables need, except for its version and figures."""
+        return {"title": self.title, "remark": self.remark,
+                "language": self.language, "role": self.role}
 
     def install(self, may_install):
         if self.program and not os.path.exists(self.program):
@@ -130,16 +140,16 @@ def own_table(build: str) -> list[Peer]:
     in_c = os.path.join(build, "bench", "stint-bench-peer")
     ceiling = os.path.join(build, "bench", "stint-bench-ceiling")
     queued = ("{stint:bench}:queued",)
+    path = f"PYTHONPATH={PYTHON_PACKAGE}:{install.pip_directory('stint')}"
 
     def python(key: str, name: str) -> dict:
-        path = f"PYTHONPATH={PYTHON_PACKAGE}:{install.pip_directory('stint')}"
         return {"key": key, "server": "redis", "language": "Python",
                 "runtime": PYTHON, "pip": {**REDIS_PY, **UVLOOP},
                 "argv": ["env", path, *script(PYTHON, name)], "program": stint}
 
     def worker(options: str) -> list[str]:
-        return ["env", f"PYTHONPATH={PYTHON_PACKAGE}",
-                *script(PYTHON, "stint_worker.py"), stint, *options.split()]
+        return ["env", path, *script(PYTHON, "stint_worker.py"), stint,
+                *options.split()]
 
     def python_worker(options: str) -> list[str]:
         return worker(f"--python stint_tasks {options}")
@@ -174,13 +184,14 @@ def own_table(build: str) -> list[Peer]:
             **python("stint-python", "stint_turn.py"), title="Stint",
             role="stint", left=queued, more_rows=EVERYDAY, has_yesterday=True,
             counts=Counts(10000, 10000, singly=4000, together=25000,
-                          mixed=5000),
+                          mixed=5000, **ASYNC_COUNTS),
             workers={"work": python_worker("--processes 1 --threads 64"),
                      "listen": python_worker("--processes 1"),
                      "serve": python_worker("--processes 1"),
-                     "attend": python_worker("--processes 1")},
+                     "attend": python_worker("--processes 1"),
+                     "keep": python_worker(ASYNC), "nap": python_worker(ASYNC)},
             settings="delay and get; adelay on uvloop; queue_tasks of 1,000; "
-            "--processes 1; --threads 64 for a drain"),
+            "--processes 1; --threads 64 for a drain; uvloop for async def"),
         Peer(
             **python("stint-preload", "stint_turn.py"), title="Stint",
             remark="with `--preload`", role="variant", left=queued,
@@ -308,9 +319,18 @@ def peer_table():
             settings="20 calls at once; RedisStreamBroker, 100 a read, 40 "
             "tasks at once, no validation, uvloop; the client polls every ms"),
         on_python(
-            "chasquimq", title="ChasquiMQ", remark="(Python, TCP)",
-            server="redis-tcp", redis=(8, 6),
-            counts=Counts(15000, 15000, singly=4000, together=15000),
+            "blitzq", title="BlitzQ", remark="(Redis 8, TCP)",
+            server="redis-new", left=("blitzq:s:bench",),
+            counts=Counts(15000, 10000, singly=2500, together=4000, mixed=5000,
+                          **ASYNC_COUNTS),
+            pip={"blitzq": "1.1.0", **REDIS_PY, **UVLOOP},
+            settings="reliable mode; enqueue_many of 500; concurrency 1,000, "
+            "500 a read, uvloop"),
+        on_python(
+            "chasquimq", title="ChasquiMQ", remark="(Redis 8, TCP)",
+            server="redis-new",
+            counts=Counts(15000, 10000, singly=2500, together=10000, mixed=5000,
+                          **ASYNC_COUNTS),
             left=("{chasqui:bench}:stream",),
             pip={"chasquimq": "1.3.0", **UVLOOP},
             settings="add_bulk of 500; concurrency 256, 256 a read, no events "

@@ -16,15 +16,18 @@ WAIT_S = 30         # for a result
 RETRIES = 3         # that each task may have
 CALLERS = 100       # of `many`
 AT_ONCE = 64        # runs of `wait`
-SLEEP_S = 0.05      # in each of them
+SLEEP_S = 0.05      # in each of them, and of `nap`
+ASYNC_AT_ONCE = 200  # runs of `keep` and `nap`
 DAY_WARM_UP = 1000
 FUNCTIONS = [f"noop{k}" for k in range(10)]  # of the mixed tasks
 
 address, what = sys.argv[1:3]
 tasks = int(sys.argv[3])
 rate = float(sys.argv[4]) if len(sys.argv) > 4 else 0
-is_worker = what in ("work", "wait", "listen", "serve", "attend", "mixed")
-has_results = what in ("serve", "ask", "day", "attend", "mix", "mixed")
+is_worker = what in ("work", "wait", "listen", "serve", "attend", "mixed",
+                     "keep", "nap")
+has_results = what in ("serve", "ask", "day", "attend", "mix", "mixed", "fill",
+                       "spread", "keep", "nap")
 asks = what == "ask"
 is_day = what in ("day", "attend")
 kept_s = 1 if is_day else 60  # a result
@@ -92,9 +95,10 @@ def payloads() -> Iterator[str]:
     return day() if what == "day" else paced()
 
 
-async def produce(send: Callable[[str], Awaitable[None]],
+async def produce(send: Callable[..., Awaitable[None]],
                   at_once: int = 1) -> None:
-    """Any client on asyncio. at_once: calls that stand in for a bulk call."""
+    """Any client on asyncio. at_once: calls that stand in for a bulk call. For
+    `fill` and `spread`, send gets the name of a function, too."""
 
     async def caller(texts: Iterator[str]) -> None:
         for text in texts:
@@ -107,6 +111,12 @@ async def produce(send: Callable[[str], Awaitable[None]],
     if what == "queue":
         for chunk in chunks(at_once):
             await asyncio.gather(*map(send, chunk))
+    elif what in ("fill", "spread"):
+        names = itertools.cycle(FUNCTIONS if what == "spread" else ["noop"])
+        for some in itertools.batched(itertools.islice(names, tasks), CALLERS,
+                                      strict=False):
+            await asyncio.gather(*(send(PAYLOAD, name) for name in some))
+        answer(time.monotonic_ns(), [])
     elif what == "many":
         await callers(tasks // 2)
         go()
@@ -160,11 +170,12 @@ def handle(text: str) -> int | None:
 
 async def ahandle(text: str) -> int | None:
     begin(text)
-    if what == "wait":
+    if what in ("wait", "nap"):
         await asyncio.sleep(SLEEP_S)
     return end()
 
 
 def concurrency(best: int) -> int:
     """best: for tasks that do nothing."""
-    return AT_ONCE if what == "wait" else best
+    return {"wait": AT_ONCE, "keep": ASYNC_AT_ONCE,
+            "nap": ASYNC_AT_ONCE}.get(what, best)

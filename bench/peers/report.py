@@ -9,7 +9,7 @@ import platform
 import statistics
 from collections import namedtuple
 
-from turns import CROWD, RATE, WAITING_PER_S
+from turns import ASYNC_ROWS, CROWD, RATE, WAITING_PER_S
 
 # name: in the values of a turn. form: of a number.
 Measure = namedtuple("Measure", "name title short form")
@@ -76,9 +76,16 @@ FLOOD = (
             "{:,.0f}"),
     Measure("flood_server_share", "of Redis's core", "flood share", "{:.0%}"),
 )
+ASYNC_RATE, ASYNC_REDIS, ASYNC_CPU = (
+    tuple(Measure(f"{row}_{what}", title, f"{row} {short}", "{:,.0f}")
+          for row, title in ASYNC_ROWS.items())
+    for what, short in (("per_s", "/s"), ("redis_us", "Redis's µs"),
+                        ("all_us", "all µs")))
 # Each of these has a table of its own, with all languages.
 HEADLINES = {"An ordinary day": DAY, "A mixed backlog": MIXED,
-             "The highest rate": FLOOD}
+             "The highest rate": FLOOD, "async def, tasks/s": ASYNC_RATE,
+             "async def, Redis's CPU, µs/task": ASYNC_REDIS,
+             "async def, all CPU, µs/task": ASYNC_CPU}
 MAIN = CALLS + SPEED + WAITING + LATENCY + RESULT + SINGLY
 CPU = CALL_COSTS + COSTS[1:3]
 LANGUAGES = {"Python": "Python", "Node.js": "Node.js", "C": "C",

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: MIT
-"""The servers: one Redis for all who use it, beanstalkd and gearmand for
-themselves. Private ones, in a temporary directory and reached from this host
-only, with nothing kept on disk. `address` is what the clients are given."""
+"""The servers: one Redis for all who use it, a newer one for the queues that
+read a stream, beanstalkd and gearmand for themselves. Private ones, in a
+temporary directory and reached from this host only, with nothing kept on disk.
+`address` is what the clients are given: a path, or HOST:PORT."""
 
 import os
 import socket
 import time
 
+import install
 from child import Failed
 
 START_S = 10
@@ -52,6 +54,9 @@ class Server:
             return False
 
     def connect(self):
+        if not self.address.startswith("/"):
+            host, port = self.address.split(":")
+            return socket.create_connection((host, int(port)), START_S)
         connection = socket.socket(socket.AF_UNIX)
         connection.settimeout(START_S)
         connection.connect(self.address)
@@ -81,6 +86,10 @@ class Redis(Server):
         return [self.name, "--port", "0", "--unixsocket", self.address,
                 "--unixsocketperm", "700", "--save", "", "--appendonly", "no",
                 "--dir", self.directory, "--daemonize", "no"]
+
+    def url(self) -> str:
+        scheme = "unix" if self.address.startswith("/") else "redis"
+        return f"{scheme}://{self.address}"
 
     def fresh(self):
         if self.child is None:
@@ -158,8 +167,12 @@ class RedisOnTcp(Redis):
         return [self.name, "--bind", "127.0.0.1", "--port", str(self.port),
                 "--save", "", "--appendonly", "no", "--dir", self.directory]
 
-    def connect(self):
-        return socket.create_connection(("127.0.0.1", self.port), START_S)
+
+class NewRedis(RedisOnTcp):
+    """ChasquiMQ needs Redis 8.6, and like BlitzQ it needs TCP."""
+
+    def argv(self) -> list[str]:
+        return [install.new_redis(), *super().argv()[1:]]
 
 
 class Beanstalkd(Server):
@@ -192,9 +205,6 @@ class Gearmand(Server):
                 "--log-file",
                 os.path.join(self.directory, "gearmand.log")]
 
-    def connect(self):
-        return socket.create_connection(("127.0.0.1", self.port), START_S)
 
-
-KINDS = {"redis": Redis, "redis-tcp": RedisOnTcp, "beanstalkd": Beanstalkd,
-         "gearmand": Gearmand}
+KINDS = {"redis": Redis, "redis-tcp": RedisOnTcp, "redis-new": NewRedis,
+         "beanstalkd": Beanstalkd, "gearmand": Gearmand}

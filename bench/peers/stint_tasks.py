@@ -2,6 +2,7 @@
 """The tasks of Stint's turns in Python. They write what stint_worker.py needs
 to know into the file of notes."""
 
+import asyncio
 import os
 import time
 
@@ -9,6 +10,7 @@ import stint
 
 WHAT = os.environ.get("STINT_BENCH_WORD")
 NOTES = os.environ.get("STINT_BENCH_NOTES", "")
+IS_ASYNC = WHAT in ("keep", "nap")
 has_begun = False
 
 
@@ -32,6 +34,18 @@ def handle(text: str) -> int | None:
     return 1 if WHAT in ("serve", "attend", "mixed") else None
 
 
+async def ahandle(text: str) -> int:
+    handle(text)
+    if WHAT == "nap":
+        await asyncio.sleep(0.05)
+    return 1
+
+
+if IS_ASYNC:
+    import uvloop
+
+    asyncio.set_event_loop(uvloop.new_event_loop())
 noop, *mixed = (
-    stint.task(name=f"noop{k}", group="bench", retry_failed=3)(handle)
+    stint.task(name=f"noop{k}", group="bench", retry_failed=3)(
+        ahandle if IS_ASYNC else handle)
     for k in ("", *range(10)))

@@ -12,11 +12,13 @@ from stint_tasks import mixed, noop
 CHUNK = 1000
 HAS_LIMIT = "STINT_BENCH_LIMIT" in os.environ
 
-os.environ["STINT_URL"] = f"unix://{turn.address}"
+os.environ["STINT_URL"] = (
+    "unix://" if turn.address.startswith("/") else "redis://") + turn.address
+tasks = dict(zip(turn.FUNCTIONS, mixed), noop=noop)
 
 
-async def send(text: str) -> None:
-    await noop.adelay(text)
+async def send(text: str, name: str = "noop") -> None:
+    await tasks[name].adelay(text)
 
 
 def limits(number: int) -> dict[str, object]:
@@ -26,7 +28,6 @@ def limits(number: int) -> dict[str, object]:
 if HAS_LIMIT:
     stint.default_client().set_limit("api", running=5, group="bench")
 if turn.what == "mix":
-    tasks = dict(zip(turn.FUNCTIONS, mixed))
     for i, (name, delay_s) in enumerate(turn.mix()):
         start = {"start_time": f"+{delay_s}s"} if delay_s else {}
         tasks[name].options(**start, **limits(i)).delay(turn.PAYLOAD)
@@ -38,7 +39,7 @@ elif turn.what == "queue":
         stint.default_client().queue_tasks(
             {"function": "noop", "args": [text], "group": "bench",
              "retry_failed": turn.RETRIES} for text in chunk)
-elif turn.what == "many":
+elif turn.what in ("many", "fill", "spread"):
     uvloop.run(turn.produce(send))
 else:
     for text in turn.payloads():

@@ -24,7 +24,8 @@ KEPT_MS = 86400000  # a completed task, by default
 
 stint, *options, address, what, count = sys.argv[1:]
 tasks = int(count)
-redis = Redis(None, os.path.dirname(address))
+redis = Redis(None, os.environ["STINT_BENCH_DIRECTORY"])
+redis.address = address
 
 
 def completed() -> int:
@@ -46,7 +47,7 @@ def noted(path: str, kind: str) -> list[int]:
 
 
 def main(notes: str) -> None:
-    env = dict(os.environ, STINT_URL=f"unix://{address}",
+    env = dict(os.environ, STINT_URL=redis.url(),
                STINT_PYTHON=sys.executable, STINT_BENCH_WORD=what,
                STINT_BENCH_NOTES=notes)
 
@@ -80,5 +81,5 @@ def main(notes: str) -> None:
     worker.wait()  # the turn ends both
 
 
-with tempfile.NamedTemporaryFile(dir=os.path.dirname(address)) as file:
+with tempfile.NamedTemporaryFile(dir=redis.directory) as file:
     main(file.name)

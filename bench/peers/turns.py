@@ -9,6 +9,8 @@
     PROGRAM ADDRESS day TASKS RATE    as `send`, and their results are kept
     PROGRAM ADDRESS mix TASKS         queues the mixed tasks
     PROGRAM ADDRESS flood TASKS       the same, one at a time on each connection
+    PROGRAM ADDRESS fill TASKS        queues them from 100 callers, for `keep`
+    PROGRAM ADDRESS spread TASKS      the same, in turns for ten functions
     PROGRAM ADDRESS work TASKS        one worker process
     PROGRAM ADDRESS solo TASKS        the same, with concurrency 1
     PROGRAM ADDRESS wait TASKS        the same, 64 at once, each waits 50 ms
@@ -16,6 +18,8 @@
     PROGRAM ADDRESS serve TASKS       a worker that keeps results
     PROGRAM ADDRESS attend TASKS      the same for `day`; it polls as by default
     PROGRAM ADDRESS mixed TASKS       the same for `mix` and `flood`
+    PROGRAM ADDRESS keep TASKS        the same with `async def`, 200 at once
+    PROGRAM ADDRESS nap TASKS         the same, and each waits 50 ms
 
 The mixed tasks take turns among ten functions, and keep their results. One in
 eleven starts 1 to 50 ms later. With STINT_BENCH_LIMIT in its environment, a
@@ -42,7 +46,7 @@ import math
 import time
 
 import yesterday
-from child import Failed
+from child import Child, Failed
 
 LIMIT_S = 30  # for any one answer
 RATE = 100    # of lone tasks, a second
@@ -52,11 +56,17 @@ DAY_WARM_UP = 1000  # tasks before those that count, until deletions have begun
 CROWD = 16    # processes or connections that queue one at a time
 SETTLE_S = 0.3  # for a worker to begin waiting
 WAITING_PER_S = 1280  # the limit of `wait`: 64 at once, 50 ms each
-WORKER_WORDS = ("work", "solo", "wait", "listen", "serve", "attend", "mixed")
+WORKER_WORDS = ("work", "solo", "wait", "listen", "serve", "attend", "mixed",
+                "keep", "nap")
 
+# The rows for `async def`, with their titles. All who take part in them run on
+# one server, of the kind ASYNC_SERVER.
+ASYNC_ROWS = {"first": "a first backlog", "later": "a later backlog",
+              "ten": "ten functions", "napping": "tasks that wait 50 ms"}
+ASYNC_SERVER = "redis-new"
 # What a turn can measure. Each is a method of Turn.
 TURN_ROWS = ("day", "mixed", "flood", "singly", "together", "bulk", "drain",
-             "waiting", "pickup", "result", "crowd", "solo")
+             "waiting", "pickup", "result", "crowd", "solo", *ASYNC_ROWS)
 
 
 def part(values, share):
@@ -67,18 +77,21 @@ def part(values, share):
 class Turn:
     """Measures one peer once; `values` holds the figures by name."""
 
-    def __init__(self, children, server, peer, seconds):
+    def __init__(self, children, peer, seconds):
         self.children = children
-        self.server = server
+        self.server = None  # of the present row
         self.peer = peer
         self.lone = math.ceil(RATE * seconds)
         self.n_day = math.ceil(DAY_RATE * seconds)
         self.values = {}
         self.n_queued = 0  # that `bulk` has left for `drain`
 
-    def take(self, rows):
+    def take(self, rows, server_of):
+        """server_of returns the server of a kind."""
         for row in rows:
             if row in self.peer.rows():
+                self.server = server_of(
+                    ASYNC_SERVER if row in ASYNC_ROWS else self.peer.server)
                 getattr(self, row)()
             if row != "bulk":
                 self.n_queued = 0
@@ -127,18 +140,46 @@ class Turn:
             time.sleep(0.01)
 
     def work(self, what, n):
-        server = self.server
         if self.n_queued != n:
             self.queue(n)
         with self.ready(what, n) as (worker,):
-            server_s, worker_s = server.cpu_s(), worker.cpu_s()
-            worker.go()
-            seconds = worker.answer(LIMIT_S)["seconds"]
-            self.last_acknowledgement()
-            return {
-                "drain_per_s": n / seconds,
+            return self.drained(worker, n)
+
+    def drained(self, worker: Child, n: int) -> dict[str, float]:
+        """Lets a worker that is ready run n tasks."""
+        server = self.server
+        server_s, worker_s = server.cpu_s(), worker.cpu_s()
+        worker.go()
+        seconds = worker.answer(LIMIT_S)["seconds"]
+        self.last_acknowledgement()
+        return {"drain_per_s": n / seconds,
                 "drain_server_cpu_us": (server.cpu_s() - server_s) * 1e6 / n,
                 "worker_cpu_us": (worker.cpu_s() - worker_s) * 1e6 / n}
+
+    def backlog(self, row: str, client_word: str, worker_word: str) -> None:
+        """Only in the row `first` are the tasks there before the worker."""
+        n = getattr(self.peer.counts, row)
+        self.server.fresh()
+        if row == "first":
+            self.call(client_word, n)
+        with self.ready(worker_word, n) as (worker,):
+            if row != "first":
+                self.call(client_word, n)
+            per_s, server_us, worker_us = self.drained(worker, n).values()
+        self.values |= {f"{row}_per_s": per_s, f"{row}_redis_us": server_us,
+                        f"{row}_all_us": server_us + worker_us}
+
+    def first(self) -> None:
+        self.backlog("first", "fill", "keep")
+
+    def later(self) -> None:
+        self.backlog("later", "fill", "keep")
+
+    def ten(self) -> None:
+        self.backlog("ten", "spread", "keep")
+
+    def napping(self) -> None:
+        self.backlog("napping", "fill", "nap")
 
     def exchange(self, client_word, worker_word, n):
         """Sends lone tasks; returns the answers of client and worker."""
