@@ -129,9 +129,10 @@ async function keptFailures(f) {
 
     const page = await open('#/', f.url);
     const kept = page.locator('.failures tbody tr');
-    await kept.nth(3).waitFor();
+    await kept.nth(4).waitFor();
     equal('failures stand by error and customer, newest first',
-        [['customer/initech', '3'], ['', '24'], ['customer/globex', '20'], ['customer/hooli', '4']],
+        [['customer/initech', '3'], ['', '24'], ['customer/globex', '20'], ['customer/hooli', '4'],
+            ['customer/hooli', '2 retrying']],
         await kept.evaluateAll((all) => all.map((tr) => [1, 3].map((i) => tr.children[i].textContent))));
     await problem(page, 'failed_kept')
         .getByText("24 of invoice, 20 of them for customer/globex, ended with this error: KeyError: 'currency'").waitFor();

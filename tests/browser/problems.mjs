@@ -28,13 +28,31 @@ const limit = (f, name) => JSON.parse(f.stint('limits', '--json').split('\n')
     .find((line) => line.includes(`"${name}"`)) ?? 'null');
 const numbers = (n) => Array.from({length: n}, (_, i) => String(i).padStart(2, '0'));
 
-// More keys are held than the list of limits has.
-async function manyHolds(f, page) {
+// Some runs hold their keys, and a function fails for one customer of twenty. Problems show only
+// with the next sample of the history, so the later plays check those.
+async function oneOfTwenty(f, page) {
     f.stint('limit', 'shop', '--running', '1');
     queueAll(numbers(105).map((n) => ({function: 'fetch', limits: [`shop/s${n}`]})), ...f.at);
     await until('each run has held its key', () => f.redis('ZCARD', '{stint:main}:holds') === '105');
-    const heldAt = Date.now();
+    const refund = (n, more) => ({function: 'refund', args: [n === '11' ? 'globex' : 'other'],
+        limits: ['api/stripe', `tenant/c${n}`], ...more});
+    for (const name of ['api', 'tenant']) f.stint('limit', name, '--running', '9');
+    queueAll([...numbers(20), '11', '11'].map((n) => refund(n, {retry_failed: 5, retry_delay: 600})), ...f.at);
+    await until('they have run', () => count(f, '--kind', 'retrying') === 3 && count(f, '--status', 'COMPLETED') === 19);
+    await go(page, '#/', 'Overview');
+    const card = page.locator('.failures tbody tr');
+    await card.getByRole('link', {name: '3 retrying'}).waitFor();
+    await card.getByRole('button', {name: 'Pause tenant/c11'}).waitFor();
+    equal('a few retries are on the card, and are no problem', [1, 0],
+        [await card.count(), await problem(page, 'tasks_retrying').count()]);
 
+    queue(refund('11'), 4, ...f.at);
+    await until('more have failed', () => count(f, '--status', 'FAILED') === 4);
+    equal('stint errors names the customer', 'tenant/c11', JSON.parse(f.stint('errors', '--json')).limit_key);
+}
+
+// More keys are held than the list of limits has.
+async function manyHolds(f, page) {
     f.stint('limit', 'shop/last', '--hold', '7200');
     queue({function: 'fetch', limits: ['shop/last']}, 5, ...f.at);
     for (const [hash, heading] of [['backlog', 'Backlog'], ['groups/main', 'main']]) {
@@ -52,39 +70,24 @@ async function manyHolds(f, page) {
     equal('a hold that goes on is no change', false, /held/.test(change));
     contains('a new one is', 'held_until: – → 20', hold);
 
-    await until('the history has these runs', () =>
-        parseInt(f.redis('LINDEX', '{stint:main}:history:hour', '0'), 10) > heldAt);
-    equal('runs that hold a limit are no failures', [], findings(f).filter((one) => one.code === 'runs_failing'));
+    const failing = () => findings(f).filter((one) => one.code === 'runs_failing').map((one) => one.text);
+    await until('doctor names the customer', () => failing().join().includes('4 tasks of tenant/c11'));
+    equal('and takes no run that holds a limit for a failure', 1, failing().length);
     await go(page, '#/', 'Overview');
     await problem(page, 'limit_held').first().waitFor();
-    equal('nor on the overview', 0, await problem(page, 'runs_failing').count());
+    await problem(page, 'runs_failing').getByRole('button', {name: 'Pause tenant/c11'}).waitFor();
+    equal('nor does the overview', 1, await problem(page, 'runs_failing').count());
     f.stint('delete-task', '--matching', '--function', 'fetch', '--yes');
     f.redis('DEL', '{stint:main}:holds');
 }
 
-async function oneOfTwenty(f, page) {
-    const refund = (n, more) => ({function: 'refund', args: [n === '11' ? 'globex' : 'other'],
-        limits: ['api/stripe', `tenant/c${n}`], ...more});
-    for (const name of ['api', 'tenant']) f.stint('limit', name, '--running', '9');
-    queueAll([...numbers(20), '11', '11'].map((n) => refund(n, {retry_failed: 5, retry_delay: 600})), ...f.at);
-    await until('they have run', () => count(f, '--kind', 'retrying') === 3 && count(f, '--status', 'COMPLETED') === 19);
-    await go(page, '#/', 'Overview');
+async function blamedKey(f, page) {
     const card = page.locator('.failures tbody tr');
-    await card.getByRole('link', {name: '3 retrying'}).waitFor();
-    await card.getByRole('button', {name: 'Pause tenant/c11'}).waitFor();
-    equal('a few retries are on the card, and are no problem', [1, 0],
-        [await card.count(), await problem(page, 'tasks_retrying').count()]);
-
-    queue(refund('11'), 4, ...f.at);
-    await until('more have failed', () => count(f, '--status', 'FAILED') === 4);
-    equal('stint errors names the customer', 'tenant/c11', JSON.parse(f.stint('errors', '--json')).limit_key);
     await go(page, '#/errors', 'Errors');
     await rows(page).getByText('7 of 7 have the limit tenant/c11').waitFor();
     await rows(page).getByRole('button', {name: 'Pause tenant/c11'}).waitFor();
     await go(page, '#/', 'Overview');
     await card.getByRole('button', {name: 'Requeue… tenant/c11'}).waitFor();
-    await problem(page, 'runs_failing').getByRole('button', {name: 'Pause tenant/c11'}).waitFor();
-    await until('doctor names the customer, too', () => findings(f).some((one) => one.text.includes('4 tasks of tenant/c11')));
     await check(page, 'problems-retries');
     writeFileSync(join(f.dir, 'mended'), '');
     await press(card, 'Retry now… tenant/c11');
@@ -146,5 +149,5 @@ async function standingBack(f, page) {
 export const problems = incident(async (f) => {
     const page = await open('#/workers', f.url);
     await page.getByText('1 worker, 0 of 1 slot in use').waitFor();
-    for (const play of [manyHolds, oneOfTwenty, busiestKeys, standingBack]) await play(f, page);
+    for (const play of [oneOfTwenty, manyHolds, blamedKey, busiestKeys, standingBack]) await play(f, page);
 }, TASKS);

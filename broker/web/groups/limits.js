@@ -38,7 +38,7 @@ async function chosenName(group, typed) {
         h('p', null, `Tasks of this group name ${short(keys.join(' and '), 200)}. A limit ${
             short(typed, 60)} is a new one, and restricts only tasks that have it as a name.`),
         h('div', {class: 'row end'}, [typed, ...keys].map((name, i) => h('button', {type: 'button',
-            class: i > 0 ? 'main' : null, on: {click: () => close(name)}}, `Set ${short(name, 60)}`)))]);
+            class: i > 0 ? 'main' : null, autofocus: i === 1, on: {click: () => close(name)}}, `Set ${short(name, 60)}`)))]);
 }
 
 /* Resolves when the limit is set, or the form was left. */
