@@ -939,6 +939,20 @@ def batches():
     c.call("GET", path, None, 404)
 
 
+def sessions():
+    path = f"{API}/groups/side/session"
+    one = f"{path}?limit=chat/1"
+    same("the keys", ["chat/1"],
+         [key["session"] for key in c.get(f"{path}s?name=chat")["sessions"]])
+    same("the value", {"token": 1}, c.get(one)["result"])
+    same("is hidden", {"token": "(hidden)"}, hiding.get(one)["result"])
+    c.refused("GET", path, None, "limit")
+    c.get(f"{path}?limit=chat", 400)
+    c.get(f"{path}s?cursor=7.0", 400)
+    same("it is deleted", True, c.call("DELETE", one, None, 200)["deleted"])
+    c.get(one, 404)
+
+
 def limits():
     path = f"{API}/groups/main/limits"
     same("none is set", [], c.get(path)["limits"])
@@ -1163,7 +1177,7 @@ def main():
     for test in (pages, actions):
         timed(test, good)
     for test in (groups, batches, breaker, limits, events, stream, cron, id_for,
-                 copied_and_requeued, repeated_actions, many_results,
+                 copied_and_requeued, repeated_actions, many_results, sessions,
                  schedules, service, workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),

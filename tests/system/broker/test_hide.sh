@@ -62,6 +62,8 @@ done
 
 # ---- Routes --------------------------------------------------------------------
 
+test_redis HSET '{stint:main}:session_heads' chat/1 '1800000000000 0 34 0' >/dev/null
+test_redis HSET '{stint:main}:session_values' chat/1 "{\"result\":{\"password\":\"$marker\"}}" >/dev/null
 paths=()
 while read -r path; do
     case $path in
@@ -72,6 +74,7 @@ while read -r path; do
             paths+=("${path/'{id}'/$id}")
         done
         ;;
+    */session) paths+=("$path?limit=chat/1") ;;
     */result) paths+=("${path/'{id}'/position}" "${path/'{id}'/named}") ;;
     *'{id}'*) for id in "${ids[@]}"; do paths+=("${path/'{id}'/$id}"); done ;;
     *) paths+=("$path") ;;

@@ -21,6 +21,8 @@ END
 start_reaper
 worker one
 worker two
+test_redis HSET '{stint:side}:session_heads' chat/1 '1800000000000 0 22 0' >/dev/null
+test_redis HSET '{stint:side}:session_values' chat/1 '{"result":{"token":1}}' >/dev/null
 broker hiding --hide token,password
 hiding=$url
 broker broker

@@ -15,6 +15,9 @@ exits "parts" 0 "$STINT" group main --parts 2 --events 100
 exits "a task" 0 "$STINT" queue-task noop --id t --batch b
 exits "it runs" 0 "$STINT" worker --config worker.json --drain
 exits "another" 0 "$STINT" queue-task noop --id waits
+for part in main main~1; do
+    R HSET "{stint:$part}:limits" chat 'running=1 session=1000'
+done
 echo "ann:$(openssl passwd -6 horse):admin" >users
 chmod 600 users
 broker b --users-file users
@@ -30,7 +33,7 @@ login() {
 # /readyz reports the fault, and a stream has no end.
 mapfile -t routes < <(sed -n 's/.*{"GET", "\([^"]*\)".*/\1/p' "$here/../../broker/server/routes.c" |
     sed "/readyz/d; /stream/d; s/{group}/main/; s/{id}/t/; s/{batch}/b/
-         s/next/&?expression=@daily/; s/id-for/&?id=a\&key=b/
+         s/next/&?expression=@daily/; s/id-for/&?id=a\&key=b/; s|session$|&?limit=chat/1|
          s|^|-o/dev/null\n$url|")
 [ ${#routes[@]} -gt 50 ] || fail "the routes were not found"
 
@@ -40,7 +43,7 @@ look() { # WHAT [STATUS]: of a dry run
         -w '%{http_code} %{url_effective}\n' "${routes[@]}" | grep -v ^200)"
     for command in 'task-status t --runs --group main' 'list --group main' errors \
         'wait t' 'why waits' 'graph t' batch 'batch b' workers 'stats --functions' \
-        groups 'group main' limits events 'top --once --interval 0.1' fsck \
+        groups 'group main' limits 'session chat/1' events 'top --once --interval 0.1' fsck \
         'fsck --quarantine' 'library status'; do
         # shellcheck disable=SC2086
         exits "$1: $command" 0 "$STINT" $command

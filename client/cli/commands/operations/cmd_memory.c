@@ -129,7 +129,9 @@ static int memory_show(stint *s, bool json, struct stint_err *err)
         json_t *all = json_new_array();
         json_object_foreach (sums, name, sum)
             json_add(all, json_incref(sum));
-        json_put(o, "sessions", all);
+        if (json_array_size(all) > 0)
+            json_put(o, "sessions", json_incref(all));
+        json_decref(all);
         json_print(o);
     } else if (!rc) {
         memory_print(&m, shortages);
