@@ -107,6 +107,11 @@ stint_add_test(torture/once_long ENV ${python_env} COMMAND ${once})
 stint_add_test(torture/large_values ENV ${python_env} COMMAND ${python}
   ${CMAKE_CURRENT_SOURCE_DIR}/large_values.py $<TARGET_FILE:stint-cli> 1)
 
+# The histories of a session, while workers are killed and replies get lost.
+set(sessions ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sessions.py $<TARGET_FILE:stint-cli>)
+stint_add_test(torture/sessions ENV ${python_env} COMMAND ${sessions} 75 4 1)
+stint_add_test(torture/sessions_long ENV ${python_env} COMMAND ${sessions})
+
 # The outbox on PostgreSQL, while senders, workers and Redis are killed.
 function(outbox_test name)
   stint_add_test(torture/${name} WITH outbox-python outbox-node
