@@ -17,7 +17,8 @@
 enum {
     STEP_TASKS = 200, /* how many a step changes */
     STEP_LOOK = 2000, /* how many such a step looks at */
-    DRY_LOOK = 10000  /* how many a dry run's step looks at */
+    DRY_LOOK = 10000, /* how many a dry run's step looks at */
+    NAMED = 3         /* how many tasks an answer names for one effect */
 };
 
 /* A step, and the reason of its last failure. */
@@ -25,6 +26,7 @@ struct step {
     json_t *noted;     /* old values for the audit log, or NULL */
     json_t *kinds;     /* the counts of a purge, or NULL */
     json_t *functions; /* the rows for by_function, or NULL */
+    json_t *effects;   /* the effects by name, or NULL */
     struct stint_search_options filter;
     struct stint_act_options o;
     char why[STINT_ERROR_LEN + STINT_ID_LEN];
@@ -70,6 +72,21 @@ static void task_note(const struct stint_status *t, void *arg)
         function_count(st->functions, t->function);
 }
 
+static void effect_count(const char *name, int64_t n, const char *group,
+                         const char *id, void *arg)
+{
+    const struct step *st = arg;
+    if (!json_object_get(st->effects, name))
+        json_put(st->effects, name,
+                 json_pack("{s:i, s:[]}", "tasks", 0, "first"));
+    json_t *row = json_object_get(st->effects, name);
+    json_t *tasks = json_object_get(row, "tasks");
+    json_t *first = json_object_get(row, "first");
+    json_integer_set(tasks, json_integer_value(tasks) + n);
+    if (*id && json_array_size(first) < NAMED)
+        json_add(first, json_sprintf("%s/%s", group, id));
+}
+
 static void kind_count(const char *kind, int64_t tasks, void *arg)
 {
     const struct step *st = arg;
@@ -101,6 +118,8 @@ static void step_answer(struct http_call *c, const struct step *st,
         json_put(o, "kinds", json_incref(st->kinds));
     if (st->functions)
         json_put(o, "functions", json_incref(st->functions));
+    if (st->effects)
+        json_put(o, "effects", json_incref(st->effects));
     api_time_warning_put(o, json_object_get(call_body(c), "filter"));
     call_json(c, 200, o);
 }
@@ -110,9 +129,11 @@ static int step_run(stint *s, struct http_call *c, struct step *st,
 {
     struct stint_acted acted = STINT_ACTED_INIT;
     char *cursor = NULL;
-    int by_function;
-    if (!member_flag(c, call_body(c), "by_function", &by_function))
+    int by_function, effects;
+    if (!member_flag(c, call_body(c), "by_function", &by_function) ||
+        !member_flag(c, call_body(c), "effects", &effects))
         return 0;
+    st->effects = effects ? json_new_object() : NULL;
     st->functions = by_function ? json_new_array() : NULL;
     st->filter.scan = st->o.dry_run ? DRY_LOOK : STEP_LOOK;
     st->o.filter = &st->filter;
@@ -121,10 +142,13 @@ static int step_run(stint *s, struct http_call *c, struct step *st,
     st->noted = call_bulk_changes(c);
     st->o.on_found = st->noted || by_function ? task_note : NULL;
     st->o.arg = st;
-    int rc = stint_act(s, &st->o, &acted, &cursor, err);
+    int rc = effects ? stint_private_foresee(s, &st->o, effect_count, &acted,
+                                             &cursor, err)
+                     : stint_act(s, &st->o, &acted, &cursor, err);
     if (!rc)
         step_answer(c, st, &acted, cursor);
     json_decref(st->functions);
+    json_decref(st->effects);
     free(cursor);
     return rc;
 }
@@ -215,6 +239,32 @@ static int named_run(stint *s, struct http_call *c,
     return rc;
 }
 
+/* Says what the action would do to the tasks in the member "ids" of the body. */
+static int named_foresee(stint *s, struct http_call *c, struct step *st,
+                         struct stint_err *err)
+{
+    struct stint_acted acted = STINT_ACTED_INIT;
+    const char **ids;
+    size_t n;
+    if (!member_ids(c, call_body(c), &ids, &n))
+        return 0;
+    if (!ids) {
+        err->code = STINT_NOMEM;
+        return -1;
+    }
+    st->effects = json_new_object();
+    st->o.on_task = task_hear;
+    st->o.arg = st;
+    strcpy(st->why, "a task is gone");
+    int rc = stint_private_foresee_tasks(s, &st->o, ids, n, effect_count,
+                                         &acted, err);
+    if (!rc)
+        step_answer(c, st, &acted, NULL);
+    json_decref(st->effects);
+    free(ids);
+    return rc;
+}
+
 int api_requeue(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_act_options o = {.action = "requeue"};
@@ -257,12 +307,15 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
 {
     const json_t *filter = json_object_get(call_body(c), "filter");
     bool has_ids = json_object_get(call_body(c), "ids") != NULL;
+    bool has_effects = json_is_true(json_object_get(call_body(c), "effects"));
     struct step st;
     int dependents, now;
     step_init(&st);
     if ((has_ids &&
-         !object_allows(c, call_body(c),
-                        "action ids priority reset dependents now key")) ||
+         !object_allows(
+             c, call_body(c),
+             has_effects ? "action ids dry_run effects"
+                         : "action ids priority reset dependents now key")) ||
         !member_flag(c, call_body(c), "now", &now) ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||
         !action_read(c, &st) || !priority_read(c, &st) ||
@@ -272,7 +325,8 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     st.o.dependents = dependents;
     st.o.now = now;
     if (has_ids)
-        return named_run(s, c, &st.o, err);
+        return has_effects ? named_foresee(s, c, &st, err)
+                           : named_run(s, c, &st.o, err);
     if (!json_is_object(filter)) {
         input_refuse(c, "filter", "is required");
         return 0;

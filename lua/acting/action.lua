@@ -22,6 +22,7 @@ local filter = require 'finding.filter'
 local scope = require 'finding.scope'
 local applying = require 'acting.applying'
 local choosing = require 'acting.choosing'
+local effects = require 'acting.effects'
 local errands = require 'acting.errands'
 local foreseeing = require 'acting.foreseeing'
 local requeueing = require 'acting.requeueing'
@@ -32,7 +33,7 @@ local format, match = string.format, string.match
 
 local OPTIONS = {action = true, token = true, mark = true, parts = true, away = true, ids = true, tell = true,
                  most = true, priority = true, reset = true, from_step = true, dependents = true,
-                 dry_run = true, purge = true, children = true, now = true}
+                 dry_run = true, purge = true, children = true, now = true, effects = true}
 local MAY_VARY = {parts = true, away = true, tell = true, most = true}
 local ONLY_FOR = {{'priority', 'priority'}, {'reset', 'requeue'}, {'from_step', 'requeue'},
                   {'dependents', 'requeue'}, {'purge', 'delete'}}
@@ -67,6 +68,8 @@ local function fault_of(f, row)
             and 'priority: must be a whole number from -100 to 100'
         or f.now and f.action ~= 'stop' and f.action ~= 'delete'
             and 'now: applies only to the actions stop and delete'
+        or f.effects and (not f.dry_run or f.now or f.reset or f.from_step)
+            and 'effects: needs dry_run, and goes with neither now nor reset'
         or f.from_step and (f.reset or f.from_step == '')
             and 'from_step: must be the name of a step, and does not go with reset'
         or not (records.is_mark(f.token or '') and records.is_mark(f.mark or f.token)) and 'token: must be a number'
@@ -127,7 +130,8 @@ local function change(c, e, row, r)
             return is_needed and 'NEEDED' or false
         end
     end
-    if c.f.dry_run and c.action.postpones == 'doom' and foreseeing.has_followers(r) then
+    local is_followed = c.action.postpones == 'doom' or c.f.effects and c.name == 'requeue'
+    if c.f.dry_run and is_followed and foreseeing.has_followers(r) and (not c.f.effects or effects.may_spread(c, r)) then
         selection.push(c, 'follow', e, 0)
     end
     return applying.change(c, e, row, r)
@@ -249,7 +253,7 @@ end
 
 local ANSWERERS = {
     name = choosing.name, fate = requeueing.fate, dependent = requeueing.dependent, size = requeueing.size,
-    stage = requeueing.stage, reads = foreseeing.reads, follows = foreseeing.follows,
+    stage = requeueing.stage, reads = foreseeing.reads, follows = foreseeing.follows, call = foreseeing.call,
     -- Each call renews the keys of its part.
     renew = function(c)
         c.s.renewed = c.now

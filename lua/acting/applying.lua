@@ -5,10 +5,12 @@ local protocol = require 'base.protocol'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
+local phases = require 'task.phases'
 local kind_of = require('task.kind').of
 local deleting = require 'features.ending.deleting'
 local hooks = require 'features.hooks'
 local candidates = require 'finding.candidates'
+local effects = require 'acting.effects'
 local selection = require 'acting.selection'
 
 local format, match = string.format, string.match
@@ -104,9 +106,10 @@ function applying.change(c, e, row, r)
     local f, reply = c.f, OK
     applying.announce(c, row, r)
     if f.dry_run then
-        if c.name == 'requeue' and r.kept_failure and r.status ~= 'COMPLETED' and not f.reset then
+        if c.name == 'requeue' and r.kept_failure and not phases.starts_over(r) and not f.reset then
             applying.count(c, 'kept_failures')
         end
+        reply = f.effects and effects.of_selected(c, e, r) or reply
     elseif applying.spares(c, e, r) and not (f.now and r.undos) then
         reply = applying.call(c, c.action.verb, e.id, 'unneeded', c.by_kind and 'queued' or nil)
         if not reply.err and reply[2] ~= 'OK' then

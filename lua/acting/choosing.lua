@@ -126,7 +126,7 @@ local function choose(c, row)
         applying.count(c, 'needed')
     elseif AT_ONCE[c.name] and c.action.states[r.status] and not is_linked(r)
         and not (c.by_kind and needs.must_stay(c.base, row.id, r, c.now))
-        or c.f.dry_run and c.name == 'requeue' and not (r.caller or c.f.dependents) then
+        or c.f.dry_run and c.name == 'requeue' and not (r.caller or c.f.dependents or c.f.effects and r.life) then
         -- Such a task needs no entry, and so a flood is deleted without taking memory.
         local change = may_share(c, r) and applying.delete or applying.change
         change(c, {id = row.id, status = r.status, role = 'match', index = '0'}, row, r)

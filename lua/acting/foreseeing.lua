@@ -1,17 +1,21 @@
 -- What a dry run has to foresee: which tasks a deletion would free for deletion, and which other tasks
 -- would end with those that are stopped or deleted. A task whose entry is `done` counts as gone.
+-- With the option `effects`, it also follows a requeue, and tells each task (acting/effects.lua).
 --
 -- The functions that take an entry return nil or false if they wait for an errand.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
+local phases = require 'task.phases'
+local children = require 'explaining.children'
 local batches = require 'features.links.batches'
 local callers = require 'features.workflows.callers'
 local dependencies = require 'features.links.dependencies'
 local hooks = require 'features.hooks'
 local needs = require 'features.retention.needs'
 local applying = require 'acting.applying'
+local effects = require 'acting.effects'
 local errands = require 'acting.errands'
 local selection = require 'acting.selection'
 
@@ -75,24 +79,71 @@ function foreseeing.has_followers(r)
     return (r.has_children or r.batch or r.caller) and not ENDED[r.status] or r.life
 end
 
+-- Returns a true value if the action would reach the task by this link. `called` leads from a workflow to
+-- its child, and so does `stopped` if that workflow waits for the end of its children.
+local function is_reached(c, r, link)
+    if c.name == 'requeue' then
+        return true
+    elseif link == 'called' or link == 'stopped' then
+        return not r.detached and (not ENDED[r.status] or c.name == 'delete'
+                                   or link == 'stopped' and phases.has_kept_work(r))
+    end
+    return not ENDED[r.status] and (link ~= 'parent' or r.open_parents and not r.run_if_parent_failed and not r.joins)
+end
+
 -- Answers an errand: counts the task if it would end with its parent, its workflow or its child, or be
 -- deleted with that workflow. With the link `batch`, the id is @NAME, and the batch is followed like a
--- parent. An entry has the TIE `-` if the task's children go with it.
+-- parent. An entry has the TIE `-` if the task's children go with it, and `!` if it also waits for them.
 function foreseeing.follows(c, id, link)
-    local r = not selection.entry(c, id) and (link == 'batch' and {status = 'QUEUED'} or record_of(c, id))
-    local ends = r and (not ENDED[r.status] or link == 'called' and c.name == 'delete')
-        and (link == 'batch' or link == 'caller' or link == 'called' and not r.detached
-             or link == 'parent' and r.open_parents and not r.run_if_parent_failed and not r.joins)
-    if ends then
-        local e = {id = id, stage = 'left', status = r.status, role = 'other', index = '0',
-                   tie = link == 'called' and '-' or '~'}
-        applying.count(c, 'others_ended', link == 'batch' and 0 or 1)
-        selection.save(c, e)
-        if link == 'batch' or foreseeing.has_followers(r) then
-            selection.push(c, 'follow', e, 0)
-        end
+    local known = selection.entry(c, id)
+    local r = (not known or known.role == 'named' and known.stage == 'left')
+        and (link == 'batch' and {status = 'QUEUED'} or record_of(c, id))
+    if not (r and is_reached(c, r, link)) then
+        return {}
+    end
+    local is_child = link == 'called' or link == 'stopped'
+    local is_stopped = is_child and (not ENDED[r.status] or link == 'stopped' and phases.has_kept_work(r))
+    local stays = not is_stopped and ENDED[r.status] and c.name == 'delete' and phases.owes_undos(r)
+    local e = {id = id, stage = 'left', status = r.status, role = 'other', index = '0',
+               tie = is_stopped and '!' or is_child and '-' or '~'}
+    local spreads = not stays and (link == 'batch' or foreseeing.has_followers(r))
+    if not c.f.effects then
+        applying.count(c, 'others_ended', (link == 'batch' or stays) and 0 or 1)
+    elseif is_child then
+        effects.of_child(c, id, r, link == 'stopped')
+        spreads = spreads and (c.name ~= 'requeue' or effects.may_spread(c, r))
+    elseif link ~= 'batch' then
+        effects.tell(c, link == 'caller' and 'caller_may_fail' or 'dependent_fails', id)
+        spreads = spreads and link ~= 'caller'
+    end
+    selection.save(c, e)
+    if spreads then
+        selection.push(c, 'follow', e, 0)
     end
     return {}
+end
+
+-- Answers an errand: returns the number of the call that has queued the task, if the task has ended and
+-- has not completed.
+function foreseeing.call(c, id)
+    local r = record_of(c, id)
+    if not (r and r.caller and ENDED[r.status]) or r.status == 'COMPLETED' then
+        return {}
+    end
+    local _, _, _, call = callers.read(c.base, r)
+    return {num(call)}
+end
+
+-- Follows one link of the task `e`. A requeued workflow requeues only the children of its open calls.
+local function follow_link(c, e, r, part, id, link)
+    if c.name == 'requeue' then
+        local call = errands.ask(c, part, 'call', id)
+        if not (call and call[1]) or children.fate({base = c.base, id = e.id, r = r}, r.life, call[1] + 0) ~= 'OPEN' then
+            return call
+        end
+        c.spent = c.spent + LOOK_US
+    end
+    return errands.ask(c, part, 'follows', id, link)
 end
 
 -- Follows the task's batch, and the workflow that waits for it. That workflow fails unless it catches
@@ -108,15 +159,27 @@ end
 function foreseeing.follow(c, e)
     local s, r, has_more = c.s, record_of(c, e.id) or {has_children = match(e.id, '^@')}, false
     local is_known = s.offset > 0 or ENDED[r.status] or follow_up(c, r) or false
+    local is_stopped = e.role == 'other' and e.tie == '!' or e.role ~= 'other' and c.name == 'stop'
     local sets = {{'parent', not ENDED[r.status] and r.has_children and c.base .. keys.CHILDREN_OF .. e.id},
-                  {'called', r.life and (e.role ~= 'other' or e.tie == '-') and callers.key(c.base, e.id, r.life)}}
+                  {is_stopped and 'stopped' or 'called',
+                   r.life and (e.role ~= 'other' or e.tie ~= '~') and callers.key(c.base, e.id, r.life)}}
+    local is_enough, seen, n_seen = (s.n_looked or 0) >= effects.LOOK_MAX, {}, 0
+    seen[e.role == 'other' and r.caller and callers.read(c.base, r) or ''] = true -- It depends on its child.
     for _, set in ipairs(sets) do
-        local refs = set[2] and redis.call('ZRANGE', set[2], num(s.offset), num(s.offset + PAGE - 1)) or {}
+        local last = is_enough and s.offset or s.offset + PAGE - 1
+        local refs = set[2] and redis.call('ZRANGE', set[2], num(s.offset), num(last)) or {}
         has_more = has_more or #refs == PAGE
         for _, ref in ipairs(refs) do
-            local part, id = match(ref, '^([^/ ]+)/([^/ ]+)')
-            is_known = (not part or errands.ask(c, part, 'follows', id, set[1])) and is_known
+            local name, part, id = match(ref, '^(([^/ ]+)/([^/ ]+))')
+            if name and not seen[name] then
+                seen[name], n_seen = true, n_seen + 1
+            end
+            is_known = (not name or is_enough or follow_link(c, e, r, part, id, set[1])) and is_known
         end
+    end
+    if c.f.effects and is_known and n_seen > 0 then
+        effects.tell(c, is_enough and 'unseen' or 'looked_at', nil, is_enough and 1 or n_seen)
+        s.n_looked = (s.n_looked or 0) + n_seen
     end
     s.offset = not is_known and s.offset or has_more and s.offset + PAGE or 0
     return is_known and not has_more

@@ -62,6 +62,12 @@ function phases.has_turned_back(r)
     return r.ending or r.has_undone
 end
 
+-- Returns a true value if a requeue drops the steps of the ended task, even without a reset. `from_step`:
+-- the requeue names a step.
+function phases.starts_over(r, from_step)
+    return r.has_undone or r.status == 'COMPLETED' and not from_step
+end
+
 -- Returns a true value if the workflow has failed, and has kept its undos or its children for a
 -- requeue.
 function phases.has_kept_work(r)

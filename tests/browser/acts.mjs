@@ -173,8 +173,8 @@ export const consequences = withWorker(async () => {
     await waitsAt('nap', 'rest');
     await waitsAt('family', 'child');
     const page = await open('#/tasks/acts/family');
-    await press(await asks(head(page), 'Stop', 'Stop this task?', '2 other tasks. Dependent tasks fail'), 'Cancel');
-    await press(await asks(head(page), 'Delete', 'Delete this task?', '2 other tasks'), 'Cancel');
+    await press(await asks(head(page), 'Stop', 'Stop this task?', '1 child is stopped.\n1 dependent task fails'), 'Cancel');
+    await press(await asks(head(page), 'Delete', 'Delete this task?', 'at 2 children and dependent'), 'Cancel');
     await go(page, '#/tasks/acts/heir', 'card');
     await press(head(page), 'Priority…');
     equal('the dialog has the priority', '50', await page.getByLabel('Priority, from').inputValue());
@@ -205,9 +205,9 @@ export const consequences = withWorker(async () => {
     await go(page, '#/tasks?group_name=acts', 'Tasks');
     await rows(page).nth(99).waitFor();
     await use(page.getByLabel('Select this page'));
-    await press(await asks(page, 'Stop', 'Stop 100 tasks?', 'undos that they owe. Dependent tasks fail'), 'Cancel');
+    await press(await asks(page, 'Stop', 'Stop 100 tasks?', 'Redis has looked at 100 tasks'), 'Cancel');
     await choose(page.locator('select[name=scope]'), 'all');
-    await press(await asks(page, 'Stop', 'Stop all', 'Workflows run the undos'), 'Cancel');
+    await press(await asks(page, 'Stop', 'Stop all', 'Redis has looked at'), 'Cancel');
     await press(await asks(page, 'Run now', 'Run now all', 'skips the rest of its sleep'), 'Cancel');
     await page.getByLabel('Search for tasks').fill('spam');
     const flood = await asks(page, 'Delete', 'Delete all 602 tasks', 'By function: 600 mail, 2 sms.');

@@ -4,7 +4,7 @@
 import {colleagues, consequences, smallThings} from './acts.mjs';
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {failedChild, floodByClicks, oneCustomer} from './clicks.mjs';
-import {limitDialogs} from './effects.mjs';
+import {limitDialogs, workflowTruths} from './effects.mjs';
 import {errors} from './errors.mjs';
 import {limitForm, lostAnswers, typed} from './forms.mjs';
 import {deaths, overviewTruths, taskPages} from './insights.mjs';
@@ -38,7 +38,7 @@ const all = [
     [WIDE, {overviewTruths, taskPages}],
     [NARROW, {lostAnswers, limitForm, absences}],
     [WIDE, {colleagues, consequences, smallThings, deaths}],
-    [WIDE, {limitDialogs}],
+    [WIDE, {limitDialogs, workflowTruths}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));
 
 const wanted = process.argv.slice(2);

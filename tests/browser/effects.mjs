@@ -1,12 +1,72 @@
 // SPDX-License-Identifier: MIT
-// A dialog says what its action does to this task or limit, and the action then does that.
-import {mkdtempSync, writeFileSync} from 'node:fs';
+// A dialog says what its action does to this task or limit, and the action then does that. The page of a
+// task shows what is so.
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 
 import {check} from './a11y.mjs';
-import {api, contains, equal, open, press, toast, until} from './browser.mjs';
-import {start, stop} from './servers.mjs';
+import {api, contains, equal, expect, go, open, press, rows, toast, until, use} from './browser.mjs';
+import {count, incident} from './incidents.mjs';
+import {broker, queue, start, stop} from './servers.mjs';
+
+const TASKS = String.raw`
+def path_of(name):
+    return os.path.join(os.path.dirname(__file__), name)
+
+def linger(name):
+    while os.path.exists(path_of(name)):
+        time.sleep(0.05)
+
+@stint.task
+def refund():
+    linger("slow-refund")
+
+@stint.task
+def debit():
+    with open(path_of("debits"), "a") as file:
+        file.write("x")
+
+@stint.task
+def pay(how):
+    run = stint.current_run()
+    run.undo("card", refund)
+    run.step("card", debit)
+    if how == "bug":
+        raise KeyError("seat")
+    run.step("pack", linger, "slow-pack")
+    run.sleep("delivery", 86400)
+
+@stint.task
+def shop():
+    stint.current_run().call("payment", pay, "well")
+
+@stint.task
+def item(n):
+    if n >= 3:
+        stint.current_run().wait_for("go")
+
+@stint.task
+def few():
+    stint.current_run().map("items", item, range(7))
+
+@stint.task
+def crowd():
+    stint.current_run().map("items", "nobody_has_it", range(1200))
+
+@stint.task
+def ship():
+    run = stint.current_run()
+    if not os.path.exists(path_of("rolled-back")) and run.patched("carrier", before="post"):
+        run.wait_for("go")
+    run.step("post", remind)
+
+@stint.task
+def chat():
+    for token in ["\U0001f469", "\u200d\U0001f4bb \u0645\u06cc\u200c\u0631\u0648\u0645\r", "\nad\u200dmin"]:
+        stint.current_run().emit(token)
+    return "x" * 300000
+`;
 
 // Presses the button, checks that its dialog has each sentence, and returns that dialog.
 async function asks(within, label, title, ...sentences) {
@@ -50,3 +110,118 @@ export async function limitDialogs() {
     await toast(page, 'The limit is deleted.');
     await api('PUT', path, {limit: 'tenant', hold: 0});
 }
+
+const head = (page) => page.locator('.head').first();
+const step = (page, name) => page.locator('.steps tbody tr')
+    .filter({has: page.locator('th', {hasText: new RegExp(`^${name}$`)})});
+const says = (f, id, words) => until(`${id}: ${words}`, () => f.stint('why', id).includes(words));
+const debits = (f) => readFileSync(join(f.dir, 'debits'), 'utf8').length;
+
+async function runningSteps(f) {
+    for (const name of ['slow-pack', 'slow-refund']) writeFileSync(join(f.dir, name), '');
+    queue({function: 'pay', id: 'slow', args: ['well']}, 1, ...f.at);
+    const page = await open('#/tasks/main/slow', f.url);
+    await step(page, 'pack').getByText('RUNNING').waitFor();
+    await press(await asks(head(page), 'Stop', 'Stop this task?',
+        'This workflow lets its running step end, and undoes these steps: card.'), 'Stop');
+    await toast(page, 'undoes its work');
+    await page.locator('.notice', {hasText: 'undoes its work when the running step has ended'}).waitFor();
+    await check(page, 'page-stopping');
+    rmSync(join(f.dir, 'slow-pack'));
+    await step(page, 'card undo').getByText('RUNNING').waitFor();
+    await check(page, 'page-undoing');
+    rmSync(join(f.dir, 'slow-refund'));
+    await head(page).locator('.STOPPED').waitFor();
+
+    await press(await asks(head(page), 'Requeue', 'Requeue this task?',
+        'This workflow has undone its work, so all its steps run again.'), 'Requeue');
+    await toast(page, 'was requeued');
+    await step(page, 'delivery sleep').getByText('WAITING').waitFor();
+    equal('the card is charged again', 2, debits(f));
+
+    await press(await asks(head(page), 'Delete', 'Stop this workflow first?', 'undoes these steps: card.'),
+        'Stop it first');
+    await toast(page, 'undoes its work');
+    await head(page).locator('.STOPPED').waitFor();
+    await step(page, 'delivery sleep').getByText('INTERRUPTED').waitFor();
+    equal('a stopped wait does not count down', 0, await step(page, 'delivery sleep').locator('time').count());
+    await check(page, 'page-stopped');
+
+    expect(/status of 404.*slow/);
+    f.stint('delete-task', 'slow');
+    await head(page).getByText('DELETED').waitFor();
+    await page.getByText('This task has been deleted').waitFor();
+    equal('a deleted task has no buttons', 0, await page.locator('main').getByRole('button').count());
+    await check(page, 'page-deleted');
+    f.stint('group', 'main', '--archive', 'on');
+    await page.reload();
+    await page.getByText('stint archive FOLDER --find slow').waitFor();
+    f.stint('group', 'main', '--archive', 'off');
+}
+
+async function family(f) {
+    queue({function: 'shop', id: 'shop'}, 1, ...f.at);
+    queue({function: 'pay', id: 'bug', args: ['bug']}, 1, ...f.at);
+    await until('the child sleeps', () => count(f, '--function', 'pay', '--kind', 'paused') === 1);
+    await says(f, 'bug', 'It has not run its undos');
+    const page = await open('#/workflows', f.url);
+    await rows(page).filter({hasText: 'bug'}).getByText('It owes undos.').waitFor();
+    await check(page, 'page-owing');
+    await use(page.getByRole('link', {name: 'Failed workflows that owe undos: 1'}));
+    await use(page.getByLabel('Select pay bug'));
+    await press(await asks(page.locator('main'), 'Delete', 'Delete 1 task?',
+        '1 workflow cannot be deleted before a stop has undone these steps: card (in main/bug).'), 'Cancel');
+
+    await go(page, '#/tasks/main/shop', 'shop');
+    const child = ['1 child undoes these steps: card (in main/', 'this task, and at 1 child or dependent task.'];
+    await press(await asks(head(page), 'Delete', 'Delete this task?', ...child), 'Cancel');
+    await press(await asks(head(page), 'Stop', 'Stop this task?', ...child), 'Stop');
+    await head(page).locator('.STOPPED').waitFor();
+    const before = debits(f);
+    await go(page, '#/tasks?function=shop&status=STOPPED', 'Tasks');
+    await use(page.getByLabel('Select shop shop'));
+    await page.locator('select[name=scope]').selectOption('all');
+    await press(await asks(page.locator('main'), 'Requeue', 'Requeue all 1 task that match?',
+        '1 child has undone its work, so all its steps run again.', '1 task goes on where'), 'Requeue');
+    await toast(page, '1 task requeued');
+    await until('the child charges again', () => debits(f) === before + 1);
+}
+
+async function maps(f) {
+    queue({function: 'few', id: 'few'}, 1, ...f.at);
+    const page = await open('#/tasks/main/few', f.url);
+    await page.getByText('3 of 7 children have ended.').waitFor();
+    await check(page, 'page-map');
+    queue({function: 'crowd', id: 'crowd'}, 1, ...f.at);
+    await go(page, '#/tasks/main/crowd', 'crowd');
+    await page.getByText('At most 950 of 1,200 children have ended.').waitFor();
+    await press(await asks(head(page), 'Stop', 'Stop this task?', 'children are stopped.',
+        'There are more of them, of which this says nothing.'), 'Cancel');
+}
+
+async function patches(f) {
+    queue({function: 'ship', id: 'ship'}, 1, ...f.at);
+    await says(f, 'ship', 'waits for the signal');
+    writeFileSync(join(f.dir, 'rolled-back'), '');
+    await stop(f.worker, 'SIGTERM');
+    f.worker = f.deploy();
+    f.stint('signal-task', 'ship', '--name', 'go');
+    const page = await open('#/workflows?function=ship', f.url);
+    await rows(page).getByText('the patch carrier, and waits for code that has it').waitFor();
+    await check(page, 'page-patch');
+}
+
+async function hiddenChat(f) {
+    queue({function: 'chat', id: 'chat'}, 1, ...f.at);
+    const page = await open('#/tasks/main/chat', (await broker('--hide', 'password', ...f.at)).url);
+    await page.getByText('This broker hides values').waitFor();
+    equal('no download is offered', 0, await page.getByRole('link', {name: 'Download'}).count());
+    await until('joiners and line ends show as they are meant, but not within ASCII', async () =>
+        await page.getByLabel('Stream', {exact: true}).textContent()
+            === '\u{1f469}\u200d\u{1f4bb} \u0645\u06cc\u200c\u0631\u0648\u0645\nad\\u200dmin');
+    await check(page, 'page-hidden');
+}
+
+export const workflowTruths = incident(async (f) => {
+    for (const play of [runningSteps, family, patches, hiddenChat, maps]) await play(f);
+}, TASKS, {needsHistory: false});

@@ -138,7 +138,7 @@ export async function batches() {
     for (const [name, then] of [['Close', row.getByText('closed')],
         ['Stop', row.getByText('1 of 1')], ['Delete', page.getByText('There is no batch yet')]]) {
         await use(row.getByRole('button', {name}));
-        if (name !== 'Close') await dialog(page).getByText('Workflows run the undos').waitFor();
+        if (name !== 'Close') await dialog(page).getByText('Redis has looked at').waitFor();
         await use(dialog(page).getByRole('button', {name}));
         await then.waitFor();
         ok(`${name} a batch`);

@@ -65,7 +65,7 @@ export async function oneTask() {
     await page.locator('.head .STOPPED').waitFor();
     equal('it was stopped', 'STOPPED', await status(id));
     await use(page.getByRole('button', {name: 'Requeue'}));
-    await page.locator('dialog').getByText('a COMPLETED one repeats all its steps').waitFor();
+    await page.locator('dialog').getByText('Redis has looked at this task.').waitFor();
     await use(page.getByLabel('repeat all steps of a workflow'));
     await answer(page, 'Requeue');
     await page.locator('.head .RUNNING').waitFor();

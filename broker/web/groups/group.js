@@ -5,6 +5,7 @@ import {get, post, seg} from '../base/api.js';
 import {carryOut, countFirst, functionList, neededText, othersText} from '../widgets/actions.js';
 import {breakerButton, breakerCard} from './breaker.js';
 import {confirm, number} from '../widgets/dialog.js';
+import {effectsList} from '../widgets/effects.js';
 import {brief, count, duration, tasks, visible} from '../base/format.js';
 import {KINDS} from '../widgets/filter.js';
 import {charts, history, spanChoice} from '../widgets/history.js';
@@ -92,7 +93,7 @@ async function purge(name, look) {
     }
     const sure = await confirm(`Delete ${tasks(n)}?`,
         `All that are ${status.value} in the group.${kindsText(kinds)}${othersText(found, 'purge')} This cannot be undone.`,
-        `Delete ${tasks(n)}`, {danger: true, typed: name, more: functionList(found)});
+        `Delete ${tasks(n)}`, {danger: true, typed: name, more: [functionList(found), await effectsList(found)]});
     if (!sure) return;
     const sum = await carryOut('Purging', path, body, n);
     const told = `${tasks(sum.done)} deleted.${kindsText(sum.kinds)}${neededText(sum.needed)}`;

@@ -2,14 +2,14 @@
 /* The schedules, with how their last runs went. Those with a problem come first. */
 import {fill, h, toast} from '../base/dom.js';
 import {ageNote, get, madeAt, now} from '../base/api.js';
-import {act, foresee} from '../widgets/actions.js';
+import {act} from '../widgets/actions.js';
 import {confirm} from '../widgets/dialog.js';
 import {duration, short, time} from '../base/format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
     from '../widgets/parts.js';
 import {Table} from '../widgets/table.js';
 import {lastLine} from '../widgets/traceback.js';
-import {UNDOS_RUN, undosText} from '../widgets/undos.js';
+import {effectsList, foresee} from '../widgets/effects.js';
 import {mayRunNow, waitingSteps} from '../widgets/waits.js';
 import {zone as shownZone} from '../base/zone.js';
 
@@ -116,11 +116,8 @@ function lastRun(one) {
 }
 
 async function mayStop(task) {
-    const others = await foresee('stop', task);
-    const undos = await undosText(task).catch(() => UNDOS_RUN);
-    return others !== null && confirm(`Stop the schedule ${short(task.id, 60)}?`, 'A run that is under way '
-        + `is ended. No run follows until you resume it, and none is made up for.${undos && ` ${undos}`}${others}`,
-    'Stop', {danger: true});
+    return confirm(`Stop the schedule ${short(task.id, 60)}?`, 'No run follows until you resume it, and none is '
+        + 'made up for.', 'Stop', {danger: true, more: await effectsList(await foresee('stop', [task]), true)});
 }
 
 function buttons(task, look) {

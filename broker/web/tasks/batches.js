@@ -7,25 +7,29 @@ import {address} from '../widgets/filter.js';
 import {count, duration, rate} from '../base/format.js';
 import {Table} from '../widgets/table.js';
 import {bar, button} from '../widgets/parts.js';
-import {UNDOS_RUN} from '../widgets/undos.js';
+import {countFirst} from '../widgets/actions.js';
+import {effectsList} from '../widgets/effects.js';
 
 const failures = (b) => b.failed + b.timeout;
 
 const CHANGES = [
     {label: 'Close', past: 'closed', role: 'queue', fits: (b) => b.status === 'open',
         told: 'Only running tasks can add more. It ends with its last task.'},
-    {label: 'Requeue', past: 'requeued', fits: (b) => failures(b) > 0,
+    {label: 'Requeue', past: 'requeued', fits: (b) => failures(b) > 0, action: 'requeue',
         told: 'Its FAILED and TIMEOUT tasks run again.'},
-    {label: 'Stop', past: 'stopped', danger: true, fits: (b) => b.pending > 0,
-        told: `Its tasks are stopped, and nobody can add more. ${UNDOS_RUN} Tasks that depend on them fail.`},
-    {label: 'Delete', past: 'deleted', danger: true, fits: () => true,
-        told: `Its tasks are stopped and removed, with their results. ${UNDOS_RUN} Tasks that wait for them fail.`},
+    {label: 'Stop', past: 'stopped', danger: true, fits: (b) => b.pending > 0, action: 'stop',
+        told: 'Its tasks are stopped, and nobody can add more.'},
+    {label: 'Delete', past: 'deleted', danger: true, fits: () => true, action: 'stop',
+        told: 'All its tasks are removed, with their results and their children. Those that have not ended are '
+            + 'stopped first.'},
 ];
 
-function changeButton(name, {label, past, role = 'admin', danger, told}, done) {
+function changeButton(name, {label, past, role = 'admin', danger, told, action}, done) {
     const path = `/batches/${seg(name)}`;
     return button([label, h('span', {class: 'unseen'}, ` ${name}`)], role, async () => {
-        if (!await confirm(`${label} batch ${name}?`, told, label, {danger})) return;
+        const found = action && await countFirst('/tasks/actions', {action, filter: {batch: name}});
+        if (found === null || !await confirm(`${label} batch ${name}?`, told, label,
+            {danger, more: found && await effectsList(found)})) return;
         await (label === 'Delete' ? remove(path) : post(`${path}/${label.toLowerCase()}`));
         toast(`The batch was ${past}.`);
         await done();

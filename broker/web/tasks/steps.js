@@ -16,6 +16,7 @@ import {isUndoing, owedOf} from '../widgets/undos.js';
 
 const STEPS_SHOWN = 200;     /* the last ones, until the reader asks for all */
 const VALUE_SHOWN = 80;      /* characters, likewise */
+const AWAITED_MAX = 250;     /* of the children of one step, by a workflow at one time */
 const REST_FACTOR = 10;      /* between two looks, times how long the first took */
 
 /* A link to GROUP/ID. */
@@ -38,10 +39,12 @@ function value(step) {
             step.error_class && h('span', {class: 'sub'}, text(step.error_class))];
     }
     if (step.locked) return text(step.locked, 300);
+    if (step.status === 'INTERRUPTED') return 'The workflow has left this step unfinished.';
     if (step.timed_out) return 'No signal came.';
     if (step.status === 'WAITING' && step.until) return ['Ends ', when(step.until)];
     if (step.status === 'WAITING' && step.kind === 'step') return 'Waits for its limits.';
-    if (step.kind === 'undo') return step.result && ['Would call ', text(step.result, 60), '.'];
+    if (step.kind === 'undo')
+        return step.result && [step.status === 'RUNNING' ? 'Calls ' : 'Would call ', text(step.result, 60), '.'];
     if (step.result_bytes)
         return [`A large value of ${bytes(step.result_bytes)}. `, step.ref && download(refParts(step.ref))];
     if (step.result === null) return null;
@@ -86,13 +89,27 @@ function rowsOf(steps, children, hasEnded) {
     });
     const ends = rows.map((row) => {
         const start = Date.parse(row.start_time) || 0;
-        const stop = Date.parse(row.stop_time) || (hasEnded ? start : now());
+        const stop = Date.parse(row.stop_time) || (hasEnded || row.status === 'INTERRUPTED' ? start : now());
         return [start, Math.max(start, stop)];
     });
     const first = Math.min(...ends.map(([start]) => start));
     const whole = Math.max(...ends.map(([, stop]) => stop)) - first + 1;
     return {first, whole, rows: rows.map((row, i) => ({...row,
         place: ends[i].map((ms) => Math.floor(((ms - first) / whole) * 99))}))};
+}
+
+/* Says how many children of the open calls have ended. Redis counts only those that the workflow awaits,
+ * so for a large map it knows only a bound. */
+function childrenNote({reason}, steps) {
+    const awaited = Number(/^waits for (\d+) task/.exec(reason ?? '')?.[1]);
+    const sizes = steps.filter((step) => step.kind === 'call' && step.status === 'WAITING')
+        .map((step) => step.children.length);
+    const total = sizes.reduce((a, b) => a + b, 0);
+    if (!(total > 1 && awaited <= total)) return '';
+    const ended = `${count(total - awaited)} of ${count(total)} children`;
+    if (Math.max(...sizes) > AWAITED_MAX || total > 4 * AWAITED_MAX)
+        return `At most ${ended} have ended. The workflow now waits for ${count(awaited)} of the others.`;
+    return `${ended} ${total - awaited === 1 ? 'has' : 'have'} ended.`;
 }
 
 function name(row) {
@@ -122,6 +139,7 @@ export class Steps {
     constructor(changed) {
         this.changed = changed;
         this.steps = [];
+        this.running = []; /* the step that the worker has reported, and that is not stored yet */
         this.owed = []; /* undos */
         this.children = new Children();
         this.most = STEPS_SHOWN;
@@ -138,6 +156,7 @@ export class Steps {
             {say: 'Actions', cell: (row) => !row.ref && this.button(row)},
         ], {key: (row) => row.key});
         this.scale = h('span', {class: 'muted'});
+        this.note = h('b');
         this.earlier = h('button', {type: 'button', class: 'small', on: {click: () => {
             this.most = Infinity;
             this.draw(true);
@@ -145,7 +164,8 @@ export class Steps {
         }}});
         this.pager = h('div', {class: 'pager'}, this.earlier);
         this.node = h('section', {class: 'card flush steps', hidden: true},
-            h('div', {class: 'head'}, h('h2', null, 'Steps'), this.scale), this.table.node, this.pager);
+            h('div', {class: 'head'}, h('h2', null, 'Steps'), this.scale, this.note),
+            this.table.node, this.pager);
     }
 
     moreButton(step) {
@@ -165,7 +185,7 @@ export class Steps {
         }, {class: 'small nowrap'});
         if (step.mayRetry)
             return make('Retry from here', 'admin', () => retryFrom(this.task, step));
-        return step.kind === 'signal' && step.status === 'WAITING' && !ENDED.includes(this.task.status)
+        return step.kind === 'signal' && step.status === 'WAITING'
             && make('Send signal', 'queue', () => signalOne(this.task, step));
     }
 
@@ -180,19 +200,22 @@ export class Steps {
             || (this.owed.length > 0 && ENDED.includes(this.task.status));
     }
 
-    /* An undo has a row of its own until it has begun. */
+    /* An undo has a row of its own until it is stored. A run that undoes is at the first one. */
     owedRows() {
         const begun = new Set(this.steps.map((step) => step.name));
+        const {status, reason} = this.task;
+        const runs = status === 'RUNNING' && reason === 'undoing' && this.owed[0];
         return this.owed.filter((undo) => !begun.has(`${undo.name}#undo`)).slice(0, this.most)
-            .map(({name: step, result}) => ({key: `${step}#undo`, name: step, kind: 'undo', status: 'OWED',
-                result, error: null}));
+            .map((undo) => ({key: `${undo.name}#undo`, name: undo.name, kind: 'undo',
+                status: undo === runs ? 'RUNNING' : 'OWED', result: undo.result, error: null}));
     }
 
     draw(anew = false) {
         const {length} = this.steps;
         const {rows, first, whole} = rowsOf(this.steps.slice(-this.most), this.children,
             ENDED.includes(this.task.status));
-        rows.push(...this.owedRows());
+        rows.push(...this.running.map((step) => ({...step, key: step.name})), ...this.owedRows());
+        this.note.textContent = childrenNote(this.task, this.steps);
         /* New steps come last, so they move no row that the reader points at. */
         const grows = length <= this.most && rows.length > this.table.items.length;
         this.table.show(rows, {anew: anew || grows});
@@ -210,7 +233,9 @@ export class Steps {
         if ((state !== this.state || task.status === 'RUNNING') && began >= this.restsUntil) {
             const {steps} = await get(path, {group_name: task.group_name, pending: 1}, signal);
             /* A step that waits for its limits before a retry comes twice. */
-            this.steps = [...new Map(steps.filter((step) => step.kind !== 'undo')
+            const isUnstored = (step) => step.status === 'RUNNING' && !step.start_time;
+            this.running = steps.filter((step) => isUnstored(step) && !isUndoing(step));
+            this.steps = [...new Map(steps.filter((step) => step.kind !== 'undo' && !isUnstored(step))
                 .map((step) => [step.name, step])).values()];
             this.owed = task.status === 'COMPLETED' ? [] : owedOf(steps);
             this.state = state;

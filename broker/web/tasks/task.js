@@ -2,8 +2,8 @@
 /* One task: what it is, what became of it, why it does not run, and what can be
  * done about it. Its output follows while it runs. */
 import {h, redraw, toast} from '../base/dom.js';
-import {get, seg} from '../base/api.js';
-import {ACTIONS, actOnOne, fits} from '../widgets/actions.js';
+import {get, overview, seg} from '../base/api.js';
+import {ACTIONS, actOnOne, fits, undoWork} from '../widgets/actions.js';
 import {copy, edit} from './edit.js';
 import {happened} from './events.js';
 import {count, duration, pretty, short, tasks as some, time, visible} from '../base/format.js';
@@ -15,7 +15,6 @@ import {signalOne} from './signal.js';
 import {Steps, refLink} from './steps.js';
 import {Stream} from './stream.js';
 import {Tail} from './tail.js';
-import {undoWork} from '../widgets/undos.js';
 import {noteHolds} from '../widgets/holds.js';
 import {liftButton} from '../widgets/remedies.js';
 import {Table} from '../widgets/table.js';
@@ -207,7 +206,9 @@ class View {
             h('h2', null, 'Runs'), this.runs.node);
         this.lineage = card('Dependencies', this.graph);
         this.lineage.hidden = true;
-        this.ctx.root.append(this.progress, this.why, this.hold, this.error, this.steps.node,
+        this.body = h('div');
+        this.ctx.root.append(this.body);
+        this.body.append(this.progress, this.why, this.hold, this.error, this.steps.node,
             this.stream.node,
             h('div', {class: 'grid two gap'}, card('Task', [this.facts,
                 h('details', null, h('summary', null, 'Options'), this.options)]),
@@ -226,6 +227,7 @@ class View {
 
     show(task) {
         this.task = task;
+        this.body.hidden = false;
         this.group = task.group_name;
         const title = short(task.function, 60);
         if (this.heading.textContent !== title) this.heading.textContent = title;
@@ -262,9 +264,9 @@ class View {
         return [...fitting(task).map((name) => button(ACTIONS[name].label, 'admin',
             async () => {
                 if (name === 'run-now' && !await mayRunNow(task)) return;
-                if (!await actOnOne(name, task)) return;
-                if (name === 'delete') location.hash = lastList;
-                else await this.look();
+                const done = await actOnOne(name, task);
+                if (done === 'delete') location.hash = lastList;
+                else if (done) await this.look();
             }, {class: ACTIONS[name].warning ? 'danger' : ''})),
         this.steps.mayUndo(task) && button('Undo…', 'admin', async () => {
             if (await undoWork(task)) await this.look();
@@ -279,9 +281,28 @@ class View {
         task.args !== null && button('Queue again…', 'queue', () => copy(this.task))];
     }
 
+    /* Takes away what was shown of a task that is not there. Returns the error to show instead. */
+    async showMissing(problem) {
+        this.stream.close();
+        this.body.hidden = true;
+        this.put('tools', null, () => null);
+        this.put('state', null, () => this.task && badge('DELETED'));
+        document.title = `${this.heading.textContent} · Stint`;
+        const {groups} = await overview(10000, this.ctx.signal);
+        const archived = groups.find((g) => g.unarchived !== undefined && g.group_name === (this.group ?? g.group_name));
+        if (this.task) problem.message = 'This task has been deleted';
+        if (archived) {
+            problem.message += `. The group ${archived.group_name} has an archive, so look there: `
+                + `stint archive FOLDER --find ${this.id}`;
+        }
+        return problem;
+    }
+
     async look() {
         const {signal} = this.ctx;
-        const task = await get(this.path, {...this.fields, output: 1, runs: 1}, signal);
+        const task = await get(this.path, {...this.fields, output: 1, runs: 1}, signal).catch(async (e) => {
+            throw e.status === 404 ? await this.showMissing(e) : e;
+        });
         await noteHolds([task], signal);
         this.show(task);
         /* It may be long: only when something happened. */
@@ -290,7 +311,7 @@ class View {
         this.stream.look(task, state);
         await this.steps.look(task, state, `${this.path}/steps`, signal);
         this.showTools(task);
-        const told = waits(task) || this.steps.concernUndos()
+        const told = waits(task) || task.reason === 'being stopped' || this.steps.concernUndos()
             ? await get(`${this.path}/why`, this.fields, signal) : null;
         this.put('why', told && [told.reason, told.ahead], () => told && h('p',
             {class: 'notice'}, waits(task) && h('b', null, 'Why it does not run: '),
@@ -304,7 +325,9 @@ class View {
     }
 
     async lookAround() {
-        const {nodes} = await get(`${this.path}/graph`, this.fields, this.ctx.signal);
+        const {nodes} = await get(`${this.path}/graph`, this.fields, this.ctx.signal)
+            .catch((e) => (e.status === 404 ? {} : Promise.reject(e))); /* look() says that. */
+        if (!nodes) return;
         this.put('graph', nodes, () => graph(nodes, {id: this.id,
             group_name: this.group}));
         this.lineage.hidden = !this.graph.firstChild;

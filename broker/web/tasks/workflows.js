@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Workflows by function and state, and the step at which each stands. */
 import {h, redraw} from '../base/dom.js';
-import {ageNote, get, madeAt} from '../base/api.js';
+import {ageNote, get, madeAt, seg} from '../base/api.js';
 import {actOnOne} from '../widgets/actions.js';
 import {address, nameField} from '../widgets/filter.js';
 import {count, shortId} from '../base/format.js';
@@ -20,12 +20,15 @@ const STATES = {
     completed: {status: 'COMPLETED'},
 };
 const WAITS = {sleep: 'sleeps', signal: 'waits for a signal', call: 'waits for its children'};
+const OWING_MAX = 100;
 
+const refOf = (task) => `${task.group_name}/${task.id}`;
 const capital = (word) => word[0].toUpperCase() + word.slice(1);
 
 /* What the workflow does at its step. */
-function doing({state, step, task}) {
+function doing({state, step, task, why}) {
     if (state === 'completed') return null;
+    if (why) return h('span', {class: 'sub'}, text(why, 200));
     const error = step?.error ?? task.error;
     if (error && ['failed', 'retrying'].includes(state))
         return h('span', {class: 'sub bad-text'}, text(lastLine(error), 200));
@@ -39,7 +42,22 @@ function doing({state, step, task}) {
 function standing(w) {
     const isPast = w.step?.status === 'COMPLETED';
     return [w.step && (w.state === 'completed' ? h('span', {class: 'muted'}, 'at its end')
-        : [isPast && 'after ', h('b', null, text(w.step.name, 60))]), doing(w)];
+        : [isPast && 'after ', h('b', null, text(w.step.name, 60))]), doing(w),
+    w.owes && h('span', {class: 'sub warn-text'}, 'It owes undos.')];
+}
+
+/* Sets `owes` of the workflows that owe undos, and returns their number as a text, if there are any.
+ * Sets `why` of those that are due later for another reason than their step, as for code that has a patch. */
+async function explain(workflows, {group_name, function: fn}, signal) {
+    const owing = await get('/tasks', {group_name, function: fn, owing: true, limit: OWING_MAX}, signal);
+    const refs = new Set(owing.tasks.map(refOf));
+    await Promise.all(workflows.map(async (w) => {
+        w.owes = refs.has(refOf(w.task));
+        if (w.state !== 'waiting' || w.step?.until === w.task.next_run_time || !/^due in/.test(w.task.reason)) return;
+        /* It may have been deleted meanwhile. */
+        w.why = (await get(`/tasks/${seg(refOf(w.task))}/why`, null, signal).catch(() => ({}))).reason;
+    }));
+    return refs.size > 0 && `${count(refs.size)}${owing.cursor ? '+' : ''}`;
 }
 
 function countsTable(filter) {
@@ -70,7 +88,7 @@ function listTable(done) {
             && button(['Requeue', h('span', {class: 'unseen'}, ` ${task.id}`)], 'admin', async () => {
                 if (await actOnOne('requeue', task)) await done();
             }, {class: 'small'})},
-    ], {key: ({task}) => `${task.group_name}/${task.id}`});
+    ], {key: ({task}) => refOf(task)});
 }
 
 function form(filter) {
@@ -107,9 +125,14 @@ export function page(ctx) {
     const counts = countsTable(filter);
     const countsCard = h('div', {class: 'card flush', hidden: true}, counts.node);
     const note = h('p', {class: 'empty'}, 'Counting…');
+    const owed = h('p', {class: 'notice warn', hidden: true});
     const look = async () => {
         const told = await get('/workflows', filter, ctx.signal);
         await noteHolds(told.workflows.map((w) => w.task), ctx.signal);
+        const n = await explain(told.workflows, filter, ctx.signal);
+        redraw(owed, n && h('a', {href: address({group_name: filter.group_name, function: filter.function,
+            owing: '1'})}, `Failed workflows that owe undos: ${n}`));
+        owed.hidden = !n;
         counts.show(told.functions);
         countsCard.hidden = told.functions.length === 0;
         list.show(told.workflows);
@@ -118,6 +141,6 @@ export function page(ctx) {
     };
     const list = listTable(look);
     ctx.head('Workflows');
-    ctx.root.append(countsCard, form(filter), h('div', {class: 'card flush'}, list.node, note));
+    ctx.root.append(owed, countsCard, form(filter), h('div', {class: 'card flush'}, list.node, note));
     ctx.every(5000, look);
 }

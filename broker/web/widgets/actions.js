@@ -7,16 +7,13 @@ import {confirm, number, progress} from './dialog.js';
 import {count, short, tasks, time} from '../base/format.js';
 import {zone} from '../base/zone.js';
 import {declaredText} from './declared.js';
-import {UNDOS_RUN, undosText} from './undos.js';
+import {addEffects, effectsList, foresee} from './effects.js';
 import {mayRunNow} from './waits.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
 const FUNCTIONS_MAX = 10; /* that a dialog names */
 const DEPENDENTS = 'the tasks that failed because of them';
-const FOLLOWERS = {
-    stop: 'Dependent tasks fail, a workflow’s children stop, and a child’s workflow may fail.',
-    delete: 'Tasks that wait for a deleted one fail, and a workflow’s children are stopped and deleted.',
-};
+const FORESEEN = ['stop', 'delete', 'requeue']; /* whose dialogs list their effects */
 
 const moment = (text) => (/^\d{4}-/.test(text) ? `${time(text)} ${zone()}` : text);
 /* How a dialog names each part of a filter. */
@@ -62,7 +59,7 @@ export const ACTIONS = {
         method: 'POST',
         states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
         skips: {},
-        warning: 'What is running gets SIGTERM, then SIGKILL, and is not tried again.',
+        warning: 'A stopped task is not tried again.',
     },
     'enable': {
         label: 'Enable',
@@ -134,10 +131,9 @@ export function functionList({functions}) {
 }
 
 /* What the action needs to know: null if the reader left. `offer`: the words for
- * the dependents that a requeue can include. `note` says what else will happen, `scope` is the
- * filter in words, and `priority` the one that the tasks have now. `undos` replaces the warning,
- * and is undefined if nobody has read the steps. */
-async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = '', undos} = {}) {
+ * the dependents that a requeue can include. `note` says what else will happen, `scope` has the
+ * filter and the effects, and `priority` is the one that the tasks have now. */
+async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = ''} = {}) {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -153,15 +149,13 @@ async function ask(action, what, sure, many = 1, {offer, note = '', scope, prior
         h('label', {class: 'check'}, reset,
             'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
         const yes = await confirm(`Requeue ${what}?`,
-            'Goes back to QUEUED and runs again. A workflow goes on where it has stopped, but a '
-            + `COMPLETED one repeats all its steps.${note}`, verb, {more});
+            `A requeued task goes back to QUEUED, and runs again.${note}`, verb, {more});
         return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
     }
     if (!warning && !sure) return {};
     const danger = Boolean(warning);
     const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
-    const owed = action === 'stop' && undos === undefined ? ` ${UNDOS_RUN}` : '';
-    const yes = await confirm(`${verb} ${what}?`, `${undos || (warning ?? '')}${owed}${later}${note}`, verb,
+    const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}${note}`, verb,
         {danger, more: scope, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }
@@ -180,21 +174,25 @@ export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
         : '';
 }
 
-/* Says which other tasks a stop or a deletion of this one takes. null if the reader stopped the count. */
-export async function foresee(action, {group_name, id}) {
-    const body = {action, filter: {group_name, id}, dry_run: true};
-    const first = await post('/tasks/actions', body);
-    const found = first.cursor ? await countFirst('/tasks/actions', body) : first;
-    return found && endedText(found.others_ended, action);
+/* Offers to stop a workflow that owes undos. Returns true if it was stopped. */
+export async function undoWork(task, title = 'Undo the work of this workflow?', why = '', verb = 'Undo') {
+    const more = await effectsList(await foresee('stop', [task]), true);
+    if (!await confirm(title, `${why}A stop runs its undos.`, verb, {danger: true, more})) return false;
+    await act('stop', task);
+    toast('The workflow undoes its work.');
+    return true;
 }
 
-/* One task, with a question where it takes something away. True if it was done. */
+/* One task, with a question where it takes something away. Returns the action that was done, or false. */
 export async function actOnOne(action, task) {
-    const others = FOLLOWERS[action] ? await foresee(action, task) : '';
-    if (others === null) return false;
-    const note = others + (action === 'delete' || action === 'priority' ? await declaredText(task) : '');
-    /* A workflow whose steps cannot be read can still be stopped. */
-    const undos = action === 'stop' && await undosText(task).catch(() => undefined);
+    const found = FORESEEN.includes(action) && await foresee(action, [task]);
+    if (found.effects?.owes_undos) {
+        return await undoWork(task, 'Stop this workflow first?',
+            'It owes undos, so you can delete it only when they have run. ', 'Stop it first') && 'stop';
+    }
+    const scope = found && await effectsList(found, true);
+    const undos = found.effects?.undoes ?? found.effects?.undoes_after_step;
+    const note = action === 'delete' || action === 'priority' ? await declaredText(task) : '';
     /* With too many dependents to count, the task can still be requeued alone. */
     const {dependents} = action === 'requeue'
         ? await act(action, task, {dependents: true, dry_run: true}).catch((e) => {
@@ -202,20 +200,21 @@ export async function actOnOne(action, task) {
             toast(e.message, true);
             return {};
         }) : {};
-    const extra = await ask(action, 'this task', false, 1, {note, undos, priority: task.priority ?? 0,
+    const extra = await ask(action, 'this task', false, 1, {note, scope, priority: task.priority ?? 0,
         offer: dependents > 0 && `the ${tasks(dependents)} that failed because of it`});
     if (!extra) return false;
     const told = await act(action, task, extra);
     const {past} = ACTIONS[action];
     toast(action === 'stop' && told.running
-        ? undos ? 'The workflow undoes its work.' : 'Its worker was told to stop it.'
+        ? undos ? 'The workflow undoes its work.'
+            : found.effects.cancelled ? 'Its worker was told to stop it.' : 'The task is being stopped.'
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
             told?.runs_once ? ' Its stop_time has passed, so it does not repeat.' : ''}${
             told.warning ? ` Warning: ${told.warning}.` : ''}${undoneText(told)}${
             told.skips_runs_since
                 ? ` It skips the runs that have been due since ${time(told.skips_runs_since)}.` : ''}${
             told.dependents ? ` ${tasks(told.dependents)} will follow it.` : ''}`);
-    return true;
+    return action;
 }
 
 /* Those that were chosen in a list. One call changes them all, so that none runs or
@@ -223,7 +222,8 @@ export async function actOnOne(action, task) {
 export async function actOnSome(action, chosen) {
     const [priority, other] = new Set(chosen.map((task) => task.priority ?? 0));
     const extra = await ask(action, tasks(chosen.length), true, chosen.length, {offer: DEPENDENTS,
-        priority: other === undefined ? priority : '', note: FOLLOWERS[action] && ` ${FOLLOWERS[action]}`});
+        priority: other === undefined ? priority : '',
+        scope: FORESEEN.includes(action) && await effectsList(await foresee(action, chosen))});
     if (!extra || (action === 'run-now' && !await mayRunNow(...chosen.filter((task) => task.kind !== 'later'
         && task.kind !== 'due')))) return false;
     const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
@@ -235,16 +235,12 @@ export async function actOnSome(action, chosen) {
     return true;
 }
 
-const endedText = (n, action) => (n ? ` This also affects ${count(n)} other ${n === 1 ? 'task' : 'tasks'}. ${
-    FOLLOWERS[action] ?? FOLLOWERS.delete}` : '');
-
-/* Says which tasks an action leaves out, and which others it would end. */
-export function othersText({lone_children: lone, skipped, others_ended: others}, action) {
+/* Says which tasks an action leaves out. */
+export function othersText({lone_children: lone, skipped}, action) {
     const why = {'purge': 'they are schedules, workflows that have begun, or their children',
         'run-now': 'they wait for a signal', 'delete': 'they are schedules, or owe undos'}[action] ?? 'they are schedules';
     return (lone ? ` Left out, because their workflows have gone on without them: ${tasks(lone)}.` : '')
-        + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '')
-        + endedText(others, action);
+        + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '');
 }
 
 /* Says why an action has reached fewer or more tasks than were counted for it. */
@@ -275,12 +271,13 @@ async function steps(title, path, body, sum, told) {
     return progress(title, async () => {
         const got = await post(path, cursor ? {...body, cursor} : body);
         for (const name of ['matched', 'done', 'failed', 'scanned', 'needed', 'kept_failures',
-            'lone_children', 'skipped', 'others_ended'])
+            'lone_children', 'skipped'])
             sum[name] += got[name] ?? 0;
         for (const [kind, n] of Object.entries(got.kinds ?? {}))
             sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
         for (const row of got.functions ?? [])
             sum.functions.set(row.function, (sum.functions.get(row.function) ?? 0) + row.tasks);
+        addEffects(sum.effects, got.effects);
         sum.why = got.reason ?? sum.why;
         cursor = got.cursor ?? null;
         return {...told(sum), more: cursor !== null};
@@ -288,7 +285,7 @@ async function steps(title, path, body, sum, told) {
 }
 
 const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept_failures: 0,
-    lone_children: 0, skipped: 0, others_ended: 0, why: null, kinds: {}, functions: new Map()});
+    lone_children: 0, skipped: 0, effects: {}, why: null, kinds: {}, functions: new Map()});
 
 /* What a deletion by status has left, or nothing. */
 export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
@@ -297,7 +294,8 @@ export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.`
  * A purge also adds its counts to `kinds`. */
 export async function countFirst(path, body, kinds = {}) {
     const sum = {...none(), kinds};
-    const through = await steps('Counting', path, {...body, dry_run: true, by_function: true}, sum,
+    const effects = FORESEEN.includes(body.action ?? 'delete');
+    const through = await steps('Counting', path, {...body, dry_run: true, by_function: true, effects}, sum,
         (n) => ({text: `${tasks(n.matched)} of ${count(n.scanned)} looked at`,
             share: null}));
     return through ? sum : null;
@@ -339,7 +337,8 @@ export async function actOnAll(action, filter, error = null) {
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    const scope = [filterList(filter, error), !filter.function && functionList(found)];
+    const scope = [filterList(filter, error), !filter.function && functionList(found),
+        FORESEEN.includes(action) && await effectsList(found)];
     if (!extra) extra = await ask(action, what, true, counted, {offer: DEPENDENTS, note, scope});
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change', {more: scope})) return false;

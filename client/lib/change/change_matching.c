@@ -98,6 +98,16 @@ static void task_hear(struct acting *a, const struct redisReply *row)
         a->on_row(a, row, group, why.code ? &why : NULL);
 }
 
+static void effect_hear(const struct acting *a, const struct redisReply *row)
+{
+    group_name group;
+    size_t len;
+    const char *part = reply_str(row, 3, &len);
+    snprintf(group, sizeof(group), "%.*s", (int)part_group_len(part), part);
+    a->on_effect(reply_str(row, 1, &len), reply_i64(row, 2), group,
+                 reply_str(row, 4, &len), a->o.arg);
+}
+
 /* Makes one call, and passes on what it tells. */
 static int act_step(struct acting *a, struct stint_err *err)
 {
@@ -109,6 +119,8 @@ static int act_step(struct acting *a, struct stint_err *err)
             count_hear(&a->sum, row);
         } else if (word_is(row, 0, "task")) {
             task_hear(a, row);
+        } else if (word_is(row, 0, "effect") && a->on_effect != NULL) {
+            effect_hear(a, row);
         } else if (word_is(row, 0, "found") && a->o.on_found != NULL) {
             struct status_box b;
             struct task_state st;
@@ -154,6 +166,7 @@ static int act_open(stint *s, struct acting *a, const struct group_list *groups,
         {"dry_run", flag(o->dry_run)},
         {"purge", flag(o->purge)},
         {"now", flag(o->now)},
+        {"effects", flag(a->on_effect != NULL)},
         {"most", "500"},
     };
     a->t.p = (struct procedure){.s = s,
@@ -265,11 +278,13 @@ static int act_run(stint *s, struct acting *a, const struct group_list *groups,
     return 0;
 }
 
-int act_in_groups(stint *s, const struct stint_act_options *o,
-                  const struct group_list *groups, struct stint_acted *acted,
-                  char **cursor, struct stint_err *err)
+static int act_by_filter(stint *s, const struct stint_act_options *o,
+                         const struct group_list *groups, effect_fn on_effect,
+                         struct stint_acted *acted, char **cursor,
+                         struct stint_err *err)
 {
     struct acting a = {.o = STINT_ACT_OPTIONS_INIT,
+                       .on_effect = on_effect,
                        .filter = STINT_SEARCH_OPTIONS_INIT,
                        .sum = STINT_ACTED_INIT};
     struct stint_err why = {0};
@@ -281,6 +296,21 @@ int act_in_groups(stint *s, const struct stint_act_options *o,
     int rc = tour_close(&a.t, act_run(s, &a, groups, cursor, &why), &why);
     sized_write(acted, &a.sum);
     return rc ? err_set(err, why.code, "%s", why.text) : 0;
+}
+
+int act_in_groups(stint *s, const struct stint_act_options *o,
+                  const struct group_list *groups, struct stint_acted *acted,
+                  char **cursor, struct stint_err *err)
+{
+    return act_by_filter(s, o, groups, NULL, acted, cursor, err);
+}
+
+int stint_private_foresee(stint *s, const struct stint_act_options *o,
+                          effect_fn fn, struct stint_acted *acted,
+                          char **cursor, struct stint_err *err)
+{
+    ERR_OWN(err);
+    return act_by_filter(s, o, NULL, fn, acted, cursor, err);
 }
 
 int stint_act(stint *s, const struct stint_act_options *o,

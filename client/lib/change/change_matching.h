@@ -3,6 +3,7 @@
 #ifndef STINT_LIB_CHANGE_MATCHING_H
 #define STINT_LIB_CHANGE_MATCHING_H
 
+#include "change_named.h"
 #include "change_task.h"
 #include "look/search.h"
 
@@ -33,6 +34,7 @@ struct acting {
      * was refused. */
     void (*on_row)(struct acting *a, const struct redisReply *row,
                    const char *group, const struct stint_err *why);
+    effect_fn on_effect; /* may be NULL */
     void *arg;
     int is_stopped; /* on_row may set it to end the action. */
 };

@@ -132,6 +132,27 @@ int stint_change_tasks(stint *s, const char *action, int priority,
     return stint_private_change_tasks(s, &o, group, ids, n, fn, arg, err);
 }
 
+static int foreseen_count(const char *, int, const struct stint_err *why,
+                          void *arg)
+{
+    struct stint_acted *acted = arg;
+    acted->matched++;
+    acted->failed += why != NULL;
+    return 0;
+}
+
+int stint_private_foresee_tasks(stint *s, const struct stint_act_options *o,
+                                const char *const *ids, size_t n, effect_fn fn,
+                                struct stint_acted *acted,
+                                struct stint_err *err)
+{
+    ERR_OWN(err);
+    return named_change(
+        s, (struct acting){.o = *o, .on_effect = fn},
+        (struct named){.on_changed = foreseen_count, .arg = acted}, NULL, ids,
+        n, err);
+}
+
 static struct acting requeue_of(unsigned flags, const char *from_step)
 {
     return (struct acting){

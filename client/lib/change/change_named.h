@@ -22,6 +22,23 @@ stint_private_requeue(stint *s, const char *group, const char *const *ids,
                       unsigned flags, stint_requeued_fn fn, void *arg,
                       struct stint_err *err);
 
+/* Receives the `arg` of the options, and an effect that an action would have on n
+ * tasks (lua/acting/effects.lua). `id` is one of them, or is empty. */
+typedef void (*effect_fn)(const char *name, int64_t n, const char *group,
+                          const char *id, void *arg);
+
+/* Does what stint_act does in a dry run, and passes the effects to `fn`. */
+STINT_API STINT_CHECKED int
+stint_private_foresee(stint *s, const struct stint_act_options *o, effect_fn fn,
+                      struct stint_acted *acted, char **cursor,
+                      struct stint_err *err);
+
+/* Does the same for the tasks with these ids, in one call. */
+STINT_API STINT_CHECKED int
+stint_private_foresee_tasks(stint *s, const struct stint_act_options *o,
+                            const char *const *ids, size_t n, effect_fn fn,
+                            struct stint_acted *acted, struct stint_err *err);
+
 /* Does what stint_signal_named does. Unless `step` is NULL, the signal is refused
  * if that step does not wait for one. */
 STINT_API STINT_CHECKED int

@@ -9,8 +9,10 @@
 struct redisReply;
 
 /* Works like stint_task_steps. `with_pending` adds the step that waits for its
- * limits, as WAITING, and then the stored undos. These have the kind "undo", the
- * name of their step, and the name of their function as the result. */
+ * limits, as WAITING, and the one that its worker has reported, as RUNNING. The
+ * stored undos follow. These have the kind "undo", the name of their step, and
+ * the name of their function as the result. A step that the workflow has left at
+ * its end is then INTERRUPTED. */
 STINT_API STINT_CHECKED int
 stint_private_task_steps(stint *s, const char *group, const char *id,
                          int with_pending, stint_step_fn fn, void *arg,

@@ -26,9 +26,14 @@ local undo = require 'features.workflows.undo'
 
 local stopping = {}
 
+-- Returns a true value if a stop lets the step of the RUNNING task end, and does not cancel its run.
+function stopping.lets_step_end(r)
+    return phases.owes_undos(r) and (r.lets_step_end or not r.stopping)
+end
+
 -- Marks a RUNNING task as stopping, and tells its worker. A broadcast has no worker of its own.
 local function stop_running(w, id, r, task, now, only_run)
-    local is_gentle = phases.owes_undos(r) and (r.lets_step_end or not r.stopping) and '1' or nil
+    local is_gentle = stopping.lets_step_end(r) and '1' or nil
     if r.stopping and is_gentle == r.lets_step_end
         and (only_run or not r.restart_at and not r.stops_run) then
         return

@@ -14,6 +14,8 @@
 --              - `task PART ID INDEX ROLE CODE WORD KIND KEPT FORGOTTEN WARNING`: CODE and WORD
 --                are a refusal, or CODE is empty and WORD is the verb's verdict.
 --              - `found ROW`: a task before its change, as `find_tasks` tells it.
+--              - `effect NAME N PART ID`: the action would have this effect on N tasks, of which
+--                ID is one or is empty. `lua/acting/effects.lua` has the names.
 --              - `warning TEXT`: for the caller's log.
 --   asks       Questions of these forms:
 --              - `test ROW`: 1 if the task fits the filters `text`, `error` and `error_digest`,

@@ -180,7 +180,7 @@ local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
 end
 
 local function starts_over(r, reset)
-    return reset == '1' or r.has_undone or r.status == 'COMPLETED' and not find(reset, '^=')
+    return reset == '1' or phases.starts_over(r, find(reset, '^='))
 end
 
 -- Returns an error reply if the steps that the task keeps stem from an older value of a session.

@@ -7,7 +7,9 @@
 --   ARGV[3] id       The id of a task.
 --   ARGV[4] ticket   The ticket of the run, or `-` if the caller only looks. With `=`, it looks
 --                    at the steps as the next run would get them. `+` is like `-`, but a step
---                    that waits for its limits comes last, as WAITING.
+--                    that waits for its limits comes last, as WAITING. A step that the worker has
+--                    reported as under way is then RUNNING, and one that a workflow has left at
+--                    its end is INTERRUPTED.
 --   ARGV[5] from     The index of the first step to return. Empty means 0.
 --   ARGV[6] version  Stands for the steps that the caller has cached, and is empty if it has
 --                    none. While it matches the journal, the page leaves out those that cannot
@@ -29,11 +31,35 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local ENDED = require('base.records').ENDED
 local texts = require 'base.texts'
 local cached_steps = require 'features.workflows.cached_steps'
 local journal = require 'features.workflows.journal'
 local signals = require 'features.workflows.signals'
 local steps = require 'features.workflows.steps'
+
+-- Returns the name of the step that the worker has reported as under way (verbs/run/progress.lua).
+local function running_name(r)
+    local name = r.status == 'RUNNING' and not r.run_waits and string.match(r.open_step or '', ':(.+)$')
+    return name and texts.decode(name)
+end
+
+-- Returns the status that a step has now, which may differ from the stored one.
+local function present_status(r, step)
+    if journal.ENDED[step.status] then
+        return step.status
+    elseif ENDED[r.status] or r.ending and not string.find(step.name, '#undo$') then
+        return 'INTERRUPTED'
+    end
+    return step.status == 'RETRYING' and step.name == running_name(r) and 'RUNNING' or step.status
+end
+
+-- Adds a step that the journal lacks.
+local function add_unstored(reply, r, status, since, name)
+    local n = #reply
+    reply[n + 1] = string.format('%s step %s 0 %s 0 0 %s', r.step_count or '0', status, since, name)
+    reply[n + 2], reply[n + 3] = '', ''
+end
 
 return function(KEYS, ARGV)
     local base, id, ticket, from = KEYS[1], ARGV[3], ARGV[4] == '+' and '-' or ARGV[4], ARGV[5] or ''
@@ -66,14 +92,20 @@ return function(KEYS, ARGV)
             step.attempts, step.deadline = journal.tries(r, step), journal.retry_time(r, step, now)
         elseif step.kind == 'signal' and step.status == 'WAITING' and ticket ~= '-' then
             reply[step.at + 1] = signals.with_list(step) or ''
+        elseif ARGV[4] == '+' then
+            step.status = present_status(r, step)
         end
         reply[step.at] = journal.head(step)
     end
-    if ARGV[4] == '+' and r.own_limits and reply[3] == '' then
-        local n = #reply
-        reply[n + 1] = string.format('%s step WAITING 0 %s 0 0 %s', r.step_count or '0', r.wanted_since,
-                                     texts.decode(r.wanted_by))
-        reply[n + 2], reply[n + 3] = '', ''
+    if ARGV[4] == '+' and reply[3] == '' then
+        local running = running_name(r)
+        if r.own_limits then
+            local name = texts.decode(r.wanted_by)
+            add_unstored(reply, r, present_status(r, {name = name, status = 'WAITING'}), r.wanted_since, name)
+        end
+        if running and not journal.find(base, id, r, running) then
+            add_unstored(reply, r, 'RUNNING', '0', running)
+        end
     end
     if version then
         reply[#reply + 1] = num(cache.count)
