@@ -61,6 +61,14 @@ def ship():
         run.wait_for("go")
     run.step("post", remind)
 
+carts = stint.session("cart", ttl="30d")
+
+@stint.task
+def put(what):
+    if what == "piano":
+        stint.current_run().wait_for("go")
+    carts.store([*carts.load([]), what])
+
 @stint.task
 def chat():
     for token in ["\U0001f469", "\u200d\U0001f4bb \u0645\u06cc\u200c\u0631\u0648\u0645\r", "\nad\u200dmin"]:
@@ -205,10 +213,30 @@ async function patches(f) {
     writeFileSync(join(f.dir, 'rolled-back'), '');
     await stop(f.worker, 'SIGTERM');
     f.worker = f.deploy();
-    f.stint('signal-task', 'ship', '--name', 'go');
+    f.stint('signal', 'ship', '--name', 'go');
+    await says(f, 'ship', 'the patch carrier');
     const page = await open('#/workflows?function=ship', f.url);
     await rows(page).getByText('the patch carrier, and waits for code that has it').waitFor();
     await check(page, 'page-patch');
+}
+
+async function carts(f) {
+    const put = (id) => queue({function: 'put', id, args: [id], limits: ['cart/7']}, 1, ...f.at);
+    put('tea');
+    await until('the session has a value', () => count(f, '--function', 'put', '--status', 'COMPLETED') === 1);
+    put('piano');
+    await says(f, 'piano', 'waits for the signal');
+    const page = await open('#/tasks/main/tea', f.url);
+    const card = page.locator('section', {has: page.getByRole('heading', {name: 'Session cart/7'})});
+    contains('a task shows its session', '"tea"', await card.locator('pre').innerText());
+    await card.getByRole('link', {name: 'piano'}).scrollIntoViewIfNeeded();
+    await check(page, 'page-session');
+
+    f.stint('stop-task', 'piano');
+    put('jam');
+    await until('the session has changed', () => count(f, '--function', 'put', '--status', 'COMPLETED') === 2);
+    await go(page, '#/tasks/main/piano', 'put');
+    await press(await asks(head(page), 'Requeue', 'Requeue this task?', 'can only start over'), 'Cancel');
 }
 
 async function hiddenChat(f) {
@@ -223,5 +251,5 @@ async function hiddenChat(f) {
 }
 
 export const workflowTruths = incident(async (f) => {
-    for (const play of [runningSteps, family, patches, hiddenChat, maps]) await play(f);
+    for (const play of [runningSteps, family, patches, carts, hiddenChat, maps]) await play(f);
 }, TASKS, {needsHistory: false});

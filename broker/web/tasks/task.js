@@ -11,6 +11,7 @@ import {graph} from './graph.js';
 import {ENDED, badge, button, facts, groupLink, isSchedule, limitLinks, moment, text, waits,
     when} from '../widgets/parts.js';
 import {largeResult} from './large_result.js';
+import {sessionCard, sessionsOf} from './sessions.js';
 import {signalOne} from './signal.js';
 import {Steps, refLink} from './steps.js';
 import {Stream} from './stream.js';
@@ -188,9 +189,10 @@ class View {
         this.fields = {group_name: this.group};
         this.texts = {}; /* what stands where, so that it is drawn only when it changed */
         for (const name of ['state', 'tools', 'progress', 'why', 'hold', 'facts', 'args', 'vars',
-            'result', 'saved', 'error', 'time', 'graph', 'options'])
+            'result', 'saved', 'error', 'time', 'graph', 'options', 'sessions'])
             this[name] = h(name === 'state' || name === 'tools' ? 'span' : 'div');
         this.tools.className = 'row';
+        this.knownSessions = new Map();
         this.output = new Tail('Output');
         this.stream = new Stream(ctx.signal);
         this.runs = runsTable();
@@ -213,7 +215,7 @@ class View {
             h('div', {class: 'grid two gap'}, card('Task', [this.facts,
                 h('details', null, h('summary', null, 'Options'), this.options)]),
                 card('History', this.time)),
-            this.output.node, this.result, this.saved,
+            this.output.node, this.result, this.saved, this.sessions,
             h('div', {class: 'grid two'}, this.args, this.vars), this.lineage,
             this.runsCard);
     }
@@ -332,12 +334,20 @@ class View {
             group_name: this.group}));
         this.lineage.hidden = !this.graph.firstChild;
     }
+
+    async lookAtSessions() {
+        if (this.task.status === this.sessionsAt?.status && Date.now() < this.sessionsAt.until) return;
+        this.sessionsAt = {status: this.task.status, until: Date.now() + 5000};
+        const all = await sessionsOf(this.task, this.knownSessions, this.ctx.signal);
+        this.put('sessions', all, () => all.map((one) => sessionCard(one, this.task)));
+    }
 }
 
 export function page(ctx) {
     const view = new View(ctx);
     ctx.every(1000, async () => {
         await view.look();
+        await view.lookAtSessions();
     });
     ctx.every(5000, () => view.lookAround());
 }
