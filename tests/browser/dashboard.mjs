@@ -15,7 +15,8 @@ import {agenda, ages, counts, deadWorker} from './agenda.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
-import {audit, sessions} from './proxy.mjs';
+import {problems} from './problems.mjs';
+import {audit, overTls, sessions} from './proxy.mjs';
 import {stopAll} from './servers.mjs';
 import {absences, missingShard, nextTimes} from './truths.mjs';
 import {workflow} from './workflow.mjs';
@@ -35,7 +36,7 @@ const all = [
         longSearch, editing, again, family, agenda, counts, ages, deadWorker, failedChild}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,
         workflow, typed, nextTimes, missingShard}],
-    [WIDE, {overviewTruths, taskPages}],
+    [WIDE, {overviewTruths, taskPages, problems, overTls}],
     [NARROW, {lostAnswers, limitForm, absences}],
     [WIDE, {colleagues, consequences, smallThings, deaths}],
     [WIDE, {limitDialogs, workflowTruths}],

@@ -6,7 +6,7 @@ import {carryOut, countFirst, functionList, neededText, othersText} from '../wid
 import {breakerButton, breakerCard} from './breaker.js';
 import {confirm, number} from '../widgets/dialog.js';
 import {effectsList} from '../widgets/effects.js';
-import {brief, count, duration, tasks, visible} from '../base/format.js';
+import {brief, count, counted, duration, tasks, visible} from '../base/format.js';
 import {KINDS} from '../widgets/filter.js';
 import {charts, history, spanChoice} from '../widgets/history.js';
 import {limits} from './limits.js';
@@ -59,7 +59,7 @@ function tiles(g) {
             ? `none can run ${tasks(g.unknown)}` : 'for this group',
         {href: '#/workers', bad: g.due > 0 && g.workers === 0}),
         tile('Not ready', count((g.disabled ?? 0) + (g.waiting ?? 0)),
-            `${count(g.disabled)} disabled, ${count(g.waiting)} wait for others`),
+            `${count(g.disabled)} disabled, ${counted(g.waiting, 'waits', 'wait')} for others`),
         archiveTile([g]),
     ];
 }
@@ -119,7 +119,7 @@ function tools(g, look) {
                 g.parts || 1, 1, 64, 'Set');
             if (n === null) return;
             await post(`${path}/parts`, {parts: n});
-            toast(`The group has ${count(n)} ${n === 1 ? 'part' : 'parts'}.`);
+            toast(`The group has ${counted(n, 'part')}.`);
             await look();
         }),
         breakerButton(g.group_name),

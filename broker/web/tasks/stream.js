@@ -2,7 +2,7 @@
 /* The values that a task emits, as they come. A browser has only six connections to the broker,
  * so a page that nobody sees gives its own up. */
 import {query, seg} from '../base/api.js';
-import {count, visible} from '../base/format.js';
+import {counted, visible} from '../base/format.js';
 import {readAnswer} from '../base/values.js';
 import {Tail} from './tail.js';
 
@@ -13,7 +13,7 @@ const AGAIN_MS = 5000;     /* until it connects again after an error */
 
 /* Strings run on, as the tokens of an answer do. Anything else gets a line of its own. */
 function pieceOf({id, step = '', value, missed, locked}) {
-    const text = missed ? `… ${count(missed)} values are missing …`
+    const text = missed ? `… ${counted(missed, 'value is', 'values are')} missing …`
         : locked ? `(${locked})` : typeof value === 'string' ? value : JSON.stringify(value);
     return {id, step, text, isLine: typeof value !== 'string'};
 }

@@ -127,7 +127,7 @@ export function functionList({functions}) {
     const all = [...functions].sort(([, a], [, b]) => b - a);
     return h('p', null, 'By function: ', all.slice(0, FUNCTIONS_MAX).map(([name, n], i) =>
         [i > 0 && ', ', `${count(n)} `, h('b', null, short(name, 60))]),
-    all.length > FUNCTIONS_MAX && `, and ${count(all.length - FUNCTIONS_MAX)} more functions`, '.');
+    all.length > FUNCTIONS_MAX && `, and ${count(all.length - FUNCTIONS_MAX)} more`, '.');
 }
 
 /* What the action needs to know: null if the reader left. `offer`: the words for
