@@ -241,7 +241,8 @@ class Branches:
                 {"first", "replay", *(name.rstrip("!") for name in names),
                  *("after " + name for name in names)})
 
-    def test_signals_come_in_their_order(self):
+    def test_a_replay_gets_the_signals_in_the_same_order(self):
+        """During a run, branches that listen can overtake each other."""
         dice = random.Random(1)
         for _ in range(N_SHAPES // 4):
             signals = dice.choices(range(3), k=8)
@@ -250,7 +251,10 @@ class Branches:
             for k, i in enumerate(signals):
                 self.client.signal_task(job.id, k, name=f"to-{i}")
                 time.sleep(dice.choice([0.002, 0.002, 0.02]))
-            self.assertEqual(job.get(100), [list(range(8))] * 2)
+            order, in_replay = job.get(100)
+            self.assertEqual(order, in_replay)
+            self.assertEqual(sorted(order, key=signals.__getitem__),
+                             sorted(range(8), key=signals.__getitem__))
 
 
 class NeverWarm(Branches, Case):
