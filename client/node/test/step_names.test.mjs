@@ -229,16 +229,16 @@ scenario('a new wait with a name does not take that of a later one', async () =>
 });
 
 scenario('a step that is added to a loop warns once', async () => {
-    const names = ['bill'];
-    const job = await queue(async (run) => {
+    const monthly = (...names) => async (run) => {
         for (let i = 0; i < 5; i++) {
             for (const name of names)
                 await run.step(name, () => 0);
             await run.sleep('month', 10);
         }
-    });
+    };
+    const job = await queue(monthly('bill'));
     await t.advance(25);
-    names.push('receipt');
+    deploy(monthly('bill', 'receipt'));
     await job.result();
     assert.equal((await outputOf(job)).match(/step receipt is new/g).length, 1);
 });
