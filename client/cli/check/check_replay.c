@@ -162,7 +162,8 @@ static int run_send(const struct replay *r)
         run_frame_begin(&frame, RUN, r->timeout_ms,
                         clock_wall_ms() + r->timeout_ms) < 0 ||
         buf_add_str(&frame, task) < 0 ||
-        run_frame_end(&frame, (struct run_frame){.must_leave = true, .has_sessions = true}) < 0 ||
+        run_frame_end(&frame, (struct run_frame){.must_leave = true,
+                                                 .has_sessions = true}) < 0 ||
         check_child_send_text(r->child, frame.data, frame.len) < 0;
     free(task);
     buf_close(&frame);
