@@ -22,7 +22,10 @@ def begin(player: Player, t: Trial) -> None:
     for name, settings in t.scenario.get("limits", {}).items():
         player.client.set_limit(name, **settings)
     t.deploy()
-    player.client.queue_task(t.id, [{"trial": t.id}], id=t.id, tags=[t.id])
+    own = {"limits": t.limits} if t.limits else {}
+    player.client.queue_task(
+        t.id, [{"trial": t.id}], id=t.id, tags=[t.id], **own
+    )
 
 
 def happen(player: Player, t: Trial, event: Json) -> None:
@@ -61,6 +64,8 @@ def look(player: Player, t: Trial) -> Json:
     seen = {key: task[key] for key in ("status", "result", "error")}
     if task.get("result_bytes") and task["status"] == "COMPLETED":
         (seen["result"],) = player.client.results([t.id])
+    if t.key:
+        seen["stored"] = player.stored(t.key)
     if task["status"] != "COMPLETED":
         seen["why"] = player.client.why(t.id)["reason"]
     return seen
@@ -206,10 +211,12 @@ def play_in_stinttest(trials: list[Trial]) -> None:
                 process,
                 {
                     "Trial": t.id,
+                    "Limits": t.limits,
                     "Run": {"Signals": signals, "StopAfter": stop_after(t)},
                 },
             )
             t.n_begun = len(t.stages)
+            seen["stored"] = (seen["sessions"] or {}).get(f"chat/{t.key}")
             if lack := t.lack(seen | {"why": t.stage.get("waits", "")}):
                 t.fail(lack)
 

@@ -23,14 +23,15 @@ func (test) Context() context.Context { return context.Background() }
 func playInStinttest() {
 	for input := json.NewDecoder(os.Stdin); input.More(); {
 		var asked struct {
-			Trial string
-			Run   stinttest.Run
+			Trial  string
+			Limits []string
+			Run    stinttest.Run
 		}
 		must(0, input.Decode(&asked))
 		f := flows[asked.Trial]
-		result, err := stinttest.Call(test{}, &asked.Run, f, given{Trial: asked.Trial})
+		result, err := stinttest.Call(test{}, &asked.Run, f, given{Trial: asked.Trial}, stint.WithLimits(asked.Limits...))
 		for errors.Is(err, stinttest.ErrStartedOver) {
-			result, err = stinttest.Call(test{}, &asked.Run, f, read[given](asked.Run.Next))
+			result, err = stinttest.Call(test{}, &asked.Run, f, read[given](asked.Run.Next), stint.WithLimits(asked.Limits...))
 		}
 		status := "COMPLETED"
 		if errors.Is(err, stint.ErrStopped) {
@@ -38,6 +39,7 @@ func playInStinttest() {
 		} else if err != nil {
 			status = "FAILED"
 		}
-		must(0, json.NewEncoder(os.Stdout).Encode(map[string]any{"status": status, "result": result, "error": fmt.Sprint(err)}))
+		must(0, json.NewEncoder(os.Stdout).Encode(map[string]any{"status": status, "result": result, "error": fmt.Sprint(err),
+			"sessions": asked.Run.Sessions}))
 	}
 }

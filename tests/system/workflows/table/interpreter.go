@@ -21,6 +21,8 @@ import (
 type call struct {
 	Step, Blob, Plain, Sleep, Call, Map, Undo, Patched, Raise string
 	Effect, Does, With, Until, Function, Before, Integer, As  string
+	Load, Is                                                  string
+	Store                                                     json.RawMessage `json:",omitempty"`
 	Wait, Value                                               any
 	Fails, Bytes, Times                                       int
 	Final                                                     bool
@@ -45,6 +47,7 @@ type handle = stint.Blob[any]
 
 var (
 	client *stint.Client // is nil within stinttest
+	chats  = stint.NewSession[any]("chat", stint.Forever)
 	flows  = map[string]*stint.Function[given, []any]{}
 	undos  = map[string]*stint.Function[given, any]{}
 )
@@ -111,6 +114,8 @@ func work(ctx context.Context, trial, name string, c call, value json.RawMessage
 	case c.Does == "hang" && tries == 1:
 		<-ctx.Done()
 		return nil, ctx.Err()
+	case c.Does == "store":
+		_ = chats.Store(ctx, name)
 	case c.Does == "linger":
 		time.Sleep(100 * time.Millisecond)
 		note(trial, "end of "+name)
@@ -153,7 +158,7 @@ func (f *flow) do(ctx context.Context, c call) (err error) {
 		wait = seconds(*c.Seconds)
 	}
 	signal, _ := c.Wait.(string)
-	name := cmp.Or(c.Step, c.Blob, c.Plain, c.Call, c.Map, signal)
+	name := cmp.Or(c.Step, c.Blob, c.Plain, c.Load, c.Call, c.Map, signal)
 	own := func(ctx context.Context) (any, error) { return work(ctx, f.trial, name, c, g.Given) }
 	var value any
 	switch {
@@ -163,6 +168,14 @@ func (f *flow) do(ctx context.Context, c call) (err error) {
 		value, err = stint.StepBlob(ctx, name, own, options...)
 	case c.Plain != "":
 		value, err = own(ctx)
+	case c.Load != "":
+		if value, err = chats.Load(ctx); err == nil && c.Is != "" && value != c.Is {
+			err = errors.New("another value")
+		}
+	case c.Store != nil && c.Bytes > 0:
+		return chats.Store(ctx, strings.Repeat("x", c.Bytes))
+	case c.Store != nil:
+		return chats.Store(ctx, c.Store)
 	case c.Sleep != "":
 		return stint.Sleep(ctx, c.Sleep, wait)
 	case signal != "":
@@ -296,5 +309,5 @@ func main() {
 	}
 	client = must(stint.Open(""))
 	must(0, stint.Serve(context.Background(), stint.Worker{Functions: served, Groups: []string{"main", "other"},
-		Program: os.Getenv("STINT"), Flags: os.Args[1:]}))
+		Sessions: []stint.AnySession{chats}, Program: os.Getenv("STINT"), Flags: os.Args[1:]}))
 }

@@ -3,8 +3,9 @@
 import {appendFileSync, readFileSync, writeFileSync} from 'node:fs';
 import {setTimeout} from 'node:timers/promises';
 
-import {Blob, ChildFailed, Client, NoRetry, Retry, StepFailed, task} from 'stint';
+import {Blob, ChildFailed, Client, NoRetry, Retry, session, StepFailed, task} from 'stint';
 
+export const chats = session('chat', {ttl: null});
 export const host = {hang: (signal) => setTimeout(3_600_000, null, {signal})};
 
 // Returns how often the trial has had an effect with this name.
@@ -21,6 +22,8 @@ async function work(run, trial, name, c, shown, signal = run.signal) {
         await client.stopTask(run.id).finally(() => client.close());
     } else if (c.does === 'hang' && tries === 1) {
         await host.hang(signal);
+    } else if (c.does === 'store') {
+        chats.store(run, name);
     } else if (c.does === 'linger') {
         await setTimeout(100);
         note(trial, `end of ${name}`);
@@ -58,6 +61,12 @@ class Flow {
                 name, ({signal}) => work(run, trial, name, c, shown, signal), c.options));
         } else if (c.plain) {
             this.keep(c.plain, await work(run, trial, c.plain, c, shown));
+        } else if (c.load) {
+            this.keep(c.load, await chats.load(run));
+            if (c.is && c.is !== this.known[c.load])
+                throw new Error('another value');
+        } else if ('store' in c) {
+            chats.store(run, c.bytes ? 'x'.repeat(c.bytes) : c.store);
         } else if (c.sleep) {
             await run.sleep(c.sleep, c.seconds);
         } else if (Array.isArray(c.wait)) {

@@ -29,6 +29,8 @@ if WARM == "turns":  # A process drops its functions at random.
     adopt = Warm.adopt
     Warm.adopt = lambda *given: random.random() < 0.7 and adopt(*given)
 
+chats = stint.session("chat", ttl=None)
+
 
 def hang() -> None:
     while True:
@@ -54,6 +56,8 @@ def work(trial: str, name: str, c: Call, *shown: Any) -> Any:
             stint.Client().stop_task(current_run().id)
         case "hang" if tries == 1:
             hang()
+        case "store":
+            chats.store(name)
         case "linger":
             time.sleep(0.1)
             note(trial, "end of " + name)
@@ -97,6 +101,11 @@ class Flow:
                 )
             case {"plain": name}:
                 self.keep(name, work(trial, name, c, *shown))
+            case {"load": name}:
+                self.keep(name, chats.load())
+                assert c.get("is") in (None, self.known[name]), "another value"
+            case {"store": value}:
+                chats.store("x" * c["bytes"] if "bytes" in c else value)
             case {"sleep": name}:
                 run.sleep(name, c["seconds"])
             case {"wait": str(name)}:

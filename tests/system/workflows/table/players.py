@@ -27,6 +27,9 @@ class Player(contextlib.ExitStack):
         """Lets the tasks go on for a moment."""
         raise NotImplementedError
 
+    def stored(self, key: str) -> Any:
+        return stint.session("chat", ttl=None).get(key)
+
 
 class Worker(Player):
     """A real worker, with the Redis of $STINT_URL."""
@@ -143,6 +146,9 @@ class NodeTesting(Player):
 
     def work(self) -> None:
         self.advance(1)
+
+    def stored(self, key: str) -> Any:
+        return self.get(key)
 
 
 def ask(process: subprocess.Popen[str], request: Any) -> Json:

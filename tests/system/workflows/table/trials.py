@@ -24,6 +24,7 @@ SCENARIO_KEYS = {
     "options",
     "functions",
     "limits",
+    "session",
     "needs",
     "stages",
 }
@@ -37,6 +38,7 @@ STAGE_KEYS = {
     "result",
     "error",
     "running",
+    "stored",
 }
 
 
@@ -90,6 +92,8 @@ class Trial:
             **scenario.get("versions", {}),
         }
         self.version = "first"
+        self.key = scenario.get("session")
+        self.limits = [f"chat/{self.key}"] if self.key else []
         self.n_begun = 1  # of the stages
         self.fault: str | None = None
 
@@ -194,6 +198,8 @@ class Trial:
             lack = f"the error {stage['error']!r}"
         elif "result" in stage and stage["result"] != shortened(seen["result"]):
             lack = f"the result {stage['result']}"
+        elif "stored" in stage and stage["stored"] != shortened(seen["stored"]):
+            is_final, lack = False, f"the stored value {stage['stored']}"
         else:
             return None
         text = (
