@@ -12,6 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 OPTIONS = tomllib.loads((ROOT / "schema/options.toml").read_text())
 # A trial replaces this word, so that it shares no id, key or batch with others.
 FRESH = "FRESH"
+SESSION = "chat/acme"  # A task with this limit counts its runs in the value.
 
 # The values for each kind of option. A choice takes its own words.
 VALUES: dict[str, list[Any]] = {
@@ -184,3 +185,12 @@ def trials(
             # No command can shorten the delay before a worker's own retry.
             case = case._replace(work="return")
         yield case, [drawn(case) for _ in range(4 if is_long else 2)]
+    # A session meets each other option, and each deed.
+    session = {"limits": [SESSION]}
+    for name in sorted({*names} - {"limits", "costs"}):
+        options = completed({name: pick(values_of(name))} | session)
+        case = Case(options, pick(WORKS), pick([*DEEDS]))
+        yield case, [drawn(case) for _ in range(4 if is_long else 2)]
+    for deed in DEEDS:
+        case = Case(session, "steps", deed)
+        yield case, [drawn(case, x) for x in ("plain", "encrypted", "lossy")]

@@ -7,15 +7,24 @@ import os
 import pathlib
 from typing import Any
 
+from cases import SESSION
 from stint import ChildFailed, current_run, task
+from stint._tasks.limit import declare
+from stint._tasks.session import Session
 
 LARGE = "x" * 5000  # so that a key which the size of a task leaves out shows
+
+# Users declare a session in one group, but the trials need it in four.
+declare("chat", {"session": 3600, "group": ["main", "main3", "full", "full3"]})
+chats = Session("chat", "main")
 
 
 def define(name: str, options: dict[str, Any]) -> Any:
     @task(name=name, **options)
     def work(what, token, **vars):
         run = current_run()
+        if SESSION in (run.task.get("limits") or options.get("limits", [])):
+            chats.store(chats.load(0) + 1)
         if what == "fail":
             raise ValueError("it fails")
         for i in range(3):

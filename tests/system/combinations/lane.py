@@ -194,6 +194,7 @@ class Trial:
             },
             **({"group_name": self.group} if self.group != "main" else {}),
         }
+        self.has_session = cases.SESSION in self.options.get("limits", [])
         self.seen: Json = {}
         self.helpers: list[str] = []
         self.pipe: Any = None
@@ -372,7 +373,15 @@ class Trial:
         self.seen.update(
             self.comparable(self.interface.status(self.group, self.id))
         )
+        if self.has_session:
+            self.seen["session"] = self.session().get("result")
         self.check_size()
+
+    def session(self, *more: str) -> Json:
+        words = "session", cases.SESSION, "--json", "--group", self.group, *more
+        return json.loads(
+            subprocess.check_output([STINT, *words], env=self.fleet.env)
+        )
 
     def comparable(self, status: Json) -> Json:
         del status["next_run_time"]  # The task has no next run.
@@ -439,6 +448,8 @@ class Trial:
                     or id not in self.tasks()
                 ),
             )
+        if self.has_session:
+            self.session("--delete")
         for name in "batch", "after_batch":
             if name in self.options and (name == "after_batch" or self.id):
                 client.delete_batch(self.options[name])
