@@ -117,8 +117,9 @@ function foreseeing.follows(c, id, link)
         spreads = spreads and link ~= 'caller'
     end
     selection.save(c, e)
-    if spreads then
-        selection.push(c, 'follow', e, 0)
+    if spreads then -- It comes last, because c.s.offset belongs to the task that is being followed.
+        c.s.n_followers = (c.s.n_followers or 0) + 1
+        selection.push(c, 'follow', e, c.s.n_followers)
     end
     return {}
 end

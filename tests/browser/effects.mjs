@@ -203,7 +203,7 @@ async function maps(f) {
     queue({function: 'crowd', id: 'crowd'}, 1, ...f.at);
     await go(page, '#/tasks/main/crowd', 'crowd');
     await page.getByText('At most 950 of 1,200 children have ended.').waitFor();
-    await press(await asks(head(page), 'Stop', 'Stop this task?', 'children are stopped.',
+    await press(await asks(head(page), 'Stop', 'Stop this task?', '1,000 children are stopped.',
         'There are more of them, of which this says nothing.'), 'Cancel');
 }
 
