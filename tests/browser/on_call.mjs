@@ -110,7 +110,7 @@ async function pagesAnswer(url) {
     page = await open('#/audit', url);
     contains('the audit log has values', 'running: – → 1', await row(page, 'limits/customer'));
     page = await open('#/groups/main', url);
-    await page.getByRole('region', {name: 'The busiest keys'}).getByText('customer/acme').waitFor();
+    await page.getByRole('region', {name: 'The busiest keys'}).getByRole('rowheader', {name: 'customer/acme'}).waitFor();
     await shot(page, 'on-call-group');
 
     stint('queue-task', 'echo', '--id', 'root', '--disabled');
