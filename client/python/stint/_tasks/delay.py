@@ -132,16 +132,23 @@ class Call(Generic[P, R]):
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
-        call = self._handler.signature.encode(args, vars)
+        call = self._handler.signature.encode(args, vars, checks=False)
         client = default_client()
+        try:
+            return self._job(client, await self._aqueue(client, call))
+        except Refused as why:
+            refusal = why
+        self._handler.signature.encode(args, vars)  # It names the parameter.
+        raise refusal
+
+    async def _aqueue(self, client: Client, call: Arguments) -> str:
         if self._has_default_key:
             id, _ = await aio_calls.call(client, lambda c: self._queue(c, call))
-        else:
-            form, named = self._form_of(self._options)
-            id = await aio_calls.queue(
-                client, {**named, "args": call[0], "vars": call[1]},
-                form=form, on_form=functools.partial(self._keep_form, named))
-        return self._job(client, id)
+            return id
+        form, named = self._form_of(self._options)
+        return await aio_calls.queue(
+            client, {**named, "args": call[0], "vars": call[1]}, form=form,
+            on_form=functools.partial(self._keep_form, named))
 
     def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:
         """Queues a task when Django's transaction commits, or now if there is
