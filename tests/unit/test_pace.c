@@ -67,6 +67,15 @@ TEST(test_few_runs_or_long_ones_that_end_together_bring_no_long_lull)
     assert_int_equal(pace_lull_end_ms(&w, NOW_MS), NOW_MS + 2);
 }
 
+TEST(test_a_short_gap_between_two_waves_of_runs_changes_little)
+{
+    after_runs(80, 80, 1);
+    pace_tick(&w, NOW_MS + 25);
+    assert_int_equal(w.slots.ahead, 60);
+    pace_tick(&w, NOW_MS + 125);
+    assert_int_equal(w.slots.ahead, 0);
+}
+
 TEST(test_workflows_that_send_steps_have_no_long_lull)
 {
     after_runs(80, 80, 1);

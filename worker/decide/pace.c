@@ -19,10 +19,12 @@
 
 /* A call costs Redis as much as 15 tasks in it. So under a backlog, a worker with
  * processes has long lulls, and takes the tasks of two such lulls ahead. It does
- * so only if these are at least LONG_AHEAD_MIN. */
+ * so only if these are at least LONG_AHEAD_MIN. Runs that wait for I/O end in
+ * waves, so that number takes FADE_MS to fall. */
 #define LONG_LULL_MS   10
 #define LONG_AHEAD_MIN 16
 #define LONG_AHEAD_MAX CHUNK_TASKS_MAX
+#define FADE_MS        100
 
 /* While steps are being sent, an assign waits for the end of a lull, and then
  * behind those steps. The tasks that are taken ahead have to last that long. */
@@ -40,10 +42,13 @@ void pace_tick(struct worker *w, int64_t now_ms)
         s->n_ended * (has_steps ? AHEAD_OF_STEPS_MS : AHEAD_MS) / window;
     /* The tasks of a call that collects count as one in n_ended. */
     int64_t of_lulls = MIN(s->n_brief, s->n_ended) * 2 * LONG_LULL_MS / window;
+    int64_t faded = s->long_ahead * MAX(FADE_MS - window, 0) / FADE_MS;
+    of_lulls = MAX(of_lulls, faded);
+    s->long_ahead = (int)MIN(of_lulls, LONG_AHEAD_MAX);
     s->gathers_long = w->config->n_pools > 0 && !has_steps &&
                       of_lulls >= LONG_AHEAD_MIN && worker_has_backlog(w);
     if (s->gathers_long)
-        ahead = MAX(ahead, MIN(of_lulls, LONG_AHEAD_MAX));
+        ahead = MAX(ahead, s->long_ahead);
     s->ahead = w->config->executors[EXECUTOR_PROGRAM] != NULL ? 0
                : ahead > AHEAD_MAX                            ? AHEAD_MAX
                                                               : (int)ahead;

@@ -471,6 +471,7 @@ struct worker_slots {
     /* How many tasks to take beyond the slots, while runs end quickly. */
     int ahead;
     int gathers_long; /* See decide/pace.c. */
+    int long_ahead;   /* the tasks of two long lulls */
     /* ASSIGNED tasks wait until they can begin at once. Tasks taken ahead would
      * overtake them, so none are. */
     int is_held_back;
