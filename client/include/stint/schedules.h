@@ -76,9 +76,9 @@ enum {
  * NULL. Those with a problem come first, and the finished ones last.
  *
  * It reads at most 10,000 schedules and 64 MiB, and as much again for those
- * with a problem. Data of 0.1.0 has no index of schedules. So until the reaper
- * has looked through a group once, this searches up to five million tasks for
- * them. It sets *complete to 0 if it may have left some out.
+ * with a problem. Until the reaper has indexed the schedules of a group, this
+ * searches up to five million tasks for them. It sets *complete to 0 if it may
+ * have left some out.
  *
  * Errors: INVALID (the name of the group). If some groups of a cluster are away,
  * `fn` still gets the schedules of the others. */
