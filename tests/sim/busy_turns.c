@@ -126,7 +126,10 @@ void busy_check_start(struct sim *s, int slot, const struct busy_task *started)
     share_count(s, slot, started);
     for (int i = 0; i < s->busy->n_tasks; i++) {
         struct busy_task *t = &s->busy->tasks[i];
-        if (t->ready_ms == 0)
+        /* Each worker alternates by itself between lines and queues. */
+        if (t->ready_ms == 0 ||
+            (started->limit == UNLIMITED && busy_is_in_line(t) &&
+             !t->rec.parked && !busy_could_run(s, slot, t)))
             continue;
         if (goes_before(started, t))
             memset(t->n_passed, 0, sizeof(t->n_passed));
