@@ -454,8 +454,8 @@ local function end_simple(c, from)
     end
     if i > first then
         uncounted[first_result] = (uncounted[first_result] or 0) + i - first
+        count_simple(c, first_rules, first_start)
     end
-    count_simple(c, first_rules, first_start)
     return i
 end
 
@@ -514,7 +514,8 @@ local function report_from(c, i)
         -- in the measures. Count it now, with a wait of 0 ms.
         measures.tally(measures.new_tally(c.w, 'q', result.fn), c.now, c.now)
     end
-    local after = end_simple(c, i)
+    -- These two kinds are common and never simple, so they skip the attempt.
+    local after = (result.is_ruled or find(text, ' watch=', 1, true)) and i or end_simple(c, i)
     if after > i then
         return after - 1
     end
