@@ -64,7 +64,10 @@ function writer.put(w, cmd, key, a, b)
     if cmd == 'UNLINK' then
         key, a = '', key
     end
-    local l = list(w, cmd, key)
+    local l = w.by[key]
+    if not l or l.cmd ~= cmd then
+        l = list(w, cmd, key)
+    end
     local n = #l
     l[n + 1] = a
     if b then

@@ -204,6 +204,9 @@ end
 --   !skipped the same for a run that had nothing to do, so that the schedule is in no trouble
 function series.judge(r, status, now, next_match, advice)
     local is_skipped = advice == '!skipped'
+    if not (is_skipped or r.repeats or r.has_cronline) then
+        return judge_run(r, status, now, next_match, advice)
+    end
     if is_skipped then
         series.reset_failures(r, 'COMPLETED')
         advice = '!missed'

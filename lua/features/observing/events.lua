@@ -81,7 +81,7 @@ end
 -- Adds an event that says that a task has got the status in `r`. Pass its function as `fn` if
 -- you have it.
 function events.tell(w, id, r, fn)
-    local ids = events.id_list(w, r.status, r.worker, r.fence, fn)
+    local ids = w.events ~= false and events.id_list(w, r.status, r.worker, r.fence, fn)
     if not ids then
         return
     end
