@@ -252,8 +252,8 @@ function serve.lines(a, end_band, n_taken)
         local entry, score = rounds.first(a.ready)
         if not entry or score >= end_band then
             break
-        elseif a.n_looks >= LOOKS_MAX or not hand_out.has_budget(a)
-            or not take_turn(a, entry, score, n_taken - a.taken) then
+        elseif a.n_looks + (a.w.limits.n_order_reads or 0) / 2 >= LOOKS_MAX
+            or not hand_out.has_budget(a) or not take_turn(a, entry, score, n_taken - a.taken) then
             return false
         end
     end

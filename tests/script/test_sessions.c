@@ -10,6 +10,8 @@
 
 #define LOADS(id, value)                                                       \
     EXPECT("OK " value, "load_session", id, rules_ticket(id), "chat")
+#define STEP_IS_TAKEN(id, verdict)                                             \
+    EXPECT(verdict, "take_slots", id, rules_ticket(id), "s", "limit=db")
 #define VALUE_IS(value) assert_string_equal(value_of("chat/42"), value)
 
 static void declare(const char *settings)
@@ -148,6 +150,110 @@ TEST(test_its_children_get_its_other_limits_but_nobody_gets_its_key)
         store("a", TWO);
         TAKES("b");
     }
+}
+
+/* The ids that start, when the worker has asked until it gets no more. */
+static const char *starts(void)
+{
+    const char *ids = "";
+    for (int i = 0; i < 4; i++)
+        ids = rules_text("%s%s", ids, rules_assign("w1", 9, 0, "f g"));
+    return ids;
+}
+
+/* The other limit has running=1, running=2 or a rate. The workflow has it or
+ * not, and has a sleep beside its call or not. */
+TEST(test_a_later_task_of_the_key_does_not_hold_up_the_children)
+{
+    static const char *const settings[][4] = {{"running", "1", "weight", "1"},
+                                              {"running", "2", "weight", "1"},
+                                              {"rate", "1", "per", "1000"}};
+    for (int i = 0; i < 12; i++) {
+        const char *const *set = settings[i / 4];
+        rules_clean(nullptr);
+        chat_declare();
+        EXPECT("OK", "set_limit", "tenant", set[0], set[1], set[2], set[3]);
+        flow_start(i & 1 ? CHAT " limit=tenant/x" : CHAT);
+        rules_queue("b", CHAT " limit=tenant/x");
+        flow_wait(1);
+        child_join(" limit=tenant/x");
+        const char *early = starts();
+        if (i & 2)
+            STEP_OK("sleep_step", "nap", "+500000", "");
+        PAUSES();
+        flow_wait(2000);
+        assert_string_equal(rules_text("%s%s", early, starts()), "k");
+        rules_report("k", "COMPLETED");
+        assert_string_equal(starts(), "a");
+        store("a", ONE);
+        flow_wait(2000);
+        assert_string_equal(starts(), "b");
+    }
+}
+
+TEST(test_nor_its_own_step_or_that_of_a_child)
+{
+    chat_declare();
+    flow_start(CHAT);
+    rules_queue("b", CHAT " limit=db");
+    flow_wait(1);
+    STEP_IS_TAKEN("a", "WAITING");
+    PAUSES();
+    assert_string_equal(starts(), "a");
+    STEP_IS_TAKEN("a", "OK");
+    EXPECT("OK", "give_slots", "a", rules_ticket("a"), "s", "");
+    child_join("");
+    PAUSES();
+    assert_string_equal(starts(), "k");
+    STEP_IS_TAKEN("k", "OK");
+}
+
+/* Those tasks are few or many, and in one line or each in its own. */
+TEST(test_the_tasks_that_pass_keep_their_order_and_so_do_those_passed)
+{
+    for (int i = 0; i < 4; i++) {
+        rules_clean(nullptr);
+        chat_declare();
+        ASK("set_limit", "api", "running", "9");
+        flow_start(CHAT);
+        rules_is_quick = 1;
+        for (int n = 0; n < (i & 1 ? 40 : 3); n++)
+            rules_queue(
+                rules_text("b%d", n),
+                rules_text(CHAT " limit=db limit=api/%d", i & 2 ? n : 0));
+        rules_is_quick = 0;
+        rules_queue("c", i & 1 ? "limit=db" : "limit=db limit=api/c");
+        flow_wait(1);
+        child_join(" limit=db");
+        assert_string_equal(starts(), "");
+        PAUSES();
+        assert_string_equal(starts(), "c");
+        rules_report("c", "COMPLETED");
+        assert_string_equal(starts(), "k");
+        rules_queue("d", "limit=db");
+        rules_report("k", "COMPLETED");
+        assert_string_equal(starts(), "a");
+        store("a", ONE);
+        assert_string_equal(starts(), "b0");
+        rules_report("b0", "COMPLETED");
+        assert_string_equal(starts(), "b1");
+    }
+}
+
+/* The child waits for c at api, and c for b at db. */
+TEST(test_nor_does_it_hold_them_up_through_another_task)
+{
+    chat_declare();
+    ASK("set_limit", "api", "running", "1");
+    flow_start(CHAT);
+    rules_queue("b", CHAT " limit=db");
+    rules_queue("c", "limit=api limit=db");
+    flow_wait(1);
+    child_join(" limit=api");
+    PAUSES();
+    assert_string_equal(starts(), "c");
+    rules_report("c", "COMPLETED");
+    assert_string_equal(starts(), "k");
 }
 
 TEST(test_any_end_of_a_waiting_task_frees_its_key)

@@ -240,6 +240,11 @@ function lines.wait_at(w, head, name, reason, now)
         lines.set_claims(w, line, false, now)
     end
     obstacles.contest(w, name)
+    for _, other in ipairs(limit.session and line[2] and obstacles.awaits_children(w, name) and line or {}) do
+        if other ~= name and limits.of(w, other).running == 1 then -- Later tasks may pass it there now.
+            lines.open(w, other, now)
+        end
+    end
     local is_full = reason == 'running' and not limit.rate
     if not is_full and (limit.running == 1 or line.is_waking and limit.rate
                         or rounds.first(waiting) == line.name) then

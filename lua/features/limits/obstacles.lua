@@ -13,18 +13,22 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local is_before = require('base.ranges').is_before
+local records = require 'base.records'
 local turns = require 'base.turns'
 local costs = require 'features.limits.costs'
+local limit_order = require 'features.limits.limit_order'
 local limit_state = require 'features.limits.limit_state'
 local limit_work = require 'features.limits.limit_work'
 local limits = require 'features.limits.limits'
 local rates = require 'features.limits.rates'
 local rounds = require 'features.limits.rounds'
+local sessions = require 'features.limits.sessions'
 local slot_taking = require 'features.limits.slot_taking'
 
 local huge, match, min = math.huge, string.match, math.min
 
 local PROMISES_READ = 20 -- The costs of so many tasks stand for all that have slots and wait.
+local PASSED_MAX = 30    -- how far first_in_order() looks
 
 local obstacles = {}
 
@@ -135,20 +139,56 @@ function obstacles.cost_at(w, head, name)
     return costs.of(head.costs, limits.index_in(head.line, name))
 end
 
--- Returns the id and the score of the first task in the order of a limit, or nil.
-function obstacles.first_in_order(w, name)
-    local own = redis.call('ZRANGE', w.base .. keys.LINE_OF .. name, '0', '0', 'WITHSCORES')
-    local other = redis.call('ZRANGE', w.base .. keys.NAMING_OF .. name, '0', '0', 'WITHSCORES')
-    if own[1] and (not other[1] or own[2] + 0 < other[2] + 0
-                   or own[2] == other[2] and is_before(own[1], other[1])) then
-        return own[1], own[2] + 0
+-- Returns true if the limit is the key of a session, and its blocker waits for its children.
+function obstacles.awaits_children(w, name)
+    local state = state_of(w, name)
+    if state.awaits_children == nil then
+        local r = state.limit.session and ({sessions.blocker(w.base, name)})[2]
+        state.awaits_children = r and r.status == 'QUEUED' and sessions.awaits_children(r) or false
     end
-    return other[1], other[1] and other[2] + 0
+    return state.awaits_children
+end
+
+-- Returns true if a task in the order of the limit `name` lets later ones pass, because its line waits at
+-- another limit that awaits_children(). Those children may need `name`.
+local function lets_pass(w, name, id)
+    local state = state_of(w, name)
+    local noted = w.limits
+    state.lines = state.lines or {}
+    if not state.lines[id] then
+        local text = redis.call('HGET', w.base .. keys.STATE, id)
+        state.lines[id] = limits.parse_line(text and limit_order.line_of(records.decode(text)) or '')
+        noted.n_order_reads = (noted.n_order_reads or 0) + 1
+    end
+    local line = state.lines[id]
+    for i = 1, line.keeps_place and 0 or #line do
+        if line[i] ~= name and obstacles.awaits_children(w, line[i])
+            and rounds.score_of(rounds.of(w, w.base .. keys.TURNS_OF .. line[i]), line.name) then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns the id and the score of the first task in the order of a limit that lets nobody pass. Returns nil
+-- if there is none, or if it stands behind PASSED_MAX that do. The task `asker` is not tested.
+function obstacles.first_in_order(w, name, asker)
+    local own = redis.call('ZRANGE', w.base .. keys.LINE_OF .. name, '0', '0', 'WITHSCORES')
+    for rank = 0, PASSED_MAX - 1 do
+        local at = rank == 0 and '0' or num(rank)
+        local other = redis.call('ZRANGE', w.base .. keys.NAMING_OF .. name, at, at, 'WITHSCORES')
+        if not other[1] or own[1] and (own[2] + 0 < other[2] + 0
+                                       or own[2] == other[2] and is_before(own[1], other[1])) then
+            return own[1], own[1] and own[2] + 0
+        elseif other[1] == asker or not lets_pass(w, name, other[1]) then
+            return other[1], other[2] + 0
+        end
+    end
 end
 
 -- Returns a task that comes before the task `id` in the order of the limit, or a false value.
 local function task_ahead(w, name, id, score)
-    local first, its_score = obstacles.first_in_order(w, name)
+    local first, its_score = obstacles.first_in_order(w, name, id)
     return first and first ~= id
         and (its_score < score or its_score == score and is_before(first, id)) and first
 end

@@ -3,7 +3,8 @@
 --
 -- A task *blocks* its keys from its start to its end, or to the end of its round if it repeats. During a
 -- run its slots do that. Between two runs it keeps its place, and stays first in the order of those keys,
--- even while it waits for its children or is disabled (features/limits/slot_return.lua).
+-- even while it waits for its children or is disabled (features/limits/slot_return.lua). The tasks that
+-- wait at those keys hold up nobody else while it waits for its children (features/limits/obstacles.lua).
 --
 -- Fields of a record. A task gets them when it loads or stores, or when a run leaves it unfinished:
 --   blocks    the task blocks the keys in `sessions`
@@ -39,6 +40,11 @@ end
 -- Returns true if the limit is the key of a session.
 function sessions.is_key(w, limit)
     return limits.of(w, limit).session ~= nil and find(limit, '/', 1, true) ~= nil
+end
+
+-- Returns true if a task that is queued blocks keys, and waits for its children.
+function sessions.awaits_children(r)
+    return r.blocks and (r.open_parents or r.listens) and true
 end
 
 local function has_steps(r)

@@ -18,6 +18,7 @@ local arguments_for, line_name = limit_work.arguments_for, placement.line_name
 -- How long a parked task keeps its slots until assign checks that a worker can still run it, in ms.
 -- This has to be longer than the longest pause between two trials of a circuit breaker.
 local SOUGHT_MS = 90000
+local LINES_READ = 10 -- With more lines at a key, open_behind() has all lines of the group looked at.
 
 local slot_return = {}
 
@@ -166,6 +167,24 @@ local function keep_blocking(w, id, r)
     end
 end
 
+-- Opens the other limits of the lines that wait at the keys of a task, because it begins to wait for its
+-- children. Later tasks may pass those lines now: see obstacles.first_in_order().
+local function open_behind(w, r)
+    for _, key in ipairs(sessions.of(r)) do
+        local waiting = redis.pcall('ZRANGE', w.base .. keys.TURNS_OF .. key, '0', num(LINES_READ))
+        for _, line in ipairs(waiting) do
+            for _, name in ipairs(limits.names(line)) do
+                if name ~= key and limits.of(w, name).running == 1 then
+                    limit_state.touch(w, '+' .. name)
+                end
+            end
+        end
+        if #waiting > LINES_READ then
+            limit_state.touch(w, '*')
+        end
+    end
+end
+
 -- Prepares a task for becoming QUEUED and due at `due`: takes back its slots, and enters it in the
 -- order of its limits. The caller then adds it to its set, with the turn that this returns. `r`
 -- still has its old status, and r.is_new is set if the task has just been created. Its value is
@@ -175,6 +194,9 @@ end
 -- A task that gives back its slots may keep its place. Call free_slots() first if it must not.
 function slot_return.line_up(w, id, r, due, turn)
     local former = r.status == 'QUEUED' and not r.is_new and not r.slot and line_name(r)
+    if r.blocks and sessions.awaits_children(r) then
+        open_behind(w, r)
+    end
     if r.open_parents then -- The task enters its line only when its parents have ended.
         slot_return.free_slots(w, id, r)
         keep_blocking(w, id, r)
