@@ -402,6 +402,9 @@ func (k *fanOut) queue(first int, chunk []string) {
 			if ids[n] = e.id; e.id == k.r.ID && e.group == k.r.Group {
 				e.err = errorf("INVALID", "unique: the workflow itself owns this key, so it would wait for itself")
 			}
+			if e.err != nil && strings.Contains(e.err.Error(), "blocks that session") { // It is a bug.
+				return nil, Permanent(e.err)
+			}
 			if e.stopping != "" {
 				k.stopping = append(k.stopping, e.group+"/"+e.stopping)
 			}

@@ -159,6 +159,7 @@ local function count_against(w, q, i, name, counts)
 end
 
 -- Refuses the children that share the key of a session with their workflow. They would wait for each other.
+-- The packages know this refusal by the words "blocks that session".
 local function check_children(w, q)
     for i, line in pairs(q.lines) do
         for _, name in ipairs(limits.names(line)) do

@@ -397,6 +397,8 @@ class Children {
         } catch (err) {
             if (!(err instanceof Refused))
                 throw err;
+            if (err.message.includes('blocks that session')) // It is a bug.
+                throw new Trouble(markFinal(err));
             this.#refusal = err;
         }
         queued ??= await tasksFind(groups, missing);

@@ -562,6 +562,8 @@ class Children:
 
         queued = iter(await self._with_client(queue))
         refs = [ref or next(queued) for ref in known]
+        if self._refusal and "blocks that session" in str(self._refusal):
+            raise Trouble(self._refusal)  # It is a bug.
         if self._own in refs:
             refs = ["" if ref == self._own else ref for ref in refs]
             self._refusal = Refused({
