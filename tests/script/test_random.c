@@ -3,12 +3,13 @@
  * three workers that lose replies, repeat calls, rest and die. After every call
  * fsck looks, and a script of this test at what fsck does not know: families,
  * broadcasts, tickets, and what may follow what. In the end everything must
- * come to an end and leave no key behind.
+ * come to an end and leave no key behind. A second walk adds sessions, limits,
+ * workflows and edits.
  *
  * STINT_SEED=n STINT_STEPS=n in the environment: a long walk, or one again. */
 #include "rules.h"
 
-enum { TASKS = 12, WORKERS = 3, HELD = 64, LOG = 40, STEPS = 2000 };
+enum { TASKS = 12, WORKERS = 3, HELD = 64, LOG = 40, STEPS = 2000, KEYS = 2 };
 
 struct held {
     const char *group;
@@ -26,6 +27,8 @@ struct worker {
 static struct walk {
     uint64_t seed, random;
     int step, done, log_next;
+    bool has_sessions;
+    int stored[KEYS]; /* the number in the value of chat/KEY, or 0 */
     char log[LOG][400];
     struct worker workers[WORKERS];
     char alarms[2][32]; /* the first of each group, or "" */
@@ -87,7 +90,7 @@ static const char look[] =
     "    if ended then fault(id, 'is an ended part') end\n"
     "  end\n"
     "  if r.wait then\n"
-    "    if r.status ~= 'QUEUED' then fault(id, 'waits') end\n"
+    "    if r.status ~= 'QUEUED' and not r.joins then fault(id, 'waits') end\n"
     "    for _, ref in ipairs(redis.call('SMEMBERS', base..':parents:'..id))\n"
     "    do if not parent(id, ref) then\n"
     "      fault(id, 'waits for ever for '..ref) end end\n"
@@ -114,6 +117,16 @@ static const char look[] =
     "  if tonumber(r.open or 0) ~= (n_parts[id] or 0) or not r.open or\n"
     "    r.open == '0' then fault(id, 'open='..(r.open or '-')\n"
     "      ..' parts: '..(n_parts[id] or 0)) end end end\n"
+    /* One task at a time has begun with the key of a session. */
+    "local blockers = {}\n"
+    "for id, r in pairs(recs) do\n"
+    "  local key = string.match(r.limits or '', 'chat/%d')\n"
+    "  if r.blocks and (ENDED[r.status] or not key) then\n"
+    "    fault(id, 'still blocks') end\n"
+    "  if key and (r.status == 'RUNNING' or r.blocks\n"
+    "    and string.find(r.sessions, key, 1, true)) then\n"
+    "    if blockers[key] then fault(id, 'passes '..blockers[key]) end\n"
+    "    blockers[key] = id end end\n"
     /* What hangs on tasks and workers. */
     "for _, key in ipairs(redis.call('KEYS', base..':*')) do\n"
     "  local kind, name = string.match(string.sub(key, #base + 2),\n"
@@ -312,8 +325,19 @@ static const char *walk_call(const char *verb, int n, const char *const *args)
 
 /* ---- Queueing ---------------------------------------------------------- */
 
+static const char *walk_limits(void)
+{
+    return rules_text(
+        "%s%s",
+        one_in(6) ? "" : rules_text("limit=chat/%u ", walk_random(KEYS)),
+        one_in(2) ? "limit=db" : "");
+}
+
 static const char *walk_rules(int nth, const char *const *ids)
 {
+    if (walk.has_sessions)
+        return rules_text("%s%s", one_in(2) ? "retry=2 delay=300 " : "",
+                          walk_limits());
     static const char *const some[] = {
         "repeats=0",       "repeats=2", "repeats=3 period=0",
         "retry=1 delay=0", "retry=2",   "retry=-1",
@@ -575,6 +599,80 @@ static void step_read(void)
     }
 }
 
+/* ---- Sessions ---------------------------------------------------------- */
+
+/* Calls a child that needs db, perhaps beside a sleep, and pauses. */
+static void turn_pause(struct worker *w, const struct held *h)
+{
+    const char *name = rules_text("c%d", walk.step);
+    const char *child = walk_id_of("main", 0);
+    const char *caller =
+        strrchr(CALL("open_call", h->id, h->ticket, name, "", "{}"), ' ');
+    if (!caller || !strchr(caller, '@'))
+        return;
+    if (!*CALL("queue_task", "0", child, "g", "+0", "",
+               rules_text("limit=db caller=%s", caller + 1), "{}"))
+        CALL("await_children", h->id, h->ticket, name, "", "",
+             rules_text("main/%s", child));
+    if (one_in(3))
+        CALL("sleep_step", h->id, h->ticket, rules_text("s%d", walk.step),
+             "+3000", "");
+    CALL("report", w->name, h->id, h->ticket, "CONTINUED !flow0 @f", "0:");
+}
+
+/* A run loads its session, and then pauses or stores the next number. */
+static void step_turn(void)
+{
+    struct worker *w = walk_holder();
+    int at = held_one(w, "RUNNING");
+    if (at < 0)
+        return;
+    struct held h = w->held[at];
+    const char *loaded = CALL("load_session", h.id, h.ticket, "chat");
+    if (strncmp(loaded, "OK", 2) != 0)
+        return;
+    int *stored = &walk.stored[rules_field(h.id, "limits")[5] - '0'];
+    bool is_deleted = strstr(rules_field(h.id, "sessions"), "deleted");
+    if (!is_deleted)
+        assert_string_equal(loaded,
+                            *stored ? rules_text("OK {\"result\":%d}", *stored)
+                                    : "OK ");
+    held_drop(w, at);
+    if (one_in(2)) {
+        turn_pause(w, &h);
+        return;
+    }
+    bool is_stopping = *rules_field(h.id, "stopping");
+    const char *value = rules_text("{\"result\":%d}", walk.step + 1);
+    const char *outcome = rules_text("chat %zu:%s;", strlen(value), value);
+    for (int i = 0; i < 2; i++) /* The first reply is lost. */
+        CALL("report", w->name, h.id, h.ticket, "COMPLETED +told", outcome);
+    if (!is_deleted &&
+        (!is_stopping || strcmp(rules_status(h.id), "COMPLETED") == 0))
+        *stored = walk.step + 1;
+}
+
+/* Edits a task, replaces one, or deletes a value. */
+static void step_change(void)
+{
+    const char *id = walk_there(), *json = rules_text("{\"n\":%d}", walk.step);
+    unsigned key = walk_random(KEYS);
+
+    if (one_in(4)) {
+        CALL("delete_session", rules_text("chat/%u", key));
+        walk.stored[key] = 0;
+    } else if (one_in(2)) {
+        CALL("queue_task", "0", walk_id_of("main", 0), "f", "+0", "",
+             rules_text("unique=u%u dup=2 %s", key, walk_limits()), json);
+    } else {
+        const char *version = CALL("edit_task", id);
+        if (*version != '-')
+            CALL("edit_task", id, rules_text("%.40s", version),
+                 rules_text("%d", walk.step + 1), "0", "+0", "", walk_limits(),
+                 rules_text("f %s", json));
+    }
+}
+
 /* ---- The reaper -------------------------------------------------------- */
 
 static const char *some(void)
@@ -646,7 +744,7 @@ static void walk_step(void)
     for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++)
         sum += steps[i].weight;
     at = walk_random(sum);
-    rules_group = walk_group();
+    rules_group = walk.has_sessions ? "main" : walk_group();
     for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
         if (at < steps[i].weight) {
             steps[i].step();
@@ -781,6 +879,28 @@ TEST(test_walk)
     }
     walk_to_the_end();
     walk_assert_empty();
+    walk.done = 1;
+}
+
+TEST(test_walk_with_sessions)
+{
+    const char *steps = getenv("STINT_STEPS");
+    int n = (steps ? atoi(steps) : STEPS) / 2;
+
+    walk.has_sessions = true;
+    EXPECT("", "declare_limits", "w1 aa", "chat", "group main session forever",
+           "db", "group main running 1");
+    for (; walk.step < n; walk.step++) {
+        if (one_in(4))
+            step_turn();
+        else if (one_in(15))
+            step_change();
+        else
+            walk_step();
+    }
+    walk_to_the_end();
+    REDIS("", "KEYS {stint:main}:deleted:*");
+    REDIS("", "KEYS {stint:main}:naming:*");
     walk.done = 1;
 }
 

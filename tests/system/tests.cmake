@@ -108,3 +108,4 @@ system_test(system/test_combinations_many test_combinations ENV LONG=1 SEED=2)
 
 # A rolling upgrade on a server without functions.
 system_test(system/test_upgrade_scripts test_upgrade ENV FUNCTIONS=no)
+system_test(system/test_upgrade_sessions_scripts test_upgrade_sessions ENV FUNCTIONS=no)
