@@ -72,6 +72,21 @@ const branched = task('branched', async (run) => {
     await run.sleep('rest', 0.01);
     run.emit('over');
 });
+// The outcomes of these branches come together, while further steps are under way.
+const crowded = task('crowded', (run, pausing) => Promise.all([0, 1, 2].map(async (branch) => {
+    for (const round of [0, 1]) {
+        await run.step(`step ${branch}.${round}`, () => 1, pausing === 'limit' ? {limits: ['crowd']} : {});
+        if (pausing === 'save')
+            await run.save(round);
+        run.emit(`${branch}.${round}`);
+    }
+    await run.sleep(`rest ${branch}`, 0.01);
+})));
+const saving = task('saving', async (run) => {
+    const {promise, resolve} = Promise.withResolvers();
+    await Promise.all([run.step('slow', () => promise), run.save(1).then(() => resolve(run.emit('saved')))]);
+    await run.sleep('rest', 0.01);
+});
 const large = task('large', (run) => run.emit('x'.repeat(65536)));
 
 async function all(entries) {
@@ -82,7 +97,14 @@ async function all(entries) {
 }
 const values = async (entries) => (await all(entries)).map(({value}) => value);
 
-async function rulesCheck() {
+async function rulesCheck(client) {
+    await client.setLimit('crowd', {rate: 1, per: 0.05, burst: 1});
+    for (const pausing of ['limit', 'save', 'sleep']) {
+        const entries = await all((await crowded.delay(pausing)).follow());
+        assert.deepEqual(entries.map(({step, value}) => step ?? value).sort(),
+                         ['0.0', '0.1', '1.0', '1.1', '2.0', '2.1'], pausing);
+    }
+    assert.deepEqual(await all((await saving.delay()).follow()), [{id: 1, value: 'saved'}]);
     const job = await count.delay(600);
     assert.deepEqual(await values(job.follow()), [...Array(600).keys(), null]);
     assert.deepEqual(await all(job.follow({after: '600'})), [{id: 601, value: null}]);
@@ -110,7 +132,7 @@ async function rulesCheck() {
 test('within testing()', async (context) => {
     const t = await testing({replay: true});
     context.after(() => t.close());
-    await rulesCheck();
+    await rulesCheck(t.client);
     await count.direct(1);
 });
 
@@ -124,7 +146,7 @@ test('with a worker', async (context) => {
         await client.close();
         await server.stop();
     });
-    await rulesCheck();
+    await rulesCheck(client);
 
     const jobs = await Promise.all(Array.from({length: 20}, () => count.delay(1, 'open')));
     const followers = Array.from({length: 200}, (_, i) => jobs[i % 20].follow());

@@ -71,6 +71,26 @@ task('flags', {keepWarm}, async (run) => {
     await run.waitFor('a');
     return isLate;
 });
+task('aborts', {keepWarm}, async (run, when) => {
+    const abort = new AbortController(), {signal} = abort;
+    // Only the first timer is short, so that a slow replay does not meet its own.
+    setTimeout(() => abort.abort(), run.task.workflow?.steps > 0 ? 1e6 : 200);
+    await run.step('first', () => when === 'step' ? sleep(250) : null);
+    await run.waitFor('a');
+    return run.step('last', () => sleep(1, 'ok', {signal}));
+});
+task('dawdles', {keepWarm}, async (run) => {
+    await sleep(5);
+    run.progress(1);
+    await run.step('slow', () => sleep(150));
+    await run.waitFor('a');
+});
+task('counts', {keepWarm, retry_failed: 1, retry_delay: 0}, async (run) => {
+    await run.step('flaky', () => run.attempt > 1 || Promise.reject(new Error('once')));
+    const {attempt} = run;
+    await run.waitFor('a');
+    return attempt === run.attempt;
+});
 task('reads', {keepWarm}, async (run, isFirst) => {
     const first = isFirst && run.state;
     await run.step('saves', () => run.save(7));
@@ -181,6 +201,19 @@ test('a suspended function goes on, or is dropped', async (context) => {
             const id = await client.queueTask('flags');
             await until(() => notes(id).includes('fired'));
             assert.equal((await end(await send(id, 'a'))).result, false);
+        },
+        async 'a timer fires during a step, or while the pause waits for it'() {
+            for (const when of ['step', 'pause']) {
+                const id = await send(await client.queueTask('aborts', [when]), 'a');
+                assert.equal((await end(id)).result, 'ok', when);
+            }
+        },
+        async 'it has awaited a timer, and reported its progress'() {
+            const id = await send(await client.queueTask('dawdles'), 'a');
+            assert.deepEqual([(await end(id)).status, notes(id)], ['COMPLETED', '( )']);
+        },
+        async 'it has read an attempt that has changed'() {
+            assert.equal((await end(await send(await client.queueTask('counts'), 'a'))).result, true);
         },
         async 'it has read a state that has changed'() {
             for (const [isFirst, result, noted] of [[true, [7, 7], '( ) ( )'], [false, [false, 7], '( )']]) {

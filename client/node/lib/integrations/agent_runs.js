@@ -14,7 +14,7 @@ const {setTimeout} = require('../base/real_timers.js');
 const {markFinal} = require('../runs/outcome.js');
 const {isInRace} = require('../workflows/branches/causes.js');
 const {isLateBranch, nMembers} = require('../workflows/branches/failed_alls.js');
-const {LOOK_MS, PATIENCE_MS, hasTime, isFileBusy, isOutside,
+const {LOOK_MS, PATIENCE_MS, exempted, hasTime, isFileBusy, isOutside,
        isWatched} = require('../workflows/branches/outside_awaits.js');
 const {Trouble} = require('../workflows/journal/journal.js');
 const {warn} = require('../workflows/warn.js');
@@ -195,7 +195,7 @@ class Agent {
 
     /** The timer also keeps the run from pausing. @param {number} untilMs @param {number} nBefore */
     #lookSoon(untilMs, nBefore) {
-        setTimeout(() => queueMicrotask(() => this.#look(untilMs, nBefore)), LOOK_MS);
+        setTimeout(exempted(() => queueMicrotask(() => this.#look(untilMs, nBefore))), LOOK_MS);
     }
 
     /** Serves the runs whose prompts decide. The others may be new, so they let the branches that await

@@ -10,11 +10,11 @@ const {textClean} = require('../base/json.js');
 const {inSeconds} = require('../base/time.js');
 const {stateFrame, valueFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
-const {DELAY_NOTE} = require('../runs/current.js');
+const {current, DELAY_NOTE} = require('../runs/current.js');
 const {CARRIED} = require('../queueing/record.js');
 const {parentsGuarded} = require('../runs/held_objects.js');
 const {givesUp, markFinal} = require('../runs/outcome.js');
-const {endNote, restartNote, workflowNote} = require('../workflows/branches/outside_awaits.js');
+const {endNote, restartNote, timersWatch, workflowNote} = require('../workflows/branches/outside_awaits.js');
 const {withHandles} = require('../workflows/steps/blobs.js');
 const {inside} = require('../workflows/steps/current.js');
 const {spendInStep} = require('../workflows/steps/slots.js');
@@ -428,6 +428,7 @@ class Run {
      * @param {Run} run @param {import('../workflows/warm.js').WarmCopy} copy */
     static keepWarm(run, copy) {
         run.#copy = copy;
+        timersWatch(run, () => copy.timerNote());
         if (run.#state === undefined)
             run.#stateWatch();
     }
@@ -552,7 +553,8 @@ class Run {
         if (this.#progress !== null && !this.#isOver) {
             this.#send(this.#progress);
             this.#progress = null;
-            this.#timer = setTimeout(() => {
+            // This timer must not count as one that the handler has set.
+            this.#timer = current.storage.run(undefined, setTimeout, () => {
                 this.#timer = null;
                 this.#progressSend();
             }, PROGRESS_MS).unref();

@@ -7,6 +7,7 @@
 'use strict';
 const {isDeepStrictEqual} = require('node:util');
 
+const {nextTick} = require('../base/real_timers.js');
 const {watchSave} = require('./branches/outside_awaits.js');
 const {hasEnded} = require('./journal/replay.js');
 
@@ -19,8 +20,8 @@ const {hasEnded} = require('./journal/replay.js');
  * @property {object} [note] of an agent, which the step would store
  * @property {number} nEmitted values had been emitted before it began */
 
-// These members of a task change from run to run.
-const OF_RUN = ['attempt', 'is_last_attempt', 'fence', 'run_id', 'times_run', 'times_failed', 'start_time'];
+// These members of a task change from run to run. The attempt is none of them: the function may have read it.
+const OF_RUN = ['fence', 'run_id', 'times_run', 'times_failed', 'start_time'];
 const RECENT_CHARS_MAX = 8 << 20; // A stream holds no more.
 
 /** Returns the step to which a part belongs, or the step itself. @param {string} name */
@@ -52,8 +53,10 @@ class WarmCopy {
     /** @type {string[]} the frames of those that no ended step follows */
     #recent = [];
     #recentChars = 0;
-    /** @type {ReturnType<typeof watchSave> | undefined} */
-    #watch;
+    #nFired = 0; // timers that have fired, and for which a replay would not wait
+    #isFiring = false; // The running code follows from the last of them.
+    /** @type {(() => void) | undefined} */
+    #watchRestore;
     /** @type {(() => void) | undefined} ends the function's run, while it is suspended */
     #end;
     maySuspend = true;
@@ -72,6 +75,21 @@ class WarmCopy {
     /** @param {string} name @param {() => void} again @param {object} [note] */
     beginNote(name, again, note) {
         this.#open.set(name, {again, note, nEmitted: this.#nEmitted});
+    }
+
+    // Is told that a timer of the function fires, at any time. What that changes, such as an
+    // AbortSignal, is unchanged in a replay, so the function must not go on in another run.
+    timerNote() {
+        this.#nFired++;
+        this.#isFiring = true;
+        Promise.resolve().then(() => nextTick(() => this.#isFiring = false));
+    }
+
+    // Is told that a step begins. If a timer has led to that, a replay waits for that timer too.
+    timerAwaitedNote() {
+        if (this.#isFiring)
+            this.#nFired--;
+        this.#isFiring = false;
     }
 
     /** Is told that the function gets the outcome of a step. @param {string} name */
@@ -128,11 +146,11 @@ class WarmCopy {
      * @param {() => void} end ends the run as any pause does */
     async suspend(run, journal, end) {
         this.#end = end;
-        this.#watch = watchSave(run);
-        const isWhole = await this.#load(journal) && // Redis may have lost writes.
+        this.#watchRestore = watchSave(run);
+        const isWhole = this.isStill && await this.#load(journal) && // Redis may have lost writes.
             this.#unconfirmed.splice(0).every((name) => hasEnded(this.#all.get(name)));
         // Without steps, nothing would show a requeue, and a replay costs nothing.
-        if (!(isWhole && this.#version !== '' && this.#end && !journal.mustLeave && !run.isCancelled && this.onSuspend()))
+        if (!(isWhole && this.#version !== '' && this.isStill && !journal.mustLeave && !run.isCancelled && this.onSuspend()))
             this.drop();
     }
 
@@ -172,14 +190,14 @@ class WarmCopy {
 
     // Tells whether the function stands where it has paused.
     get isStill() {
-        return this.#end !== undefined && !this.#watch.hasFired();
+        return this.#end !== undefined && this.#nFired === 0;
     }
 
     /** Lets the function go on, once its run has the new id.
      * @param {import('./workflow.js').Workflow} flow @param {(frame: string) => void} send */
     resume(flow, send) {
         this.#end = undefined;
-        this.#watch.restore();
+        this.#watchRestore();
         // These values are void if the report of the pause was lost. Otherwise Redis leaves them out.
         this.#nEarlier = this.#nEmitted - this.#recent.length;
         this.#recent.forEach((text) => send(this.#emitFrame(flow.run.runId, text)));

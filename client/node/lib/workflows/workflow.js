@@ -109,7 +109,7 @@ class Workflow {
     #nBusy = 0; // steps under way
     #hadBranches = false; // a step has begun beside another
     #hasBlocked = false;
-    #isActing = false; // the handler has just called a step, or got an outcome
+    #nActing = 0; // above 0 if the handler has just called a step, or got an outcome
     /** @type {Promise<void> | undefined} */
     #loading;
     /** @type {import('./values/stored_defaults.js').Defaults | undefined} once a schema has read a value */
@@ -244,12 +244,11 @@ class Workflow {
         return this.#ending !== undefined && this.#ending.again !== LEFT;
     }
 
-    // A tick that a microtask asks for comes after all microtasks, and before the next event.
+    // A tick that a microtask asks for comes after all microtasks, and before the next event. The
+    // turn of the next branch may come before that tick, so each outcome is counted.
     #actingNote() {
-        if (this.#isActing)
-            return;
-        this.#isActing = true;
-        Promise.resolve().then(() => nextTick(() => this.#isActing = false));
+        this.#nActing++;
+        Promise.resolve().then(() => nextTick(() => this.#nActing--));
     }
 
     /** Returns the steps that a value of the calling code may belong to. While steps run, only the
@@ -259,7 +258,7 @@ class Workflow {
         const within = inside.getStore();
         if (within?.flow === this && (this.#working.has(within.name) || this.#working.size === 0))
             return [within.name];
-        return this.#isActing && within?.flow !== this ? [] : [...this.#working.keys()];
+        return this.#nActing > 0 && within?.flow !== this ? [] : [...this.#working.keys()];
     }
 
     /** Does a step.
@@ -270,7 +269,8 @@ class Workflow {
         let name, key; // They differ if a wait keeps an old name.
         const promise = new StepPromise((resolve, reject) => {
             name = key = this.counted(given, note?.count);
-            this.#actingNote();
+            if (this.#nActing === 0)
+                this.#actingNote();
             if (this.#startsOver && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
                     'a finally. Call startOver after that block.');
@@ -382,6 +382,8 @@ class Workflow {
                 start();
             };
             this.copy?.beginNote(key, AsyncResource.bind(enter), note);
+            if (this.#pause.wait === undefined) // Otherwise a replay may find that wait over before the timer.
+                this.copy?.timerAwaitedNote();
             enter();
         });
         if (name === undefined || this.#ending !== undefined)
@@ -408,8 +410,10 @@ class Workflow {
     /** Lets no other branch get an outcome while the caller waits for what takes no time in a replay.
      * @template T @param {Promise<T>} answer */
     turnKept(answer) {
-        return inside.getStore()?.flow === this ? answer : this.#turns.hold(
-            answer, () => this.names.turnNote(this.#hasBranches));
+        return inside.getStore()?.flow === this ? answer : this.#turns.hold(answer, () => {
+            this.names.turnNote(this.#hasBranches);
+            this.#actingNote();
+        });
     }
 
     /** @param {string} name of a FAILED step @param {any[]} timers @param {() => void} give */

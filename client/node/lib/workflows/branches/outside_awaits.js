@@ -34,6 +34,10 @@ const watched = new ChurnMap();
 const requests = new WeakMap();
 /** @type {Map<number, Run>} the requests on files that are under way, by their async id */
 const fileRequests = new Map();
+/** @type {WeakMap<Run, () => void>} is told when a timer fires that the run has set outside its steps */
+const onFires = new WeakMap();
+/** @type {WeakSet<Function>} the callbacks of timers that tell it already, or that are this package's own */
+const exempt = new WeakSet();
 let isWrapped = false;
 
 /** @param {any} timer */
@@ -47,6 +51,22 @@ const IS_UNDER_WAY = {
     Immediate: (immediate) => !immediate._destroyed && immediate.hasRef(),
     PROCESSWRAP: (program) => program.hasRef() === true};
 
+/** Returns the callback. Nobody is told when its timer fires.
+ * @template {Function} T @param {T} callback */
+function exempted(callback) {
+    exempt.add(callback);
+    return callback;
+}
+
+/** @param {any} timer @param {() => void} onFire */
+function firingTell(timer, onFire) {
+    const plain = timer._onTimeout;
+    timer._onTimeout = exempted((...args) => {
+        onFire();
+        return Reflect.apply(plain, timer, args);
+    });
+}
+
 /** Notes a thing, if the calling code belongs to a watched run and to none of its steps.
  * @param {any} thing @param {Probe} probe */
 function note(thing, probe) {
@@ -54,6 +74,8 @@ function note(thing, probe) {
     if (probes === undefined || inside.getStore()?.flow.run === run)
         return;
     probes.set(thing, probe);
+    if (thing._onTimeout && onFires.has(run) && !exempt.has(thing._onTimeout))
+        firingTell(thing, onFires.get(run));
     if (thing._idleTimeout > 0 && timersOf(run).length < PROBES_MAX)
         timersOf(run).push(thing);
     if (probes.size > PROBES_MAX)
@@ -154,23 +176,23 @@ function endNote(run) {
         hook.disable();
 }
 
-/** Is told that a run is about to be suspended. Nothing watches it until `restore`. Its timers then
- * begin anew, as those of a replay do.
+/** @param {Run} run @param {() => void} onFire see `onFires` */
+function timersWatch(run, onFire) {
+    onFires.set(run, onFire);
+}
+
+/** Is told that a run is about to be suspended. Nothing watches it until the returned function is
+ * called. Its timers then begin anew, as those of a replay do.
  * @param {Run} run */
 function watchSave(run) {
     const {probes} = watched.get(run), calls = causesOf(run);
-    /** @type {[any, number][]} */
-    const pending = [...probes.keys()].filter(isPending).map((timer) => [timer, timer._idleStart]);
-    return {
-        hasFired: () => pending.some(([timer, start]) =>
-            timer._idleTimeout > 0 && (timer._destroyed || timer._idleStart !== start)),
-        restore() {
-            watch(run);
-            watched.get(run).probes = probes;
-            pending.forEach(([timer]) => isPending(timer) && timer.refresh());
-            if (calls !== undefined)
-                causesTrack(run, calls);
-        }};
+    return () => {
+        watch(run);
+        watched.get(run).probes = probes;
+        [...probes.keys()].filter(isPending).forEach((/** @type {any} */ timer) => timer.refresh());
+        if (calls !== undefined)
+            causesTrack(run, calls);
+    };
 }
 
 /** Returns the list of the timers that the handler starts until it gets the next outcome.
@@ -226,6 +248,6 @@ function isFileBusy(run) {
     return fileRequests.values().some((owner) => owner === run);
 }
 
-module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, isFileBusy, isOneDue,
-                  isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, watchSave,
-                  workflowNote};
+module.exports = {LOOK_MS, PATIENCE_MS, endNote, exempted, handlerNote, hasTime, isFileBusy, isOneDue,
+                  isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, timersWatch,
+                  watchSave, workflowNote};
