@@ -10,10 +10,9 @@ foreach(component IN LISTS CPACK_COMPONENTS_ALL)
 
   # Its name as CPack knows it, its licence, what has changed.
   set(doc ${root}/share/doc/${CPACK_DEBIAN_${id}_PACKAGE_NAME})
-  file(COPY ${source_dir}/LICENSE DESTINATION ${doc})
-  file(RENAME ${doc}/LICENSE ${doc}/copyright)
-  file(COPY ${source_dir}/CHANGELOG.md DESTINATION ${doc})
-  file(RENAME ${doc}/CHANGELOG.md ${doc}/changelog)
+  file(MAKE_DIRECTORY ${doc})
+  file(COPY_FILE ${source_dir}/LICENSE ${doc}/copyright)
+  file(COPY_FILE ${source_dir}/CHANGELOG.md ${doc}/changelog)
   file(WRITE ${doc}/changelog.Debian
 "stint (${CPACK_PACKAGE_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE}) \
 unstable; urgency=medium
