@@ -16,7 +16,8 @@ from contextvars import ContextVar
 from functools import partial
 from typing import Any
 
-from pydantic_ai import capabilities, durable_exec, exceptions, messages
+from pydantic_ai import (AbstractConcurrencyLimiter, capabilities, durable_exec,
+                         exceptions, messages)
 
 from ._integrations import agent_errors, agent_text
 from ._integrations.agent_runs import AgentRuns, Task, fitted
@@ -107,6 +108,12 @@ class StintDurability(
         # The framework calls this for each run, and in the caller's own task.
         if asyncio._get_running_loop() and (task := asyncio.current_task()):
             _branch.set(weakref.ref(task))
+        if self.in_durable_context and (warm := current_run()._warm):
+            # An agent keeps the slots of max_concurrency and of a shared
+            # max_tool_concurrency across its steps. A model's are taken within.
+            for one in getattr(self.agent, "__dict__", {}).values():
+                if isinstance(one, AbstractConcurrencyLimiter):
+                    warm.holds[id(one)] = partial(_may_be_held, one)
         return super().get_wrapper_toolset(toolset)
 
     async def wrap_run(self, ctx: Any, *, handler: Any) -> Any:
@@ -138,6 +145,10 @@ class StintDurability(
             return await work()
         return await _within(outer._replace(name="%s.%s:%d:%s" % (
             outer.name, call.tool_name, ctx.run_step, call.tool_call_id)), work)
+
+
+def _may_be_held(limiter: Any) -> bool:
+    return bool(getattr(limiter, "running_count", True))
 
 
 def _identity(content: Any) -> Any:

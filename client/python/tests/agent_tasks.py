@@ -6,7 +6,8 @@ import os
 from datetime import datetime
 
 from openai import AsyncOpenAI
-from pydantic_ai import Agent, ModelRetry, RunContext
+from pydantic_ai import Agent, ConcurrencyLimiter, ModelRetry, RunContext
+from pydantic_ai.models.concurrency import ConcurrencyLimitedModel
 from pydantic_ai.models.openai import OpenAIChatModel
 from pydantic_ai.providers.openai import OpenAIProvider
 
@@ -92,6 +93,26 @@ async def solve_warm(plan):
     while (id := await run.wait_for("go")) != "end":
         answers.append(await ask({**plan, "id": id}))
     return answers
+
+
+def capped_agent(model, **caps):
+    made = Agent(model, name="capped", capabilities=[StintDurability()], **caps)
+    made.tool_plain(approve, durable=False)
+    return made
+
+
+CAPPED = {
+    "runs": capped_agent(model, max_concurrency=1),
+    "tools": capped_agent(model, max_tool_concurrency=ConcurrencyLimiter(1)),
+    "model": capped_agent(ConcurrencyLimitedModel(model, 1),
+                          max_tool_concurrency=1)}
+
+
+@stint.task(keep_warm=600)
+async def solve_capped(plan):
+    with open(plan["log"], "a") as log:
+        log.write("start\n")
+    return (await CAPPED[plan["cap"]].run(json.dumps(plan))).output
 
 
 @stint.task

@@ -253,6 +253,19 @@ class Warm(Turns, WithWorker):
             self.assertEqual(self.provider.turns(f"run{n}"), [0, 1])
         self.assertEqual(Cases.looks(self, job), ["0"] * 3 + ["start"] * 2)
 
+    def test_a_suspended_agent_holds_no_slot_of_a_limiter(self):
+        self.only("a")
+        for cap, n_starts in ("runs", 2), ("tools", 2), ("model", 1):
+            jobs = []
+            for id in cap + "1", cap + "2":
+                jobs.append(self.solve(id, tools=("approve",), cap=cap,
+                                       function="solve_capped"))
+                self.until_it_waits_for(id, "approval")
+            for job in jobs:
+                self.client.signal_task(job.id, "yes", name="approval")
+                self.assertEqual(job.get(600), job.id + " says 1. yes")
+                self.assertEqual(Cases.looks(self, job), ["start"] * n_starts)
+
 
 class Node(Cases, WithWorker):
     serves = ("--node", str(HERE.parents[1] / "node/test/agent_tasks.cjs"),

@@ -119,11 +119,29 @@ class TwoWorkers(Case):
 
     def test_a_timer_drops_it_and_reaches_no_handler(self):
         jobs = [self.paused("timed", how, 1.5)
-                for how in ("timeout", "gather", "wait", "branch")]
+                for how in ("timeout", "gather", "wait", "branch", "side",
+                            "step")]
         for job in jobs:
             self.until(job.notes)
             self.assertEqual(self.end(job), "end")
             self.assertEqual(job.notes(), ["finally"] * 2)
+
+    def test_no_suspension_counts_against_a_timer(self):
+        """A replay begins it anew. Timers of steps and past ones do no harm."""
+        for function, hows, n_starts in (
+                ("with_timer", ("wait_for", "wait", "moved", "call_at"), 2),
+                ("with_timer_def", ("loop", "pool", "thread"), 2),
+                ("with_timer", ("idle", "past"), 1)):
+            for how in hows:
+                job = self.paused(function, how)
+                self.assertEqual(self.end(job), "end", how)
+                self.assertEqual(job.notes(), ["start"] * n_starts, how)
+
+    def test_it_is_dropped_if_the_attempt_that_it_has_read_changes(self):
+        job = self.start("attempts", retry_failed=1, retry_delay=0.01)
+        self.until(lambda: len(self.client.task_steps(job.id)) == 2
+                   and self.last_pause(job))
+        self.assertTrue(self.end(job))
 
     def test_a_pause_costs_no_time_and_a_later_step_times_out(self):
         self.assertEqual(self.start("hangs").get(100), "TIMEOUT")
@@ -187,13 +205,14 @@ class TwoWorkers(Case):
         self.assertEqual(job.notes(), [*"xyz", "undo-z", "undo-y", "undo-x"])
 
     def test_branches_in_threads(self):
+        """They replay, so a slow thread may have to wait for the next run."""
         job = self.paused("pooled")
         for name, value in zip("xyy", "123"):
             self.client.signal_task(job.id, value, name=name)
-        self.until(lambda: "3" in job.notes())
+        self.until(lambda: job.notes() and self.last_pause(job))
         self.client.signal_task(job.id, "4", name="x")
         self.assertEqual(job.get(100), [["1", "4"], ["2", "3"]])
-        self.assertEqual(sorted(job.notes()), [*"1234", "start"])
+        self.assertEqual(sorted(job.notes()), list("1234"))
 
 
 class Ends(Case):

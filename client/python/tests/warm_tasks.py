@@ -4,6 +4,7 @@ process drops its functions at random. The worker named b has older code."""
 import asyncio
 import os
 import random
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -82,7 +83,28 @@ def brief_def(path):
 @warm
 async def timed(path, how, seconds):
     run = current_run()
+
+    async def side():
+        try:
+            await asyncio.wait_for(asyncio.Event().wait(), seconds)
+        except TimeoutError:
+            note(path, "handler")
+
+    async def cancel_later(task):
+        asyncio.get_running_loop().call_later(seconds, task.cancel)
+
     try:
+        if how == "side":
+            async with asyncio.TaskGroup() as group:
+                task = group.create_task(side())
+                value = await run.wait_for("go")
+                task.cancel()
+                return value
+        if how == "step":
+            await run.step("set", cancel_later, asyncio.current_task())
+            wait = asyncio.ensure_future(run.wait_for("go"))
+            await asyncio.wait([wait])
+            return wait.result()
         if how == "branch":
             return await asyncio.ensure_future(
                 asyncio.wait_for(run.wait_for("go"), seconds))
@@ -99,6 +121,65 @@ async def timed(path, how, seconds):
         note(path, "handler")
     finally:
         note(path, "finally")
+
+
+@warm
+async def with_timer(path, how):
+    run, loop = current_run(), asyncio.get_running_loop()
+    note(path, "start")
+
+    async def within_step(fn, *args):
+        fn(*args)
+
+    if how == "wait_for":
+        return await asyncio.wait_for(run.wait_for("go"), 600)
+    if how == "wait":
+        wait = asyncio.ensure_future(run.wait_for("go"))
+        await asyncio.wait([wait], timeout=600)
+        return wait.result()
+    if how == "moved":
+        async with asyncio.timeout(600) as timeout:
+            await run.step("move", within_step, timeout.reschedule,
+                           loop.time() + 900)
+            return await run.wait_for("go")
+    if how == "call_at":  # as anyio does
+        loop.call_at(loop.time() + 600, asyncio.current_task().cancel)
+    elif how == "idle":  # as a pool of connections does
+        await run.step("request", within_step, loop.call_later, 600, int)
+    else:
+        loop.call_later(0, int)
+        await asyncio.wait_for(asyncio.sleep(0.001), 600)
+    return await run.wait_for("go")
+
+
+@warm
+def with_timer_def(path, how):
+    run = current_run()
+    note(path, "start")
+
+    async def wait():
+        return await asyncio.wait_for(run.wait_for("go"), 600)
+
+    if how == "loop":
+        return asyncio.run(wait())
+    if how == "pool":
+        with ThreadPoolExecutor() as pool:
+            return pool.submit(run.wait_for, "go").result(600)
+    timer = threading.Timer(600, int)
+    timer.start()
+    try:
+        return run.wait_for("go")
+    finally:
+        timer.cancel()
+
+
+@warm
+async def attempts(path):
+    run = current_run()
+    await run.step("flaky", fails_once, path)
+    attempt = run.attempt
+    await run.wait_for("go")
+    return attempt == run.attempt
 
 
 @stint.task(limits=["gate"])
@@ -157,7 +238,6 @@ async def hangs(_):
 @warm
 def pooled(path):
     run = current_run()
-    note(path, "start")
 
     def branch(name):
         return [run.step(name + str(n), note, path, run.wait_for(name))

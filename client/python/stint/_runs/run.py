@@ -281,6 +281,8 @@ class Run:
         self._send(self, {"type": "answer", "value": value})
 
     def _current_try(self) -> tuple[int, bool]:
+        if self._warm and not (self._flow and self._flow.step_name()):
+            self._warm.read_tries.add((self._attempt, self._is_last))
         return (self._flow and self._flow.current_try()
                 or (self._attempt, self._is_last))
 

@@ -14,6 +14,7 @@ from concurrent.futures import Future
 from typing import Any, TypeVar
 
 from .._runs.leftovers import watch_tasks
+from .._workflows import timers
 
 T = TypeVar("T")
 
@@ -57,7 +58,7 @@ class Loop:
         self.on_open: Callable[[], None] = lambda: None
         self._opening = threading.Lock()
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._is_turning = False
+        self._is_turning = self._watches_timers = False
         if loop is not None:
             self._take(loop)
 
@@ -65,7 +66,16 @@ class Loop:
         self._unwatch = watch_tasks(loop)
         if self.owner is threading.main_thread():
             loop.call_soon_threadsafe(_keep_waking, loop)
+        if self._watches_timers:
+            timers.watch(loop)
         self._loop = loop
+
+    def watch_timers(self) -> None:
+        """Leaves a loop of the application as it is."""
+        with self._opening:
+            self._watches_timers = self.owner is not None
+            if self._watches_timers and self._loop is not None:
+                timers.watch(self._loop)
 
     def is_open(self) -> bool:
         """A `def` run may have closed it."""

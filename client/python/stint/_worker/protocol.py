@@ -540,6 +540,7 @@ class Session:
             run._must_leave |= dropped._must_leave
         if active.handler.keep_warm and run._has_steps and not (
                 check_mode.is_on or is_undoing(run)):
+            self._loop.watch_timers()
             run._warm = Warm(run, active.handler.keep_warm,
                              partial(self._suspend, active),
                              partial(self._release, active))
@@ -729,6 +730,8 @@ class Session:
                 task.run = one.run
 
     def _do_in_thread(self, active: _Active) -> Callable[[], None]:
+        if active.run._warm is not None:
+            active.run._warm.thread = threading.get_ident()
         return partial(self._answer, active,
                        self._do(active, cancel.in_this_thread()))
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
+import contextvars
 import enum
 import itertools
 import json
@@ -22,6 +23,7 @@ from typing import TYPE_CHECKING, Any
 
 from .._runs.outcome import Frame
 from .._runs.run import Run
+from . import timers
 from .journal.journal import Box, Manner, Step, Trouble, deliver
 
 if TYPE_CHECKING:
@@ -72,6 +74,12 @@ class Warm:
         self.on_pause: list[Callable[[Manner], Awaitable[bool]]] = []
         #: Each gets the steps of other processes, and may refuse to go on.
         self.on_steps: list[Callable[[list[Step]], bool]] = []
+        #: Each tells whether something is taken that other runs may wait for.
+        self.holds: dict[object, Callable[[], bool]] = {}
+        self.timers = timers.Timers()
+        self.thread: int | None = None  # of a `def`
+        #: The attempts that the function has read outside of steps.
+        self.read_tries: set[tuple[int, bool]] = set()
         self._lock = threading.RLock()
         self._phase = _Phase.RUNS
         self._orders = itertools.count()
@@ -89,7 +97,8 @@ class Warm:
         """Makes the function's run object that of a new run, if it fits."""
         run, state = self._run, json.dumps(new.task.get("step"))
         if (run._reason or new._must_leave or _identity(new.task) != self._task
-                or run._has_read_state and state != self._state):
+                or run._has_read_state and state != self._state
+                or self.read_tries - {(new._attempt, new._is_last)}):
             return False
         for name in _RENEWED:
             setattr(run, name, getattr(new, name))
@@ -133,10 +142,14 @@ class Warm:
                 self._run._saved.put(False)
             return self._phase is _Phase.AWAY
 
-    async def enter(self, flow: Workflow, manner: Manner, name: str,
-                    place: Place) -> bool:
-        """Returns True once a new step counts as under way, and False if it
-        gets the pause. A slow thread joins the branches that wait."""
+    def note_timer(self) -> None:
+        with self._lock:
+            if self._phase is _Phase.AWAY and self._leader is not None:
+                self.drop()
+
+    def enter(self, flow: Workflow, name: str, place: Place) -> bool:
+        """Returns True if a new step counts as under way, and False if it gets
+        the pause."""
         with self._lock:
             if self._phase is _Phase.RUNS:
                 flow.journal.check()
@@ -144,12 +157,8 @@ class Warm:
                     return False
                 flow.journal.seen[name] = place.seen
                 return True
-            if manner.is_async or flow._pause is not None:
-                self.drop()
-                return False
-            box = place.box = manner.box()
-            self._stalled[name] = place
-        return bool(await _value_of(box))
+            self.drop()
+            return False
 
     def note_stall(self, name: str, place: Place) -> None:
         with self._lock:
@@ -167,7 +176,8 @@ class Warm:
         step is to be done again."""
         with self._lock:
             leads = self._phase is _Phase.RUNS
-            if name not in self._stalled or not self._may_stay(flow):
+            if not (name in self._stalled and self._may_stay(flow)
+                    and self._knows_timers(manner)):
                 self.drop()
                 return False
             box = self._stalled[name].box = manner.box()
@@ -182,7 +192,7 @@ class Warm:
         except asyncio.CancelledError:
             if self._run._reason or not (self.is_pausing() or flow._pause):
                 raise
-            self.drop()  # A timer has fired, which no replay would see.
+            self.drop()  # No replay would see this cancel.
             return False
 
     # ---- For the branch that leads ------------------------------------------
@@ -192,6 +202,21 @@ class Warm:
         return (flow.only_waits() and len(self.unsure) < _REPEATED_MAX
                 and not self._run._saving.locked()
                 and (sessions is None or sessions.may_stay_warm()))
+
+    def _knows_timers(self, manner: Manner) -> bool:
+        """Tells whether Stint would know of a timeout around the calling step.
+        On another loop or in another thread, anything may wait with one."""
+        if (loop := asyncio._get_running_loop()) is None:
+            return threading.get_ident() == self.thread
+        return manner.is_async and timers.is_watched(loop)
+
+    def _may_suspend(self, flow: Workflow) -> bool:
+        return self._may_stay(flow) and not (
+            self.timers.is_one_pending()
+            or any(isinstance(timer := one(), threading.Timer)
+                   and not timer.finished.is_set()
+                   for one in self._run._started.copy())
+            or any(is_held() for is_held in self.holds.copy().values()))
 
     def _stands_still(self, flow: Workflow) -> bool:
         with self._lock:
@@ -212,13 +237,13 @@ class Warm:
                 self._wake(flow, name, goes_on and flow._pause is None)
 
     async def _end_run(self, flow: Workflow, manner: Manner, bell: Box) -> bool:
-        if not (self._may_stay(flow) and await flow.prepare_pause(manner)):
+        if not (self._may_suspend(flow) and await flow.prepare_pause(manner)):
             return False
         for hook in self.on_pause:
             if not await hook(manner):
                 return False
         with self._lock:
-            if self._may_stay(flow) and self._suspend(bell):
+            if self._may_suspend(flow) and self._suspend(bell):
                 self._phase = _Phase.AWAY
             return self._phase is _Phase.AWAY
 
@@ -227,7 +252,8 @@ class Warm:
             with contextlib.suppress(queue.Empty):
                 return bool(bell.get(timeout=self._seconds))
             return False
-        expiry = bell.get_loop().call_later(self._seconds, self.drop)
+        expiry = contextvars.Context().run(  # It is no timer of the function.
+            bell.get_loop().call_later, self._seconds, self.drop)
         try:
             return bool(await bell)
         finally:
@@ -266,8 +292,8 @@ class Warm:
 
 
 class MainTask(asyncio.Task[None]):
-    """Awaits a function that may stay warm. It may stand at no step when a
-    timer cancels it, and then gets the pause from its branches instead."""
+    """Awaits a function that may stay warm. It may stand at no step when it
+    is cancelled, and then gets the pause from its branches instead."""
 
     run: Run
 

@@ -266,7 +266,7 @@ class Workflow:
             journal.check()
         else:
             place = warm.place(seen)
-            is_due = await warm.enter(self, manner, name, place)
+            is_due = warm.enter(self, name, place)
         while is_due or self._pause is None:  # once in each run
             journal.seen[name], work = seen, given
             try:
