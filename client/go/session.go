@@ -159,7 +159,7 @@ func (s *Session[T]) Store(ctx context.Context, value T) error {
 		err = errorf(e.Code, "the value of the session %s: %s", s.name, e.Message)
 	}
 	if err != nil {
-		return fault(err)
+		return r.failSession(fault(err), false)
 	}
 	r.sessions.mu.Lock()
 	defer r.sessions.mu.Unlock()

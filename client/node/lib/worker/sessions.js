@@ -105,7 +105,7 @@ class RunSessions {
         try {
             this.#stored.set(name, sessionText(name, value));
         } catch (err) {
-            throw markFinal(err);
+            this.#fail(markFinal(err));
         }
     }
 

@@ -87,7 +87,7 @@ class RunSessions:
         try:
             self._stored[name] = session_text(name, without_models(value))
         except Error as why:
-            raise outcome.final(why) from None
+            self._fail(outcome.final(why))
 
     def hear(self, answer: Frame) -> None:
         if box := self._asked.get(answer["n"]):
