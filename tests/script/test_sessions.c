@@ -77,8 +77,8 @@ TEST(test_a_task_loads_what_the_last_completed_one_has_stored)
     FIELD_IS("sessions", "");
     TAKES("b");
     LOADS("b", TWO);
-    EXPECT("OK " TWO " 1000000000001 1000000060000 b 1", "session", "chat/42");
-    EXPECT("0 chat/42 1000000000001 1000000060000 12 0", "sessions", "0");
+    EXPECT("OK " TWO " 1000000000001 1000000060001 b 1", "session", "chat/42");
+    EXPECT("0 chat/42 1000000000001 1000000060001 12 0", "sessions", "0");
     EXPECT("0", "sessions", "0", "cart");
     EXPECT("STALE", "load_session", "b", "1 other", "chat");
     store("b", "");
@@ -240,6 +240,19 @@ TEST(test_the_tasks_that_pass_keep_their_order_and_so_do_those_passed)
     }
 }
 
+TEST(test_nor_at_the_key_of_another_session)
+{
+    EXPECT("", "declare_limits", "w1 aa", "chat", "group main session 60000",
+           "cart", "group main session 60000");
+    flow_start(CHAT);
+    rules_queue("b", CHAT " limit=cart/42");
+    flow_wait(1);
+    child_join(" limit=cart/42");
+    assert_string_equal(starts(), "");
+    PAUSES();
+    assert_string_equal(starts(), "k");
+}
+
 /* The child waits for c at api, and c for b at db. */
 TEST(test_nor_does_it_hold_them_up_through_another_task)
 {
@@ -300,6 +313,7 @@ TEST(test_a_task_needs_one_key_of_a_session)
 TEST(test_steps_do_not_go_on_with_another_value)
 {
     begin(CHAT);
+    LOADS("a", ONE);
     DONE("one");
     ENDS("FAILED");
     flow_wait(1);
@@ -323,9 +337,50 @@ TEST(test_steps_do_not_go_on_with_another_value)
         EXPECT_START("-STATE " CHANGED, "requeue_task", "a", "=two"));
 }
 
+/* It has loaded and only failed, or it has a step and has not loaded. */
+TEST(test_a_workflow_whose_steps_rest_on_no_value_may_be_requeued)
+{
+    for (int loads = 0; loads < 2; loads++) {
+        rules_clean(nullptr);
+        begin(CHAT);
+        if (loads)
+            LOADS("a", ONE);
+        else
+            DONE("one");
+        STEP_OK("fail_step", "two", "0 never", "{}");
+        ENDS("FAILED");
+        TAKES("b");
+        store("b", TWO);
+        EXPECT("OK", "requeue_task", "a", "0");
+        TAKES("a");
+        LOADS("a", TWO);
+        store("a", ONE);
+        VALUE_IS(ONE);
+    }
+}
+
+TEST(test_a_longer_ttl_reaches_the_stored_values)
+{
+    chat_declare();
+    turn("first", ONE);
+    declare("group main session 90000");
+    flow_wait(60000);
+    VALUE_IS(ONE);
+    EXPECT("0 chat/42 1000000000000 1000000090000 12 0", "sessions", "0");
+    ASK("prune", "99", "0");
+    REDIS("1000000090000", "ZSCORE {stint:main}:session_ends chat/42");
+    declare("group main session forever");
+    flow_wait(DAY);
+    VALUE_IS(ONE);
+    ASK("prune", "99", "0");
+    VALUE_IS(ONE);
+    REDIS("0", "EXISTS {stint:main}:session_ends");
+}
+
 TEST(test_owed_undos_need_a_stop_first)
 {
     begin(CHAT);
+    LOADS("a", ONE);
     STEP_OK("store_part", "one#owed", "", "{}");
     ENDS("FAILED");
     TAKES("b");
@@ -406,7 +461,8 @@ TEST(test_running_stays_1)
                  "2");
     EXPECT_START("-INVALID chat is a session", "set_limit", "chat/4", "running",
                  "none");
-    EXPECT_START("-INVALID chat is a session", "set_limit", "chat");
+    EXPECT("-INVALID chat is a session, so its limit cannot be deleted",
+           "set_limit", "chat");
     EXPECT_START("-INVALID a session is", "declare_limits", "w1 aa", "cart",
                  "group main running 2 session 5");
     EXPECT("OK", "set_limit", "chat", "paused", "1");

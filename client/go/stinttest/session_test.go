@@ -50,7 +50,7 @@ var onMessage = stint.Define("on_message", func(ctx context.Context, text string
 	}
 	reply := respond(append(history, text))
 	return reply, chats.Store(ctx, append(history, text, reply))
-}, stint.WithRetryFailed(3))
+}, stint.WithRetryFailed(3), stint.WithRetryDelay(2*time.Second))
 
 // The recipe ends.
 

@@ -12,6 +12,7 @@ local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local texts = require 'base.texts'
 local put = require('base.writer').put
+local limits = require 'features.limits.limits'
 local customers = require 'features.parts.customers'
 local partition = require 'features.parts.partition'
 local tags = require 'features.observing.tags'
@@ -62,11 +63,33 @@ function session_values.read(base, limit)
     return redis.call('HGET', base .. keys.SESSION_VALUES, limit) or ''
 end
 
+-- Moves the expiry of a head, if the ttl has become longer since the store. Returns the head.
+function session_values.extend(w, limit, head)
+    local ttl = head and head.expires ~= '0' and limits.of(w, limits.plain_name(limit)).session
+    if ttl then
+        head.expires = ttl < session_values.FOREVER and num(math.max(head.expires, head.version + ttl)) or '0'
+    end
+    return head
+end
+
+local function write_head(w, limit, head)
+    put(w, 'HSET', w.base .. keys.SESSION_HEADS, limit,
+        format('%s %s %s %s', head.version, head.expires, head.bytes, head.seal))
+end
+
+local function plan_end(w, limit, expires)
+    if expires ~= '0' then
+        put(w, 'ZADD', w.base .. keys.SESSION_ENDS, expires, limit)
+    else
+        put(w, 'ZREM', w.base .. keys.SESSION_ENDS, limit)
+    end
+end
+
 -- Writes a value with the version and the expiry of `head`.
 function session_values.write(w, limit, head, value)
     put(w, 'HSET', w.base .. keys.SESSION_VALUES, limit, value)
-    put(w, 'HSET', w.base .. keys.SESSION_HEADS, limit,
-        format('%s %s %d %s', head.version, head.expires, #value, payloads.seal_of(value) or '0'))
+    head.bytes, head.seal = num(#value), payloads.seal_of(value) or '0'
+    write_head(w, limit, head)
 end
 
 function session_values.delete(w, limit)
@@ -77,13 +100,9 @@ end
 
 -- Replaces the value that has `version`.
 function session_values.store(w, limit, version, value, ttl, now)
-    local expires = ttl < session_values.FOREVER and num(now + ttl)
-    session_values.write(w, limit, {version = num(math.max(now, version + 1)), expires = expires or '0'}, value)
-    if expires then
-        put(w, 'ZADD', w.base .. keys.SESSION_ENDS, expires, limit)
-    else
-        put(w, 'ZREM', w.base .. keys.SESSION_ENDS, limit)
-    end
+    local expires = ttl < session_values.FOREVER and num(now + ttl) or '0'
+    session_values.write(w, limit, {version = num(math.max(now, version + 1)), expires = expires}, value)
+    plan_end(w, limit, expires)
 end
 
 -- Returns true if the key may have tasks that have not ended. Those that are disabled or wait for
@@ -117,7 +136,11 @@ function session_values.prune(w, now)
     local key = w.base .. keys.SESSION_ENDS
     local due = redis.call('ZRANGEBYSCORE', key, '-inf', num(now), 'LIMIT', '0', num(PRUNE_MAX))
     for _, limit in ipairs(due) do
-        if has_tasks(w.base, limit) then
+        local head = session_values.extend(w, limit, session_values.head(w.base, limit))
+        if head and (head.expires == '0' or head.expires + 0 > now) then
+            write_head(w, limit, head)
+            plan_end(w, limit, head.expires)
+        elseif has_tasks(w.base, limit) then
             put(w, 'ZADD', key, num(now + AGAIN_MS), limit)
         else
             session_values.delete(w, limit)

@@ -8,23 +8,25 @@
 --
 -- Fields of a record. A task gets them when it loads or stores, or when a run leaves it unfinished:
 --   blocks    the task blocks the keys in `sessions`
---   sessions  "LIMIT=VERSION+...": its keys, with the versions that their values had when it began. They
---             stay for as long as its steps or its state do, which may depend on those values
+--   sessions  "LIMIT=VERSION+...": its keys, with the versions that it has loaded, or else UNREAD. They
+--             stay for as long as it has steps or a state that may depend on those values
 --
 -- If a user deletes a value meanwhile, VERSION becomes DELETED. The task's stores of that key are dropped
 -- then, and its replays find the old value in the hash :deleted:ID.
 --
--- The rule that must not break: a store replaces only the version with which its task began.
+-- The rule that must not break: a store replaces only the version that its task has loaded.
 local keys = require 'base.keys'
 local records = require 'base.records'
 local put = require('base.writer').put
 local phases = require 'task.phases'
+local journal = require 'features.workflows.journal'
 local limits = require 'features.limits.limits'
 local session_values = require 'features.limits.session_values'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
-local DELETED, IS_DELETED = 'deleted', '=deleted'
+local UNREAD, DELETED, IS_DELETED = 'unread', 'deleted', '=deleted'
+local STEPS_READ = 10 -- More steps count as work, even if all have failed.
 
 local sessions = {}
 
@@ -51,6 +53,28 @@ local function has_steps(r)
     return r.has_state or r.step_count and r.step_count + 0 > 0
 end
 
+-- Returns true if the task has stored more than the failures of steps. A call counts, because its children
+-- have their arguments.
+local function has_work(base, id, r)
+    local n = tonumber(r.step_count or 0)
+    if r.has_state or n > STEPS_READ then
+        return true
+    end
+    for i = 0, n - 1 do
+        local step = journal.at(base, id, r, format('%d', i))
+        if not step or step.kind ~= 'step' or step.status == 'COMPLETED' then
+            return true
+        end
+    end
+    return false
+end
+
+local function set_version(r, limit, version)
+    r.sessions = string.gsub(r.sessions, '([^+=]+)=%w+', function(one)
+        return one == limit and format('%s=%s', limit, version)
+    end)
+end
+
 local function has_deleted(r)
     return r.blocks and find(r.sessions, IS_DELETED, 1, true)
 end
@@ -59,8 +83,7 @@ end
 local function block(w, r)
     local known, words = sessions.of(r), {}
     for _, limit in ipairs(limits.names(limits.own(r) or '')) do
-        local version = sessions.is_key(w, limit)
-            and (known[limit] or r.status == 'RUNNING' and session_values.version(w.base, limit))
+        local version = sessions.is_key(w, limit) and (known[limit] or r.status == 'RUNNING' and UNREAD)
         words[#words + 1] = version and format('%s=%s', limit, version) or nil
     end
     r.sessions, r.blocks = words[1] and table.concat(words, '+'), words[1] and '1'
@@ -72,7 +95,7 @@ local function unblock(w, id, r)
         r.sessions = string.gsub(r.sessions, IS_DELETED, '=1') -- No value has that version.
     end
     if r.sessions then
-        r.sessions, r.blocks = has_steps(r) and r.sessions or nil, nil
+        r.sessions, r.blocks = has_work(w.base, id, r) and r.sessions or nil, nil
     end
 end
 
@@ -93,18 +116,13 @@ function sessions.on_requeue(w, id, r)
 end
 
 -- Called before a task with limits ends.
-function sessions.before_end(w, id, r)
-    if r.status == 'RUNNING' and not r.sessions and has_steps(r) then
-        block(w, r)
-    end
-    unblock(w, id, r)
-end
+sessions.before_end = unblock
 
 -- Returns why the task cannot go on with one of its keys, or nil.
 function sessions.conflict(base, r)
     local all = sessions.of(r)
     for _, limit in ipairs(all) do
-        if all[limit] ~= DELETED and all[limit] ~= session_values.version(base, limit) then
+        if all[limit] ~= UNREAD and all[limit] ~= DELETED and all[limit] ~= session_values.version(base, limit) then
             return format('the session %s has changed since this task began: %s with --reset', limit,
                           phases.owes_undos(r) and 'stop it to run its undos, and then requeue it' or 'requeue it')
         end
@@ -142,6 +160,8 @@ function sessions.load(w, id, r, name)
         return nil, fault
     elseif sessions.of(r)[limit] == DELETED then
         return redis.call('HGET', w.base .. keys.DELETED_OF .. id, limit) or ''
+    elseif sessions.of(r)[limit] == UNREAD then
+        set_version(r, limit, session_values.version(w.base, limit))
     end
     return session_values.read(w.base, limit)
 end
@@ -170,7 +190,8 @@ function sessions.check_stores(w, r, stores)
         if not limit then
             return fault
         end
-        store.limit, store.version = limit, sessions.of(r)[limit]
+        store.limit = limit
+        store.version = sessions.of(r)[limit] == DELETED and DELETED or session_values.version(w.base, limit)
         is_deleted = is_deleted or store.version == DELETED
     end
     return nil, is_deleted
@@ -201,17 +222,14 @@ end
 
 -- Tells the task that blocks a key that its value is about to be deleted. The caller saves the record.
 function sessions.note_deletion(w, id, r, limit)
-    local may_have_loaded = r.blocks
     block(w, r)
     local version = sessions.of(r)[limit]
     if not version or version == DELETED then
         return
-    elseif may_have_loaded and version ~= '0' then
+    elseif version ~= UNREAD and version ~= '0' then
         put(w, 'HSET', w.base .. keys.DELETED_OF .. id, limit, session_values.read(w.base, limit))
     end
-    r.sessions = string.gsub(r.sessions, '([^+=]+)=%w+', function(one)
-        return one == limit and format('%s=%s', limit, DELETED)
-    end)
+    set_version(r, limit, DELETED)
 end
 
 return sessions

@@ -60,7 +60,9 @@ return function(KEYS, ARGV)
         return redis.error_reply('STATE the group has 100000 limits already')
     end
     local is_session = limits.read_values(redis.call('HGET', key, plain_name)).session
-    if is_session and (values.running or name ~= plain_name and 1) ~= 1 then
+    if is_session and name == plain_name and not ARGV[4] then
+        return redis.error_reply(string.format('INVALID %s is a session, so its limit cannot be deleted', plain_name))
+    elseif is_session and (values.running or name ~= plain_name and 1) ~= 1 then
         return redis.error_reply(string.format('INVALID %s is a session, so its running is always 1', plain_name))
     end
     refusal = is_new and limit_copies.refusal_of_new(base)

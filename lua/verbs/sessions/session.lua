@@ -28,7 +28,8 @@ return function(KEYS, ARGV)
     elseif session_values.is_elsewhere(base, limit) then
         return {num(now_us), 'MOVED'}
     end
-    local head, is_declared = session_values.head(base, limit), sessions.is_key(writer.new(base), limit)
+    local w = writer.new(base)
+    local head, is_declared = session_values.extend(w, limit, session_values.head(base, limit)), sessions.is_key(w, limit)
     head = head and not session_values.is_over(base, limit, head, now) and head
     return {num(now_us), 'OK', head and session_values.read(base, limit) or '', head and head.version or '0',
             head and head.expires or '0', is_declared and sessions.blocker(base, limit) or '',

@@ -17,6 +17,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local texts = require 'base.texts'
+local writer = require 'base.writer'
 local limits = require 'features.limits.limits'
 local session_values = require 'features.limits.session_values'
 
@@ -29,9 +30,10 @@ return function(KEYS, ARGV)
         return redis.error_reply('INVALID the cursor must be 0, or that of the last reply')
     end
     local page = redis.call('HSCAN', base .. keys.SESSION_HEADS, cursor, 'COUNT', PAGE)
-    local reply, found = {num(now_us), page[1]}, page[2]
+    local reply, found, w = {num(now_us), page[1]}, page[2], writer.new(base)
     for i = 1, #found, 2 do
-        local head = (not name or limits.plain_name(found[i]) == name) and session_values.decode(found[i + 1])
+        local head = (not name or limits.plain_name(found[i]) == name)
+            and session_values.extend(w, found[i], session_values.decode(found[i + 1]))
         for _, word in ipairs(head and {texts.limit_shown(found[i]), head.version, head.expires, head.bytes,
                                         head.seal} or {}) do
             reply[#reply + 1] = word
