@@ -269,6 +269,16 @@ TEST(test_nor_does_it_hold_them_up_through_another_task)
     assert_string_equal(starts(), "k");
 }
 
+TEST(test_a_task_behind_a_blocker_does_not_lack_a_worker)
+{
+    begin(CHAT);
+    STEP_OK("sleep_step", "nap", "+500000", "");
+    PAUSES();
+    assert_null(strstr(ASK_ALL("backlog"), "worker"));
+    ASK("delete_task", "a");
+    assert_non_null(strstr(ASK_ALL("backlog"), "worker"));
+}
+
 TEST(test_any_end_of_a_waiting_task_frees_its_key)
 {
     static const char *const verbs[] = {"stop_task", "delete_task"};

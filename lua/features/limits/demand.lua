@@ -3,13 +3,14 @@
 --
 -- A task is *startable* if its limits have room for it now. Tasks are *behind* if they stand behind
 -- startable ones, and more workers would get them done. So no task counts if running tasks fill one
--- of its limits, or if one is paused or held. A rate lets only as many count as it has room for,
--- and none if it keeps that room for a task that does not fit yet.
+-- of its limits, or if one is paused, held or blocked. A rate lets only as many count as it has room
+-- for, and none if it keeps that room for a task that does not fit yet.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local limit_totals = require 'features.limits.limit_totals'
 local limits = require 'features.limits.limits'
 local obstacles = require 'features.limits.obstacles'
+local sessions = require 'features.limits.sessions'
 
 local floor, max, min = math.floor, math.max, math.min
 
@@ -44,6 +45,11 @@ local function room_of(w, name, scale, now)
     return w.rooms[name]
 end
 
+-- Returns true if the limit is the key of a session, and a task of another line has begun with it.
+local function is_blocked(w, line, name)
+    return limits.of(w, name).session and not line.keeps_place and sessions.blocker(w.base, name)
+end
+
 -- Returns how many tasks of a line are startable, how many are startable or behind, and how long
 -- the first has been due. The cost of the first task stands for all.
 local function count_line(w, line, scale, now)
@@ -54,7 +60,7 @@ local function count_line(w, line, scale, now)
         task_costs[i] = rate and min(obstacles.cost_at(w, head, name), rate) or 0
         local left = line.band < room.kept_from and room.rate or 0
         tasks = task_costs[i] > 0 and min(tasks, left / task_costs[i]) or tasks
-        startable = min(startable, tasks, room.slots)
+        startable = min(startable, tasks, is_blocked(w, line, name) and 0 or room.slots)
     end
     if startable * scale < 1 then
         return 0, 0, 0
