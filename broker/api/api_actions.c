@@ -314,7 +314,7 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     if ((has_ids &&
          !object_allows(
              c, call_body(c),
-             has_effects ? "action ids dry_run effects"
+             has_effects ? "action ids dry_run effects reset dependents"
                          : "action ids priority reset dependents now key")) ||
         !member_flag(c, call_body(c), "now", &now) ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||

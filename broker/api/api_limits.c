@@ -28,10 +28,11 @@ static int limits_answer(stint *s, struct http_call *c, const char *limit,
         return -1;
     }
     if (origin != NULL)
-        json_put(o, "origin",
-                 json_pack("{s:b, s:b, s:b}", "declared", origin->is_declared,
-                           "own_hold", origin->has_own_hold, "name_held",
-                           origin->is_name_held));
+        json_put(
+            o, "origin",
+            json_pack("{s:b, s:b, s:b, s:b}", "declared", origin->is_declared,
+                      "own_hold", origin->has_own_hold, "name_held",
+                      origin->is_name_held, "session", origin->is_session));
     call_json(c, 200, o);
     return 0;
 }

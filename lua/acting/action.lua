@@ -68,8 +68,8 @@ local function fault_of(f, row)
             and 'priority: must be a whole number from -100 to 100'
         or f.now and f.action ~= 'stop' and f.action ~= 'delete'
             and 'now: applies only to the actions stop and delete'
-        or f.effects and (not f.dry_run or f.now or f.reset or f.from_step)
-            and 'effects: needs dry_run, and goes with neither now nor reset'
+        or f.effects and (not f.dry_run or f.now or f.from_step)
+            and 'effects: needs dry_run, and goes with neither now nor from_step'
         or f.from_step and (f.reset or f.from_step == '')
             and 'from_step: must be the name of a step, and does not go with reset'
         or not (records.is_mark(f.token or '') and records.is_mark(f.mark or f.token)) and 'token: must be a number'

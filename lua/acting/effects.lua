@@ -19,6 +19,11 @@ function effects.tell(c, name, id, n)
     end
 end
 
+-- Returns true for a requeue that takes a workflow's children with it. One with `reset` stops them.
+function effects.requeues_children(c)
+    return c.name == 'requeue' and not c.f.reset
+end
+
 local function of_stop(r)
     if phases.is_ending(r) then
         return 'is_ending'
@@ -29,7 +34,9 @@ local function of_stop(r)
 end
 
 local function of_requeue(c, r)
-    if phases.starts_over(r) then
+    if c.f.reset then
+        return (r.step_count or r.life) and 'starts_over' or r.has_state and 'forgets_state'
+    elseif phases.starts_over(r) then
         return r.has_undone and 'repeats_undone' or r.step_count and 'repeats_steps'
     elseif r.sessions and sessions.conflict_of_steps(c.base, r) then
         return 'session_changed'
@@ -42,15 +49,16 @@ local function refusal_of(c, r)
     if c.name == 'stop' and phases.has_failed_owing(r) then
         return nil
     end
-    return not c.action.states[r.status] and 'refused' or c.name == 'delete' and phases.owes_undos(r) and 'owes_undos'
+    return not c.action.states[r.status] and 'refused'
+        or phases.owes_undos(r) and (c.name == 'delete' and 'owes_undos' or c.f.reset and 'cannot_reset')
 end
 
 -- Returns a true value if the action would also change tasks that are linked to this one.
 function effects.may_spread(c, r)
-    if c.name == 'requeue' then
+    if effects.requeues_children(c) then
         return r.life and of_requeue(c, r) == 'goes_on'
     end
-    return not refusal_of(c, r)
+    return not (refusal_of(c, r) or c.f.reset and r.status == 'COMPLETED')
 end
 
 -- Tells the effects on a selected task. Returns an error reply if the verb would refuse it.
@@ -71,14 +79,15 @@ function effects.of_selected(c, e, r)
 end
 
 -- Tells the effect on a child that goes with its workflow. `is_stopped`: that workflow waits for the
--- end of its children, as in features/workflows/call_stops.lua.
-function effects.of_child(c, id, r, is_stopped)
+-- end of its children, as in features/workflows/call_stops.lua. `is_named`: the child is selected, too.
+function effects.of_child(c, id, r, is_stopped, is_named)
     local owes = phases.owes_undos(r)
-    if c.name == 'requeue' then
+    local is_told = is_named and refusal_of(c, r) == 'owes_undos'
+    if effects.requeues_children(c) then
         effects.tell(c, r.has_undone and 'child_repeats_undone' or 'child_requeued', id)
     elseif not ENDED[r.status] or is_stopped and phases.has_kept_work(r) and owes then
-        effects.tell(c, owes and 'child_undoes' or 'child_stopped', id)
-    elseif c.name == 'delete' then
+        effects.tell(c, is_told and 'owing_child_undoes' or owes and 'child_undoes' or 'child_stopped', id)
+    elseif c.name == 'delete' and not is_told or c.f.reset and owes then
         effects.tell(c, owes and 'child_stays' or 'child_deleted', id)
     end
 end

@@ -82,10 +82,10 @@ end
 -- Returns a true value if the action would reach the task by this link. `called` leads from a workflow to
 -- its child, and so does `stopped` if that workflow waits for the end of its children.
 local function is_reached(c, r, link)
-    if c.name == 'requeue' then
+    if effects.requeues_children(c) then
         return true
     elseif link == 'called' or link == 'stopped' then
-        return not r.detached and (not ENDED[r.status] or c.name == 'delete'
+        return not r.detached and (not ENDED[r.status] or c.name == 'delete' or c.f.reset and phases.owes_undos(r)
                                    or link == 'stopped' and phases.has_kept_work(r))
     end
     return not ENDED[r.status] and (link ~= 'parent' or r.open_parents and not r.run_if_parent_failed and not r.joins)
@@ -103,15 +103,15 @@ function foreseeing.follows(c, id, link)
     end
     local is_child = link == 'called' or link == 'stopped'
     local is_stopped = is_child and (not ENDED[r.status] or link == 'stopped' and phases.has_kept_work(r))
-    local stays = not is_stopped and ENDED[r.status] and c.name == 'delete' and phases.owes_undos(r)
+    local stays = not is_stopped and ENDED[r.status] and (c.name == 'delete' or c.f.reset) and phases.owes_undos(r)
     local e = {id = id, stage = 'left', status = r.status, role = 'other', index = '0',
                tie = is_stopped and '!' or is_child and '-' or '~'}
     local spreads = not stays and (link == 'batch' or foreseeing.has_followers(r))
     if not c.f.effects then
         applying.count(c, 'others_ended', (link == 'batch' or stays) and 0 or 1)
     elseif is_child then
-        effects.of_child(c, id, r, link == 'stopped')
-        spreads = spreads and (c.name ~= 'requeue' or effects.may_spread(c, r))
+        effects.of_child(c, id, r, link == 'stopped', known)
+        spreads = spreads and (not effects.requeues_children(c) or effects.may_spread(c, r))
     elseif link ~= 'batch' then
         effects.tell(c, link == 'caller' and 'caller_may_fail' or 'dependent_fails', id)
         spreads = spreads and link ~= 'caller'
@@ -137,7 +137,7 @@ end
 
 -- Follows one link of the task `e`. A requeued workflow requeues only the children of its open calls.
 local function follow_link(c, e, r, part, id, link)
-    if c.name == 'requeue' then
+    if effects.requeues_children(c) then
         local call = errands.ask(c, part, 'call', id)
         if not (call and call[1]) or children.fate({base = c.base, id = e.id, r = r}, r.life, call[1] + 0) ~= 'OPEN' then
             return call

@@ -42,6 +42,12 @@ def shop():
     stint.current_run().call("payment", pay, "well")
 
 @stint.task
+def trip():
+    run = stint.current_run()
+    run.call("payment", debit)
+    raise KeyError("seat")
+
+@stint.task
 def item(n):
     if n >= 3:
         stint.current_run().wait_for("go")
@@ -104,7 +110,7 @@ export async function limitDialogs() {
     const lift = (title, sentence) => asks(row('tenant/c05'), 'Lift the hold of tenant/c05', title, sentence);
     await press(await lift('Lift the hold of tenant/c05?', 'all of tenant is held, too'), 'Lift');
     await toast(page, 'The hold of tenant/c05 is lifted');
-    equal('only the hold of the key has ended', {declared: false, own_hold: false, name_held: true},
+    equal('only the hold of the key has ended', {declared: false, own_hold: false, name_held: true, session: false},
         await origin('tenant/c05'));
     await press(await lift('Lift the hold of tenant?', 'tenant/c05 has no hold of its own'), 'Cancel');
 
@@ -124,6 +130,8 @@ const step = (page, name) => page.locator('.steps tbody tr')
     .filter({has: page.locator('th', {hasText: new RegExp(`^${name}$`)})});
 const says = (f, id, words) => until(`${id}: ${words}`, () => f.stint('why', id).includes(words));
 const debits = (f) => readFileSync(join(f.dir, 'debits'), 'utf8').length;
+
+const confirmer = (question) => question.getByRole('button', {name: 'Requeue', exact: true});
 
 async function runningSteps(f) {
     for (const name of ['slow-pack', 'slow-refund']) writeFileSync(join(f.dir, name), '');
@@ -177,8 +185,25 @@ async function family(f) {
     await check(page, 'page-owing');
     await use(page.getByRole('link', {name: 'Failed workflows that owe undos: 1'}));
     await use(page.getByLabel('Select pay bug'));
+    const owing = await asks(page.locator('main'), 'Requeue', 'Requeue 1 task?', 'cannot start over');
+    await use(owing.getByLabel('Start over'));
+    await owing.getByText('Redis has looked').waitFor();
+    equal('what Redis would refuse cannot be confirmed', true, await confirmer(owing).isDisabled());
+    await press(owing, 'Cancel');
     await press(await asks(page.locator('main'), 'Delete', 'Delete 1 task?',
-        '1 workflow cannot be deleted before a stop has undone these steps: card (in main/bug).'), 'Cancel');
+        '1 workflow cannot be deleted before a stop has undone these steps: card (in main/bug). Stop it first.'), 'Delete');
+    await toast(page, 'it owes undos: stop it to run them.');
+    await go(page, '#/tasks/main/bug', 'pay');
+    const alone = await asks(head(page), 'Requeue', 'Requeue this task?', 'cannot start over');
+    equal('a workflow that owes undos is not offered to start over', true, await alone.getByLabel('Start over').isDisabled());
+    await press(alone, 'Cancel');
+
+    await go(page, '#/tasks?status=QUEUED', 'Tasks');
+    for (const name of [/^Select shop/, /^Select pay/]) await use(page.getByLabel(name));
+    const both = await asks(page.locator('main'), 'Delete', 'Delete 2 tasks?', '1 workflow cannot be deleted',
+        'Of those, 1 child is stopped with its workflow, and so undoes card');
+    equal('a selected child is not counted as another task', false, (await both.innerText()).includes('1 child undoes'));
+    await press(both, 'Cancel');
 
     await go(page, '#/tasks/main/shop', 'shop');
     const child = ['1 child undoes these steps: card (in main/', 'this task, and at 1 child or dependent task.'];
@@ -193,6 +218,37 @@ async function family(f) {
         '1 child has undone its work, so all its steps run again.', '1 task goes on where'), 'Requeue');
     await toast(page, '1 task requeued');
     await until('the child charges again', () => debits(f) === before + 1);
+}
+
+async function boxes(f) {
+    queue({function: 'trip', id: 'trip'}, 1, ...f.at);
+    queue({function: 'remind', id: 'thanks', depends_on: ['trip']}, 1, ...f.at);
+    await until('both have failed', () => count(f, '--function', 'remind', '--status', 'FAILED') === 1);
+    const page = await open('#/tasks/main/trip', f.url);
+    const one = await asks(head(page), 'Requeue', 'Requeue this task?', 'repeats no completed step');
+    const {promise: mayAnswer, resolve: answer} = Promise.withResolvers();
+    await page.route('**/tasks/actions', (route) => mayAnswer.then(() => route.continue()));
+    await use(one.getByLabel('Start over'));
+    equal('a stale answer is gone, and cannot be confirmed', [false, true],
+        [(await one.innerText()).includes('repeats no'), await confirmer(one).isDisabled()]);
+    answer();
+    await one.getByText('This workflow starts over, so all its steps run again').waitFor();
+    await page.unroute('**/tasks/actions');
+    await check(page, 'effects start over');
+    await use(one.getByLabel('Also requeue'));
+    await one.getByText('Redis has looked at 2 tasks').waitFor();
+    await press(one, 'Cancel');
+
+    const before = debits(f);
+    await go(page, '#/tasks?function=trip', 'Tasks');
+    await page.getByLabel('Select trip trip').waitFor();
+    await page.locator('select[name=scope]').selectOption('all');
+    const all = await asks(page.locator('main'), 'Requeue', 'Requeue all 1 task', 'repeats no completed step');
+    await use(all.getByLabel('Start over'));
+    await all.getByText('1 workflow starts over').waitFor();
+    await press(all, 'Requeue');
+    await toast(page, '1 task requeued.');
+    await until('a new child charges again', () => debits(f) === before + 1);
 }
 
 async function maps(f) {
@@ -236,7 +292,18 @@ async function carts(f) {
     put('jam');
     await until('the session has changed', () => count(f, '--function', 'put', '--status', 'COMPLETED') === 2);
     await go(page, '#/tasks/main/piano', 'put');
-    await press(await asks(head(page), 'Requeue', 'Requeue this task?', 'can only start over'), 'Cancel');
+    const question = await asks(head(page), 'Requeue', 'Requeue this task?', 'can only start over');
+    equal('it cannot be requeued as it is', true, await confirmer(question).isDisabled());
+    await use(question.getByLabel('Start over'));
+    await until('but it can start over', () => confirmer(question).isEnabled());
+    await press(question, 'Cancel');
+
+    f.stint('limit', 'single', '--running', '1');
+    await go(page, '#/groups/main', 'main');
+    const deletion = (limit) => rows(page).filter({has: page.getByText(limit, {exact: true})})
+        .getByRole('button', {name: 'Delete'});
+    await deletion('single').waitFor();
+    equal('the limit of a session offers no Delete', 0, await deletion('cart').count());
 }
 
 async function hiddenChat(f) {
@@ -251,5 +318,5 @@ async function hiddenChat(f) {
 }
 
 export const workflowTruths = incident(async (f) => {
-    for (const play of [runningSteps, family, patches, carts, hiddenChat, maps]) await play(f);
+    for (const play of [runningSteps, family, boxes, patches, carts, hiddenChat, maps]) await play(f);
 }, TASKS, {needsHistory: false});

@@ -74,7 +74,7 @@ async function manyHolds(f, page) {
     await until('doctor names the customer', () => failing().join().includes('4 tasks of tenant/c11'));
     equal('and takes no run that holds a limit for a failure', 1, failing().length);
     await go(page, '#/', 'Overview');
-    await problem(page, 'limit_held').first().waitFor();
+    await page.getByText(/^at least \d+ more of this kind$/).waitFor();
     await problem(page, 'runs_failing').getByRole('button', {name: 'Pause tenant/c11'}).waitFor();
     equal('nor does the overview', 1, await problem(page, 'runs_failing').count());
     f.stint('delete-task', '--matching', '--function', 'fetch', '--yes');

@@ -43,6 +43,9 @@ export function query(fields) {
     return text ? `?${text}` : '';
 }
 
+/* Takes a refusal of Redis. Leaves out the advice that only the command line can follow. */
+export const withoutOptions = (reason) => reason.replace(/, or stop it with --now to drop them/, '');
+
 async function problemOf(answer) {
     let told = {};
     try {
@@ -52,7 +55,7 @@ async function problemOf(answer) {
     }
     const type = String(told.type ?? '').replace('urn:stint:', '');
     return new Problem(answer.status, type,
-        told.detail || told.title || `the broker answered ${answer.status}`,
+        withoutOptions(String(told.detail || told.title || `the broker answered ${answer.status}`)),
         told.errors && typeof told.errors === 'object' ? told.errors : {});
 }
 

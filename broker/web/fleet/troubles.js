@@ -6,7 +6,7 @@ import {h, redraw} from '../base/dom.js';
 import {get, seg} from '../base/api.js';
 import {address} from '../widgets/filter.js';
 import {count} from '../base/format.js';
-import {withHeldText} from '../widgets/holds.js';
+import {HELD_MAX, withHeldText} from '../widgets/holds.js';
 import {text} from '../widgets/parts.js';
 import {actionButton, closeBreakerButton, liftButton, limitButton, resumeGroupButton}
     from '../widgets/remedies.js';
@@ -80,8 +80,9 @@ function rest(same, words, opened, done) {
 function linesOfCode(same, opened, done) {
     if (same[0].code === 'worker_dead' && same.length > 1)
         return rest(same, `${count(same.length)} workers have died`, opened, done);
+    const least = same[0].code === 'limit_held' && same.length >= HELD_MAX ? 'at least ' : '';
     return [same.slice(0, NAMED).map((t) => whole(t, opened, done)), same.length > NAMED
-        && rest(same.slice(NAMED), `${count(same.length - NAMED)} more of this kind`, opened, done)];
+        && rest(same.slice(NAMED), `${least}${count(same.length - NAMED)} more of this kind`, opened, done)];
 }
 
 /* Returns the lines for a list of problems, the critical ones first. */

@@ -16,6 +16,7 @@ const VALUES = {running: 'May run at once', rate: 'May start', per: 'Within, s',
     burst: 'May start at once', waiting: 'May wait', weight: 'Weight', hold: 'Hold for, s'};
 const SPENDERS_MAX = 10; /* of how many busy keys the page reads what they have spent */
 const NAMES_MAX = 20;    /* under how many names a key without its name is looked for */
+const ORIGINS_MAX = 20;  /* of how many limits one look asks whether they are sessions */
 
 const setting = (value) => (value === 'none' ? value : count(value));
 
@@ -89,6 +90,15 @@ async function forget(group, {limit}) {
     toast(`The limit is deleted${paused ? ', with its pause' : ''}.`);
 }
 
+/* Redis refuses to delete the limit of a session, which is a NAME that lets one task run at once. */
+const mayBeSession = (l) => l.running === 1 && !l.limit.includes('/');
+
+/* Adds to `known` whether these limits are sessions. */
+async function readSessions(group, all, known, signal) {
+    await Promise.all(all.filter((l) => mayBeSession(l) && !known.has(l.limit)).slice(0, ORIGINS_MAX)
+        .map(async ({limit}) => known.set(limit, (await get(pathOf(group), {limit, origin: true}, signal)).origin.session)));
+}
+
 /* Returns the limit with `inForce`: its settings, and those of its name that it does not override. */
 function withInherited(limit, byName) {
     const ofName = byName.get(limit.limit.split('/')[0]);
@@ -99,6 +109,7 @@ function withInherited(limit, byName) {
 /* Returns the card, which is hidden while no limit is set, and the button that
  * adds one. */
 export function limits(ctx, group) {
+    const sessions = new Map();
     const counted = (label, name, cls = 'num') => ({label, class: cls,
         cell: (l) => setting(l.inForce[name])});
     const act = (label, fn, l, props) => button(label, 'admin', async () => {
@@ -119,7 +130,8 @@ export function limits(ctx, group) {
         {say: 'Actions', cell: (l) => h('div', {class: 'row'},
             l.state.hold && liftButton(group, l.limit, look),
             limitButton(group, l.limit, l.paused, look, true),
-            act('Change…', edit, l, {class: 'small'}), act('Delete', forget, l, {class: 'small danger'}))},
+            act('Change…', edit, l, {class: 'small'}),
+            l.mayDelete && act('Delete', forget, l, {class: 'small danger'}))},
     ], {key: (l) => l.limit, shownCaption: true});
     const keys = new Table('The busiest keys', [
         {label: 'Key', head: true, cell: (l) => [text(l.name), limitBadges(l)]},
@@ -135,7 +147,9 @@ export function limits(ctx, group) {
     async function look() {
         const {backlog} = await get('/backlog', {group_name: group}, ctx.signal);
         const byName = await limitsOf(group, backlog.filter(isKey).map((l) => l.name), ctx.signal);
-        table.show([...byName.values()].map((l) => withInherited(l, byName))
+        await readSessions(group, [...byName.values()], sessions, ctx.signal);
+        table.show([...byName.values()].map((l) => ({...withInherited(l, byName),
+            mayDelete: !mayBeSession(l) || sessions.get(l.limit) === false}))
             .sort((a, b) => a.limit.localeCompare(b.limit)));
         card.hidden = byName.size === 0;
         keys.show(await Promise.all(backlog.filter(isKey).map(async (l, i) => ({...l,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* What can be done with one task, with those that were chosen, and with all that
  * a filter matches. The last is counted first, and goes by bounded steps. */
-import {h, say, toast} from '../base/dom.js';
-import {post, remove, seg} from '../base/api.js';
+import {fill, h, say, toast} from '../base/dom.js';
+import {post, remove, seg, withoutOptions} from '../base/api.js';
 import {confirm, number, progress} from './dialog.js';
 import {count, short, tasks, time} from '../base/format.js';
 import {zone} from '../base/zone.js';
@@ -130,10 +130,49 @@ export function functionList({functions}) {
     all.length > FUNCTIONS_MAX && `, and ${count(all.length - FUNCTIONS_MAX)} more`, '.');
 }
 
-/* What the action needs to know: null if the reader left. `offer`: the words for
- * the dependents that a requeue can include. `note` says what else will happen, `scope` has the
- * filter and the effects, and `priority` is the one that the tasks have now. */
-async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = ''} = {}) {
+/* The boxes change what a requeue does. So each change asks Redis again, and the reader can confirm only
+ * when the answer for the present boxes is shown. */
+async function askRequeue(what, {offer, note, scope, found, look, isOne}) {
+    const refusesAll = ({matched, effects}, effect) => effects[effect]?.tasks >= matched;
+    const effects = h('div', {'aria-live': 'polite'}, await effectsList(found, isOne));
+    const box = (name, disabled) => h('input', {type: 'checkbox', name, disabled, on: {change: renew}});
+    const [also, reset] = [box('dependents'), box('reset', isOne && refusesAll(found, 'cannot_reset'))];
+    const choices = () => ({reset: reset.checked, dependents: also.checked || undefined});
+    let go, asked = 0;
+    const allow = (answer) => {
+        go.disabled = !answer || refusesAll(answer, reset.checked ? 'cannot_reset' : 'session_changed');
+    };
+    async function renew() {
+        const mine = ++asked;
+        allow(null);
+        fill(effects, h('p', {class: 'muted'}, 'Asking Redis…'));
+        let answer = null, shown;
+        try {
+            const got = await look(choices());
+            if (!got) throw new Error('The count was stopped.');
+            [shown, answer] = [await effectsList(got, isOne && got.matched === 1), got];
+        } catch (e) {
+            shown = h('p', {class: 'bad-text'}, `${e.message} Change a box to ask again.`);
+        }
+        if (mine !== asked) return;
+        fill(effects, shown);
+        allow(answer);
+    }
+    const more = [scope, effects, offer && h('p', null, h('label', {class: 'check'}, also, `Also requeue ${offer}`)),
+        h('label', {class: 'check'}, reset,
+            'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
+    const guard = (button) => {
+        go = button;
+        allow(found);
+    };
+    return await confirm(`Requeue ${what}?`, `A requeued task goes back to QUEUED, and runs again.${note}`,
+        'Requeue', {more, guard}) ? choices() : null;
+}
+
+/* What the action needs to know: null if the reader left. `offer`: the words for the dependents that a
+ * requeue can include. `note` says what else will happen, `scope` has the filter, and `priority` is the
+ * one that the tasks have now. `found` has the effects, and look(choices) asks for them again. */
+async function ask(action, what, sure, many = 1, {offer, note = '', scope, priority = '', found, look, isOne} = {}) {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -141,22 +180,13 @@ async function ask(action, what, sure, many = 1, {offer, note = '', scope, prior
         return n === null ? null : {priority: n};
     }
     const verb = label.replace('…', '');
-    if (action === 'requeue') {
-        const reset = h('input', {type: 'checkbox', name: 'reset'});
-        const also = h('input', {type: 'checkbox', name: 'dependents'});
-        const more = [scope, offer && h('p', null, h('label', {class: 'check'}, also,
-            `Also requeue ${offer}`)),
-        h('label', {class: 'check'}, reset,
-            'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
-        const yes = await confirm(`Requeue ${what}?`,
-            `A requeued task goes back to QUEUED, and runs again.${note}`, verb, {more});
-        return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
-    }
+    if (action === 'requeue') return askRequeue(what, {offer, note, scope, found, look, isOne});
     if (!warning && !sure) return {};
     const danger = Boolean(warning);
     const later = what.startsWith('all ') ? ' Tasks that come to match meanwhile are included.' : '';
+    const more = [scope, FORESEEN.includes(action) && await effectsList(found, isOne)];
     const yes = await confirm(`${verb} ${what}?`, `${warning ?? ''}${later}${note}`, verb,
-        {danger, more: scope, typed: danger && many >= TYPED_FROM ? String(many) : null});
+        {danger, more, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }
 
@@ -185,12 +215,12 @@ export async function undoWork(task, title = 'Undo the work of this workflow?', 
 
 /* One task, with a question where it takes something away. Returns the action that was done, or false. */
 export async function actOnOne(action, task) {
-    const found = FORESEEN.includes(action) && await foresee(action, [task]);
+    const look = (choices) => foresee(action, [task], choices);
+    const found = FORESEEN.includes(action) && await look();
     if (found.effects?.owes_undos) {
         return await undoWork(task, 'Stop this workflow first?',
             'It owes undos, so you can delete it only when they have run. ', 'Stop it first') && 'stop';
     }
-    const scope = found && await effectsList(found, true);
     const undos = found.effects?.undoes ?? found.effects?.undoes_after_step;
     const note = action === 'delete' || action === 'priority' ? await declaredText(task) : '';
     /* With too many dependents to count, the task can still be requeued alone. */
@@ -200,7 +230,7 @@ export async function actOnOne(action, task) {
             toast(e.message, true);
             return {};
         }) : {};
-    const extra = await ask(action, 'this task', false, 1, {note, scope, priority: task.priority ?? 0,
+    const extra = await ask(action, 'this task', false, 1, {note, found, look, isOne: true, priority: task.priority ?? 0,
         offer: dependents > 0 && `the ${tasks(dependents)} that failed because of it`});
     if (!extra) return false;
     const told = await act(action, task, extra);
@@ -221,9 +251,10 @@ export async function actOnOne(action, task) {
  * fails because another one was changed first. */
 export async function actOnSome(action, chosen) {
     const [priority, other] = new Set(chosen.map((task) => task.priority ?? 0));
+    const look = (choices) => foresee(action, chosen, choices);
     const extra = await ask(action, tasks(chosen.length), true, chosen.length, {offer: DEPENDENTS,
         priority: other === undefined ? priority : '',
-        scope: FORESEEN.includes(action) && await effectsList(await foresee(action, chosen))});
+        found: FORESEEN.includes(action) && await look(), look});
     if (!extra || (action === 'run-now' && !await mayRunNow(...chosen.filter((task) => task.kind !== 'later'
         && task.kind !== 'due')))) return false;
     const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
@@ -240,7 +271,8 @@ export function othersText({lone_children: lone, skipped}, action) {
     const why = {'purge': 'they are schedules, workflows that have begun, or their children',
         'run-now': 'they wait for a signal', 'delete': 'they are schedules, or owe undos'}[action] ?? 'they are schedules';
     return (lone ? ` Left out, because their workflows have gone on without them: ${tasks(lone)}.` : '')
-        + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '');
+        + (skipped ? ` Left out, because ${why}: ${tasks(skipped)}.` : '')
+        + (skipped && action === 'delete' ? ' To delete a workflow that owes undos, stop it first.' : '');
 }
 
 /* Says why an action has reached fewer or more tasks than were counted for it. */
@@ -255,7 +287,7 @@ function differenceText({done, failed, isStopped}, counted) {
 function tell(action, sum, counted) {
     const {done, failed, why, needed, kept_failures: kept} = sum;
     const text = `${tasks(done)} ${ACTIONS[action].past}`
-        + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
+        + (failed ? `; ${count(failed)} could not be${why ? `: ${withoutOptions(why)}` : ''}.` : '.')
         + differenceText(sum, counted)
         + neededText(needed)
         + othersText(sum, action)
@@ -326,7 +358,12 @@ export async function actOnAll(action, filter, error = null) {
     }
     const found = await countFirst('/tasks/actions', body);
     if (found === null) return false;
-    const counted = found.matched;
+    let counted = found.matched;
+    const look = async (choices) => {
+        const again = await countFirst('/tasks/actions', {...body, ...choices});
+        counted = again?.matched ?? counted;
+        return again;
+    };
     const note = (action === 'requeue' && !filter.status && !filter.id
         ? ' A filter without a state requeues only failed tasks.' : '')
         + (action === 'run-now' && /paused|schedule|^$/.test(filter.kind ?? '')
@@ -337,9 +374,8 @@ export async function actOnAll(action, filter, error = null) {
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    const scope = [filterList(filter, error), !filter.function && functionList(found),
-        FORESEEN.includes(action) && await effectsList(found)];
-    if (!extra) extra = await ask(action, what, true, counted, {offer: DEPENDENTS, note, scope});
+    const scope = [filterList(filter, error), !filter.function && functionList(found)];
+    if (!extra) extra = await ask(action, what, true, counted, {offer: DEPENDENTS, note, scope, found, look});
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change', {more: scope})) return false;
     if (!extra) return false;

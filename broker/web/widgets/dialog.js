@@ -25,11 +25,13 @@ export function open(title, make) {
 }
 
 /* Asks before something is done. Where `typed` is given, that word has to be
- * typed first. `more`: a node with further controls. */
-export function confirm(title, sentence, verb, {danger, typed, more} = {}) {
+ * typed first. `more`: a node with further controls. Without `typed`, guard(button)
+ * may disable the button that confirms. */
+export function confirm(title, sentence, verb, {danger, typed, more, guard} = {}) {
     return open(title, (close) => {
         const go = h('button', {type: 'submit',
             class: danger ? 'main danger' : 'main', disabled: Boolean(typed)}, verb);
+        guard?.(go);
         const parts = [h('p', null, sentence)];
         if (more) parts.push(more);
         if (typed) {

@@ -13,9 +13,12 @@ const SENTENCES = {
     repeats_undone: 'FLOW [has|have] undone [its|their] work, so all [its|their] steps run again.',
     child_repeats_undone: 'CHILD [has|have] undone [its|their] work, so all [its|their] steps run again.',
     repeats_steps: 'FLOW [has|have] completed, so all [its|their] steps run again.',
+    starts_over: 'FLOW start[s|] over, so all [its|their] steps run again, also the completed ones, with new children.',
+    forgets_state: 'TASK forget[s|] [its|their] saved state.',
     lone_child: 'TASK [is a child|are children] whose workflow has gone on, and may have undone or replaced the work.',
     session_changed: 'FLOW can only start over, because [its session has|their sessions have] changed meanwhile.',
-    owes_undos: 'FLOW cannot be deleted before a stop has undone these steps: STEPS.',
+    owes_undos: 'FLOW cannot be deleted before a stop has undone these steps: STEPS. Stop [it|them] first.',
+    owing_child_undoes: 'Of those, CHILD [is|are] stopped with [its|their] workflow, and so undo[es|] STEPS.',
     undoes_after_step: 'FLOW [lets its|let their] running step end, and undo[es|] these steps: STEPS.',
     undoes: 'FLOW undo[es|] these steps: STEPS.',
     child_undoes: 'CHILD undo[es|] these steps: STEPS.',
@@ -34,11 +37,11 @@ const SENTENCES = {
     caller_may_fail: 'NUMBER waiting workflow[|s] get[s|] the failure. A workflow that does not catch it fails, '
         + 'and undoes its work.',
 };
-const GRAVE = /undone|undoes|repeats|lone|owes|session/;
+const GRAVE = /undone|undoes|repeats|starts_over|forgets|lone|owes|session/;
 
-/* Asks for the effects on these tasks. It changes nothing. */
-export const foresee = (action, chosen) => post('/tasks/actions',
-    {action, ids: chosen.map((task) => `${task.group_name}/${task.id}`), dry_run: true, effects: true});
+/* Asks for the effects on these tasks. It changes nothing. `choices` are the options of a requeue. */
+export const foresee = (action, chosen, choices) => post('/tasks/actions',
+    {action, ids: chosen.map((task) => `${task.group_name}/${task.id}`), dry_run: true, effects: true, ...choices});
 
 /* Adds the effects of a further answer to `sum`. */
 export function addEffects(sum, more = {}) {
@@ -61,10 +64,10 @@ async function stepsText({tasks: n, first}, isNamed) {
 }
 
 async function sentence(template, effect, isOne) {
-    const steps = template.includes('STEPS') && await stepsText(effect, isOne && !template.startsWith('CHILD'));
+    const steps = template.includes('STEPS') && await stepsText(effect, isOne && !template.includes('CHILD'));
     const subjects = {TASK: isOne ? 'This task' : 'NUMBER task[|s]', CHILD: 'NUMBER child[|ren]',
         FLOW: isOne ? 'This workflow' : 'NUMBER workflow[|s]'};
-    return template.replace(/^(TASK|FLOW|CHILD)/, (word) => subjects[word])
+    return template.replace(/TASK|FLOW|CHILD/, (word) => subjects[word])
         .replace(/\[(.*?)\|(.*?)\]/g, (all, one, several) => (effect.tasks === 1 ? one : several))
         .replace('NUMBER', count(effect.tasks)).replace('STEPS', () => steps);
 }

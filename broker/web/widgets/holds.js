@@ -5,7 +5,8 @@ import {short, time} from '../base/format.js';
 
 const ASKED_MAX = 200; /* how many groups a page asks about, and how many single limits of each */
 /* The list of a group's limits may be cut if it has so many rows, or so many that are held. */
-const [LISTED_MAX, HELD_MAX] = [1000, 100];
+const LISTED_MAX = 1000;
+export const HELD_MAX = 100;
 const MINUTE = 60000;
 
 /* "held until 18:57", with the day if that is not today. */

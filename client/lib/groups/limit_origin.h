@@ -9,6 +9,7 @@ struct limit_origin {
     bool is_declared;  /* by a worker's code or configuration */
     bool has_own_hold; /* The hold of a NAME is not that of its keys. */
     bool is_name_held; /* only for NAME/KEY */
+    bool is_session;   /* only for NAME */
 };
 
 STINT_API STINT_CHECKED int

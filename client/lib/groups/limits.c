@@ -330,7 +330,8 @@ int stint_private_limit_origin(stint *s, const char *group, const char *limit,
         return -1;
     *origin = (struct limit_origin){.is_declared = reply_i64(r, 2) == 1,
                                     .has_own_hold = reply_i64(r, 3) == 1,
-                                    .is_name_held = reply_i64(r, 4) == 1};
+                                    .is_name_held = reply_i64(r, 4) == 1,
+                                    .is_session = reply_i64(r, 5) == 1};
     client_reply_free(r);
     return 0;
 }

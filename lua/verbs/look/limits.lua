@@ -15,7 +15,7 @@
 -- Reply: <now_us> <cursor> [<limit> <settings> <slots> <running> <waiting> <started>]...
 --    or: <now_us> 0 [<limit>]...
 --    or: <now_us> 0 [<limit> <homes> <waits:0|1>]...
---    or: <now_us> 0 <declared:0|1> <own_hold:0|1> <name_held:0|1>
+--    or: <now_us> 0 <declared:0|1> <own_hold:0|1> <name_held:0|1> <session:0|1>
 --   settings   What is set, such as `running=5 rate=100 per=60000`. During a hold, `held=MS` says
 --              how long it lasts.
 --   slots      How many tasks have a slot.
@@ -27,6 +27,7 @@
 --   declared   1 if a worker has declared settings for exactly this limit.
 --   own_hold   1 if exactly this limit is held.
 --   name_held  1 if the limit is `NAME/KEY`, and `NAME` is held.
+--   session    1 if the limit is the `NAME` of a session.
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
@@ -112,6 +113,7 @@ local function add_origin(reply, base, name, now)
     reply[3] = (redis.call('HGET', base .. keys.DECLARED_LIMITS, name) or '') ~= '' and '1' or '0'
     reply[4] = has_hold(base, name, now) and '1' or '0'
     reply[5] = name ~= plain_name and has_hold(base, plain_name, now) and '1' or '0'
+    reply[6] = limits.read_values(redis.call('HGET', base .. keys.LIMITS, name)).session and '1' or '0'
 end
 
 return function(KEYS, ARGV)
