@@ -72,7 +72,8 @@ static struct busy_task kind_draw(struct sim_client *c, int may_be_limited,
     return kind;
 }
 
-/* Keeps so many tasks of the kind waiting, until the end. */
+/* Keeps so many tasks of the kind waiting, until the end. A broken worker that may
+ * not stand back fails thousands, and the single tasks need room, too. */
 static void backlog_keep(struct sim_client *c, const struct busy_task *kind,
                          int depth)
 {
@@ -90,7 +91,7 @@ static void backlog_keep(struct sim_client *c, const struct busy_task *kind,
                  t->function == kind->function && t->limit == kind->limit &&
                  busy_is_waiting(t);
         }
-        for (; n < depth; n++)
+        for (; n < depth && s->busy->n_tasks < BUSY_TASKS_MAX * 3 / 4; n++)
             task_queue(c, task_new(s, kind), o);
         sim_client_sleep(c, 200, 1500);
     }
