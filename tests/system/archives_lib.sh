@@ -14,7 +14,8 @@ archives_install() {
     # shellcheck disable=SC2086
     {
         mkdir "$tmp/checkout" &&
-            cp -r "$root"/{client,lua,testing} "$tmp/checkout" && cd "$tmp/checkout" &&
+            tar c -C "$root" client lua testing -T "$root/docs/manual.txt" | tar x -C "$tmp/checkout" &&
+            cd "$tmp/checkout" &&
             python3 -m venv "$tmp/venv" && PATH=$tmp/venv/bin:$PATH &&
             pip install --no-compile build &&
             python3 -m build client/python --outdir dist &&
