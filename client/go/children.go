@@ -342,7 +342,8 @@ func (k *fanOut) requeue(mark string) {
 		if group, _, _ := strings.Cut(k.refs[i], "/"); a.Status == "GONE" {
 			k.refs[i] = ""
 		} else if a.Ended && a.Status != "COMPLETED" && k.refs[i] != "" {
-			_, err := k.c.act(k.r.ctx, group, actRequest{Action: Requeue, ID: a.id, Key: fmt.Sprint(mark, "-", i)})
+			_, err := k.c.act(k.r.ctx, group, actRequest{Action: Requeue, ID: a.id, Key: fmt.Sprint(mark, "-", i),
+				Workflow: k.r.Group + "/" + k.r.ID})
 			if !errors.Is(err, ErrState) && !errors.Is(err, ErrExists) && !errors.Is(err, ErrNotFound) {
 				k.check(err)
 			}

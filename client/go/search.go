@@ -105,6 +105,8 @@ type actRequest struct {
 	Name   string  `json:"name,omitempty"`
 	Key    string  `json:"key,omitempty"`
 	Cursor string  `json:"cursor,omitempty"`
+
+	Workflow string `json:"workflow,omitempty"` // GROUP/ID of the workflow that requeues its child
 }
 
 // Act does an action to all tasks that fit the filter, which must not be empty. If it fails for some,

@@ -1,6 +1,10 @@
 -- What a requeue of selected tasks has to know of other tasks: the workflows above a child, the tasks
 -- that have failed because of another, and the parents, which have to be requeued first.
 --
+-- A requeued workflow requeues its children when it runs again, while the action may be under way or long
+-- over. It does so with the mark with which it was requeued itself. So whichever of the two comes second
+-- to a child is a repeated call, and one action gives each task at most one new life, at any depth.
+--
 -- The functions that take an entry return false if they wait for an errand (acting/errands.lua).
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -36,12 +40,13 @@ end
 
 -- ---- Answers to errands --------------------------------------------------------------------
 
--- Says what the workflow has made of a call, which workflow is above it, and in which status it was
--- selected.
+-- Says what the workflow has made of a call, which workflow is above it, in which status it was
+-- selected, with which mark it was last requeued, and whether it has `undone` its work or is `undoing` it.
 function requeueing.fate(c, id, life, call)
-    local fate, above = children.fate({base = c.base, id = id, r = record_of(c, id)}, life, tonumber(call) or 0)
-    local e = selection.entry(c, id)
-    return {fate, above, e and e.status or ''}
+    local r, e = record_of(c, id), selection.entry(c, id)
+    local fate, above = children.fate({base = c.base, id = id, r = r}, life, tonumber(call) or 0)
+    return {fate, above, e and e.status or '', r and r.requeue_mark or '',
+            r and (r.ending and r.undos and 'undoing' or r.has_undone and 'undone') or ''}
 end
 
 -- Selects the task if it has failed because of the task `parent`. A task that keeps no outcome counts
@@ -82,12 +87,14 @@ local function fate_of(c, e, r)
         local answer = not part and {} or errands.ask(c, part, 'fate', id, life, call)
         if not answer then
             return nil
-        elseif depth == 1 and ENDED[answer[3]]
-            and (c.f.reset or answer[3] == 'COMPLETED' and e.status == 'COMPLETED') then
+        end
+        local undo = not r.ending and answer[5] or '' -- A child whose own undo has failed only goes on undoing.
+        if ENDED[answer[3]] and (undo == 'undone'
+            or depth == 1 and (c.f.reset or answer[3] == 'COMPLETED' and e.status == 'COMPLETED')) then
             return 'replaced'
         elseif not part or e.status == 'COMPLETED' or r.detached then
             break
-        elseif answer[1] ~= 'OPEN' then
+        elseif answer[1] ~= 'OPEN' or undo ~= '' then
             return 'lone'
         end
         caller = answer[2]
@@ -133,16 +140,41 @@ end
 
 -- ---- The phase `apply` ---------------------------------------------------------------------
 
+-- Returns the part of a task, or nil if it waits for an errand.
+local function part_of(c, group, id)
+    local sizes = c.s.sizes
+    local answer = not (sizes[group] or c.parts.sizes[group]) and errands.ask(c, group, 'size')
+    sizes[group] = answer and tonumber(answer[1] or 1) or sizes[group]
+    local size = sizes[group] or c.parts.sizes[group]
+    return size and scope.part_of(group, size, id)
+end
+
+-- Returns the mark for requeue_task, or nil if it waits for an errand. If the option `children` does not
+-- name the workflow, the child's record does. But a detached child may be shared, and name another one.
+local function mark_for(c, r)
+    if c.f.children and not c.s.mark then
+        local group, id = match(c.f.children, '^([^/]+)/(.+)$')
+        local part = group and part_of(c, group, id)
+        if not group and not r.detached then
+            part, id = match(callers.option(r) or '', '^([^/]+)/(.+)@')
+        end
+        local answer = not id and {} or part and errands.ask(c, part, 'fate', id, '0', '0')
+        if not answer then
+            return nil
+        end
+        c.s.mark = match(answer[4] or '', '^%d+$') or c.mark
+    end
+    return c.s.mark or c.mark
+end
+
 -- Returns PART/ID of each parent, or nil if it waits for an errand.
 local function parents_of(c, task)
-    local refs, sizes, is_known = {}, c.s.sizes, true
+    local refs, is_known = {}, true
     for i, name in ipairs(members.names(task, 'depends_on')) do
         local group, id = match(name, '^(.*)/(.*)$')
         group, id = group or scope.group_of(c.part), id or name
-        local answer = not (sizes[group] or c.parts.sizes[group]) and errands.ask(c, group, 'size')
-        sizes[group] = answer and tonumber(answer[1] or 1) or sizes[group]
-        local size = sizes[group] or c.parts.sizes[group]
-        is_known, refs[i] = is_known and size, format('%s/%s', scope.part_of(group, size or 1, id), id)
+        local part = part_of(c, group, id)
+        is_known, refs[i] = is_known and part, format('%s/%s', part or group, id)
     end
     c.spent = c.spent + #refs
     return is_known and refs or nil
@@ -192,8 +224,8 @@ end
 -- Requeues a task after its parents. A task that waits for a batch asks that batch only in the phase
 -- `release`, because any of the other tasks may be a member.
 function requeueing.apply(c, e, row, r)
-    local f = c.f
-    local refs = not r.parents and {} or parents_of(c, row.task)
+    local f, mark = c.f, mark_for(c, r)
+    local refs = mark and (not r.parents and {} or parents_of(c, row.task))
     local rule = refs and rule_for(c, e, refs)
     if not rule then
         return false
@@ -201,14 +233,14 @@ function requeueing.apply(c, e, row, r)
     applying.announce(c, row, r)
     local reset = f.from_step and e.role ~= 'other' and format('=%s', f.from_step) or f.reset and '1' or '0'
     local is_incomplete = f.children or ENDED[e.status] and e.status ~= 'COMPLETED'
-    local reply = applying.call(c, c.action.verb, e.id, reset, c.mark,
+    local reply = applying.call(c, c.action.verb, e.id, reset, mark,
                                 format('%s hold%s', rule, is_incomplete and ' +incomplete' or ''), unpack(refs))
     c.has_mail = c.has_mail or (reply[3] or '') ~= ''
     if reply[3] == 'HELD' then
         selection.push(c, 'release', e, 0)
         selection.lease(c)
     elseif match(reply.err or '', '^EXISTS') and r.batch then
-        applying.call(c, c.action.verb, e.id, '0', c.mark, 'requeued refused')
+        applying.call(c, c.action.verb, e.id, '0', mark, 'requeued refused')
         c.has_mail = true
     end
     if not reply.err then
@@ -220,7 +252,7 @@ end
 
 function requeueing.release(c, e)
     if reads.look_up(c.base, e.id) then
-        applying.call(c, c.action.verb, e.id, '0', c.mark, 'requeued release')
+        applying.call(c, c.action.verb, e.id, '0', c.s.mark or c.mark, 'requeued release')
     end
     c.spent, c.has_mail = c.spent + 3 * LOOK_US, true
     return true

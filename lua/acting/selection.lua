@@ -54,10 +54,11 @@ function selection.touch(c)
     return c.s.parts[c.part]
 end
 
--- Takes or renews the action's lease on this part (features/ending/dooms.lua).
+-- Takes or renews the action's lease on this part (features/ending/dooms.lua). c.s.mark is the mark
+-- that a workflow shares with the action that has requeued it, so that lease is left to expire.
 function selection.lease(c)
     if not c.has_lease then
-        dooms.renew(c.base, c.mark, c.now)
+        dooms.renew(c.base, c.s.mark or c.mark, c.now)
         c.has_lease, selection.touch(c).is_leased = true, true
     end
 end

@@ -42,7 +42,8 @@ end
 local function requeue(here, id, order)
     order.ref = id and string.format('%s/%s', here.name, id)
     order.since = id and skips_runs_since(reads.read_record(here.base, id), here.now)
-    local run, refusal = carry.run(here, order, {'ids', '1', 'tell', '1'})
+    local words = {'ids', '1', 'tell', '1', order.workflow and 'children', order.workflow}
+    local run, refusal = carry.run(here, order, words)
     local task, shown = run and run.task, quote(string.match(order.id, '[^/]*$'))
     if refusal then
         return refusal

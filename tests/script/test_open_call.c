@@ -3,6 +3,8 @@
  * are stopped with it, and are kept for it. */
 #include "flow.h"
 
+#include <hiredis/hiredis.h>
+
 #include "task/task_state.h"
 
 static const char *const groups[] = {"main", "other"};
@@ -499,6 +501,97 @@ TEST(test_they_outlast_the_retention_of_their_caller)
     assert_false(is_there("main", "a"));
     STATUS_IS("k", "QUEUED");
     REDIS("", "KEYS *:called:*");
+}
+
+/* Requeues the child k as the run of its workflow does. `children` is the value
+ * of that option. */
+static void child_requeue(const char *group, const char *children)
+{
+    static int n_actions;
+    char token[16], part[16], state[2048] = "", ref[16];
+    snprintf(token, sizeof(token), "%d", 1000 + n_actions++);
+    snprintf(part, sizeof(part), "%s", group);
+    snprintf(ref, sizeof(ref), "%s/k", group);
+    for (int is_asked = 0; *part != '\0';) {
+        const char *const args[] = {
+            state, "10",  "action", "requeue",  "token",  token, "mark",
+            "99",  "ids", "1",      "children", children, "1",   ref};
+        rules_group = strcmp(part, "main") == 0 ? "main" : "other";
+        struct redisReply *reply =
+            rules_fcall("requeue_tasks", is_asked ? 14 : 12, args);
+        assert_int_equal(reply->type, REDIS_REPLY_ARRAY);
+        snprintf(part, sizeof(part), "%s", reply->element[2]->str);
+        snprintf(state, sizeof(state), "%s", reply->element[3]->str);
+        const struct redisReply *asks = reply->element[5];
+        is_asked = asks->elements > 0 &&
+                   strcmp(asks->element[0]->element[0]->str, "ids") == 0;
+        freeReplyObject(reply);
+    }
+    rules_group = "main";
+    flow_deliver_all();
+}
+
+static void user_requeue(const char *group, const char *id, const char *mark)
+{
+    rules_group = group;
+    EXPECT_START("OK", "requeue_task", id, "0", mark, "all +incomplete");
+    rules_group = "main";
+    flow_deliver_all();
+}
+
+static void fail_with_child(const char *group, const char *rule)
+{
+    flow_start("");
+    flow_queue(group, "k", rules_text("%s%s", flow_call("c"), rule));
+    flow_run(group, "k", "FAILED");
+    ENDS("FAILED");
+}
+
+TEST(test_one_action_gives_a_child_one_new_life)
+{
+    static const char *const forms[][2] = {
+        {"1", ""}, {"main/a", ""}, {"main/a", " detached=1"}};
+    for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
+        IN_EACH_GROUP(group)
+        {
+            fail_with_child(group, forms[i][1]);
+
+            /* The action comes to the child first. */
+            user_requeue(group, "k", "7");
+            flow_run(group, "k", "FAILED");
+            user_requeue("main", "a", "7");
+            TAKES("a");
+            child_requeue(group, forms[i][0]);
+            CHILD_IS(group, "k", "FAILED");
+            ENDS("FAILED");
+
+            /* In the next action, the workflow comes first, and twice. */
+            user_requeue("main", "a", "8");
+            TAKES("a");
+            child_requeue(group, forms[i][0]);
+            flow_run(group, "k", "FAILED");
+            child_requeue(group, forms[i][0]);
+            user_requeue(group, "k", "8");
+            CHILD_IS(group, "k", "FAILED");
+        }
+    }
+}
+
+TEST(test_a_shared_child_follows_the_workflow_that_requeues_it)
+{
+    fail_with_child("main", " detached=1");
+    user_requeue("main", "k", "7");
+    flow_run("main", "k", "FAILED");
+    user_requeue("main", "a", "7");
+    rules_queue("b", "");
+    EXPECT("STOPPED", "stop_task", "b");
+    user_requeue("main", "b", "8");
+    child_requeue("main", "main/b");
+    flow_run("main", "k", "FAILED");
+    user_requeue("main", "k", "7");
+    flow_run("main", "k", "FAILED");
+    child_requeue("main", "1");
+    STATUS_IS("k", "QUEUED");
 }
 
 RULES_MAIN()

@@ -77,6 +77,20 @@ def trip(id: str, then: str, *below: str) -> None:
 
 
 @stint.task(group="post")
+def charges(id: str, depth: int) -> None:
+    """Always fails, below so many further workflows."""
+    run = stint.current_run()
+    if depth and id == "compensated":
+        run.undo("hold", nothing)
+        run.step("hold", nothing)
+    if depth:
+        child = charges.options(detached=id == "detached")
+        run.call("call", child, id, depth - 1)
+    does(id, "charge")
+    raise ValueError("declined")
+
+
+@stint.task(group="post")
 def sends(n: int) -> None:
     does(str(n), "mail")
 

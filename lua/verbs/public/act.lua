@@ -45,6 +45,10 @@ local function read_priority(json)
     return match(json, '^-?%d+$') and math.abs(json) <= 100 and json or nil
 end
 
+local function read_ref(json)
+    return match(syntax.text_of(json) or '', '^[%w_.-]+/[%w_.:@-]+$')
+end
+
 -- For each member: its reader, what its value must be, and the action and the member that it needs.
 local MEMBERS = {
     action = {syntax.text_of, 'a string'},
@@ -58,6 +62,7 @@ local MEMBERS = {
     now = {read_flag, 'true or false'},
     from_step = {read_name, 'the name of a step', action = 'requeue', with = 'id'},
     dependents = {read_flag, 'true or false', action = 'requeue'},
+    workflow = {read_ref, 'GROUP/ID', action = 'requeue', with = 'id'},
     name = {syntax.text_of, 'a string', action = 'signal'},
     key = {read_name, 'a string or an integer'},
     data = {function(json) return json end, 'JSON other than null, which tells a run that no signal came',

@@ -149,5 +149,27 @@ for interface in ids python node; do
     equal "each child runs once" "300 300" "$(grep -c . did) $(sort -u did | grep -c .)"
     s delete-task mails
 done
+
+# The children fail again before their workflows come to them, or are replaced.
+declare -A depths=([child]=1 [detached]=1 [grandchild]=2 [compensated]=2)
+charged=
+for interface in queue command route parents; do
+    case $interface in
+    queue) for id in "${!depths[@]}"; do
+        s queue-task charges --id "$id" --args "[\"$id\", ${depths[$id]}]"
+    done ;;
+    parents) s requeue-task "${!depths[@]}" ;;
+    *) requeue $interface ;;
+    esac
+    charged+=" charge"
+    for id in "${!depths[@]}"; do
+        ends FAILED "$id"
+        equal "$interface charges $id once" "$charged" " $(did "$id")"
+    done
+done
+exits "a requeue that names a workflow that has undone its work, and its child" 1 \
+    "$STINT" requeue-task compensated "$(of compensated 'steps["call"]["children"][0]')"
+contains "refuses the child" "replaces this child" "$errout"
+ends FAILED compensated
 fsck_clean
 passed

@@ -341,7 +341,8 @@ class Children {
         const mark = createHash('sha256').update(
             `${this.#key} ${this.#stored.attempts} ${this.#stored.stop ?? 0}`).digest();
         if (failed.length > 0)
-            await act(groups, 'requeue', {}, {mark: mark.readUIntBE(0, 6), children: true}, {refs: failed});
+            await act(groups, 'requeue', {}, {
+                mark: mark.readUIntBE(0, 6), children: `${this.#run.groupName}/${this.#run.id}`}, {refs: failed});
         await this.#waitFor(
             statuses.flatMap(([ref, status]) => status === 'STOPPING' ? [ref] : []));
         return new Set(statuses.map(([ref]) => ref));

@@ -224,7 +224,7 @@ def _requeue(client: Client, own: str, refs: list[str], mark: str) -> list[str]:
     failed = [ref for ref, status in statuses
               if status in _status.ENDED and status != "COMPLETED"]
     if failed:
-        act(link, "requeue", {}, {"mark": mark, "children": True}, refs=failed)
+        act(link, "requeue", {}, {"mark": mark, "children": own}, refs=failed)
     return [ref for ref, status in statuses if status == "STOPPING"]
 
 
