@@ -46,6 +46,14 @@ async def renames_in_branch() -> None:
     await branches("c" if NEW else "b")
 
 
+class LatePool(ThreadPoolExecutor):
+    """Its work begins long before `submit` returns, as on a busy machine."""
+
+    def _adjust_thread_count(self):
+        super()._adjust_thread_count()
+        time.sleep(0.1)
+
+
 @task(timeout=900)
 def same_threads() -> None:
     run = current_run()
@@ -55,7 +63,7 @@ def same_threads() -> None:
         run.step("b", int)
         run.step("hang too", hang)
 
-    with ThreadPoolExecutor() as pool:
+    with LatePool() as pool:
         for one in [pool.submit(run.step, "hang", time.sleep, 1000),
                     pool.submit(slow)]:
             one.result()

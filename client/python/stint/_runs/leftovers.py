@@ -124,12 +124,16 @@ def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
             _run.submitter.reset(of_step)
             _run.own.reset(token)
 
+    # The work may begin before its future is known, and must count by then.
+    stand_in = Future[None]()
+    _note(run, stand_in)
     token = _is_submitting.set(True)
     try:
         future = plain(pool, work)
+        _note(run, future)
     finally:
         _is_submitting.reset(token)
-    _note(run, future)
+        del stand_in  # which takes it out of run._started
     if flow is not None:
         flow.note_call(pool, future)
     return future
