@@ -71,9 +71,11 @@ carts = stint.session("cart", ttl="30d")
 
 @stint.task
 def put(what):
+    cart = carts.load([])
     if what == "piano":
+        stint.current_run().step("count", len, cart)
         stint.current_run().wait_for("go")
-    carts.store([*carts.load([]), what])
+    carts.store([*cart, what])
 
 @stint.task
 def chat():
