@@ -97,7 +97,7 @@ set(server_tests
 
 # ---- How ctest runs them: NAME_tests get NAME_properties -----------------------------
 
-set(test_properties alone first browser network packaged slow)
+set(test_properties alone first browser go network packaged slow)
 
 # These need a quiet machine.
 set(alone_tests library/test_store "system/test_(clock|idle_calls|together)" fuzzing)
@@ -107,10 +107,10 @@ set(alone_properties RUN_SERIAL ON)
 set(first_tests "torture/busy_day.*" install/build "lint/(python|shell|tidy)" model/spin
   hosted/urls "torture/.*campaign" system/test_combinations
   "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
-  "library/test_(calls|nomem|spool|wire)" script/test_random_both
+  "library/test_(calls|nomem|spool)" script/test_random_both
   unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|doctor|drain|evalsha|golden|guides)"
-  system/test_packages system/test_go
+  system/test_packages
   "node/(application|child|overlap|workflow_worker)")
 set(first_properties COST 100)
 
@@ -118,6 +118,10 @@ set(first_properties COST 100)
 # tests. They begin before all others, because so many places are seldom free later.
 set(browser_tests "browser/.*")
 set(browser_properties PROCESSORS 5 COST 1000)
+
+# Side by side, each of these would compile Go's libraries.
+set(go_tests "system/test_(go|golden_undos|table_go)")
+set(go_properties RESOURCE_LOCK go COST 300)
 
 # Chromium drops its requests when a campaign adds or removes a network link.
 set(network_tests "browser/.*" "torture/.*campaign")

@@ -1,16 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # The package for Go: its linters and tests, its pages as a user follows them, and one
-# workflow across TypeScript, Python and Go. It shares Go's compiled libraries with
-# test_table.sh. MANY=1 adds the race detector, which compiles them again.
+# workflow across TypeScript, Python and Go.
+# MANY=1 adds the race detector, which compiles Go's libraries again.
 . "$(dirname "$0")/../lib.sh"
 . "$here/nodes.sh"
 . "$here/doc_lib.sh"
 
 root=$(cd "$here/../.." && pwd)
-cache=$root/build/fetched/go-cache
-export GOCACHE=$cache/build GOMODCACHE=$cache/modules STATICCHECK_CACHE=$cache/staticcheck
-export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS="-trimpath -modcacherw -buildvcs=false"
+. "$root/tests/pins/go"
 staticcheck=$("$here/../fetch" staticcheck)/bin/staticcheck || exit
 typescript=$("$here/../fetch" node-tools)/node_modules || exit
 [ -z "${MANY:-}" ] || export CGO_ENABLED=1 CC=gcc GOFLAGS="-race $GOFLAGS"

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/golden/lib.sh
 . "$here/../golden/lib.sh"
+. "$here/../pins/go"
 
 has_noted() { # ID NOTES
     [ "$(noted "$1")" = "$2" ]

@@ -11,9 +11,7 @@ language=$1 sources=$here/workflows/table players="testing replay worker warm tu
 doc_clients
 if [ "$language" = go ]; then
     players="stinttest worker"
-    cache=$(cd "$here/../.." && pwd)/build/fetched/go-cache # as in test_go.sh
-    export GOCACHE=$cache/build GOMODCACHE=$cache/modules
-    export CGO_ENABLED=0 GOTOOLCHAIN=local GOFLAGS="-trimpath -modcacherw -buildvcs=false"
+    . "$here/../pins/go"
     go -C "$here/../../client/go" mod download || skip_all "the modules of Go could not be downloaded"
     equal "gofmt" "" "$(gofmt -l "$sources")"
     go build -C "$here/../../client/go" -o "$tmp/app" "$sources"/*.go || fail "Go does not build"
