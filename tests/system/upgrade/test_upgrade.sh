@@ -129,9 +129,9 @@ equal "a limit has kept the order of each round" "" "$(sed -n 's/-order\([0-9]\)
 equal "each schedule is there once" "js_tick py_tick" \
     "$("$STINT" schedules --json | grep -oP '^\{"id":"\K\w+_tick' | sort | xargs)"
 # On a busy machine, a worker gives back tasks for which no process is ready.
-# It rightly stands back from the function that always fails, if it gets five such tasks in a row.
+# It rightly stands back from a function that fails on purpose, if it gets five such runs in a row.
 equal "no worker has logged a problem" "" "$(grep -hE 'level=(warn|error)' "$tmp"/*.log |
-    grep -vE 'event=stand_back function=py_broken ' |
+    grep -vE 'event=stand_back function=(py_broken|py_flaky|js_flaky) ' |
     grep -vE 'ValueError|not yet|still loading|slower runs have all processes')"
 # Redis counts these when a program finds out what it has to load.
 equal "Redis has refused no call" "" "$(test_redis INFO errorstats |
