@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -93,8 +92,8 @@ def _copied() -> Iterator[Path]:
 def _licences_declare(project: Path) -> None:
     """The program brings libraries that have other licences than Stint."""
     licences = (ROOT / "cmake" / "bundle" / "license.spdx").read_text().strip()
-    project.write_text(re.sub(r'(?m)^classifiers = \["License ::.*',
-                              'license = "%s"' % licences, project.read_text()))
+    project.write_text(project.read_text().replace(
+        'license = "MIT"', 'license = "%s"' % licences))
 
 
 def _wheel_with_program(directory: str, settings: dict[str, Any]) -> str:

@@ -53,10 +53,10 @@ contains "a package with a program has more than Stint's licence" "AND LGPL-2.1"
 for file in "$dist"/stint*.{whl,tgz}; do
     case $file in
     *.whl) declared=$(busybox unzip -p "$file" '*/METADATA' |
-        sed -nE 's/^(License-Expression:|Classifier: License .*::) //p') ;;
+        sed -n 's/^License-Expression: //p') ;;
     *) declared=$(tar xOf "$file" package/package.json | json_field license) ;;
     esac
-    [[ $file = *-any.whl ]] && wanted="MIT License" || wanted=$licences
+    [[ $file = *-any.whl ]] && wanted=MIT || wanted=$licences
     equal "${file##*/} declares its licences" "$wanted" "$declared"
 done
 
