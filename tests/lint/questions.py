@@ -6,7 +6,8 @@ import pathlib
 import re
 import sys
 
-FOLDERS = "client/python/stint", "client/cli", "lua", "worker"
+FOLDERS = ("client/python/stint", "client/node/lib", "client/cli", "core",
+           "lua", "worker")
 OF_PYTHON = "No module named 'stint'"
 
 
@@ -19,10 +20,11 @@ def main():
     root = pathlib.Path(sys.argv[1])
     files = [root / "client/python/stint_build.py", *(
         path for folder in FOLDERS for path in (root / folder).rglob("*")
-        if path.suffix in (".c", ".lua", ".py"))]
+        if path.suffix in (".c", ".js", ".lua", ".py"))]
     source = squeezed("".join(path.read_text() for path in files))
-    messages = re.findall(r"^\| `([^`]+)`",
-                          (root / "docs/guides/questions.md").read_text(), re.M)
+    cells = re.findall(r"^\| `[^|]+",
+                       (root / "docs/guides/questions.md").read_text(), re.M)
+    messages = re.findall(r"`([^`]+)`", "".join(cells))
     gone = [message for message in messages if message != OF_PYTHON and not all(
         squeezed(part) in source for part in message.split("…"))]
     for message in gone:
