@@ -1436,9 +1436,9 @@ struct stint_limit {
     /* 1 if stint_pause_limit has paused exactly this limit. */
     int is_paused;
     int64_t weight;
-    /* How long the limit is still held, or 0. */
+    /* How long the limit is still held, or 0. A key is also held by its NAME. */
     double held_s;
-    /* When that hold ends, or 0. */
+    /* When the hold of exactly this limit ends, or 0. */
     int64_t held_until_ms;
 };
 

@@ -240,7 +240,9 @@ static int limits_tell(struct listing *l, const struct redisReply *r)
     for (size_t i = 2; rc == 0 && i + 5 < reply_n(r); i += 6) {
         const char *set = reply_str(r, i + 1, &len);
         int64_t per_ms = value_of(set, "per"), held_ms = value_of(set, "held");
-        int64_t n_running = reply_i64(r, i + 3);
+        int64_t own_ms = value_of(set, "own"), n_running = reply_i64(r, i + 3);
+        if (own_ms == -1)
+            own_ms = held_ms;
         struct stint_limit t = {
             .name = reply_str(r, i, &len),
             .running = value_of(set, "running"),
@@ -255,8 +257,7 @@ static int limits_tell(struct listing *l, const struct redisReply *r)
             .is_paused = value_of(set, "paused") > 0,
             .weight = value_of(set, "weight"),
             .held_s = held_ms < 0 ? 0 : (double)held_ms / 1000,
-            .held_until_ms =
-                held_ms < 0 ? 0 : reply_i64(r, 0) / 1000 + held_ms};
+            .held_until_ms = own_ms < 0 ? 0 : reply_i64(r, 0) / 1000 + own_ms};
         rc = limit_tell(l, &t);
     }
     return rc;

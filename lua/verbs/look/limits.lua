@@ -17,7 +17,8 @@
 --    or: <now_us> 0 [<limit> <homes> <waits:0|1>]...
 --    or: <now_us> 0 <declared:0|1> <own_hold:0|1> <name_held:0|1> <session:0|1>
 --   settings   What is set, such as `running=5 rate=100 per=60000`. During a hold, `held=MS` says
---              how long it lasts.
+--              how long it lasts. If the hold of `NAME` outlasts that of `NAME/KEY`, `own=MS`
+--              says what is left of the key's.
 --   slots      How many tasks have a slot.
 --   running    How many of the tasks that have a slot are running.
 --   waiting    How many tasks wait for the limit.
@@ -62,6 +63,10 @@ local function add_limit(reply, w, name, settings, now)
     local held_until = obstacles.held_until(w, name, now)
     if held_until then
         settings = settings .. (settings == '' and 'held=' or ' held=') .. num(held_until - now)
+        local own = tonumber(redis.call('ZSCORE', base .. keys.HOLDS, name) or 0)
+        if own < held_until then
+            settings = settings .. ' own=' .. num(math.max(own - now, 0))
+        end
     end
     reply[n + 1] = texts.limit_shown(name)
     reply[n + 2] = settings -- such as "running=5 rate=100 per=60000", or ''

@@ -54,6 +54,14 @@ rate: null -> 10
 running: 1 -> 5" "$(changes)"
 http PUT groups/main/limits '{"limit":"l","running":2}'
 equal "a limit over HTTP" "running: 5 -> 2" "$(changes)"
+"$STINT" limit l --hold 7200
+for span in 3600 10800; do
+    "$STINT" limit l/k --hold "$span"
+    contains "a key's own hold" 'held_until: null -> "2' "$(changes)"
+    "$STINT" limit l/k --hold 0
+    contains "its end, while its name is held" 'Z" -> null' "$(changes)"
+done
+"$STINT" limit l --hold 0
 "$STINT" group main --events 100 --resume
 equal "the second of two changes of a group" "paused: true -> false" "$(changes)"
 http POST groups/main/events '{"keep":7}'

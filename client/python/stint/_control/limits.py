@@ -72,6 +72,7 @@ def _row(limit: str, text: str, *counts: str) -> dict[str, Any]:
     for name, value in (pair.split("=") for pair in text.split()):
         row[name] = (int(value) / 1000 if name in ("per", "held")
                      else 0 if value == "zero" else int(value) or "none")
+    row.pop("own", None)
     if "paused" in row:
         row["paused"] = True
     slots, running, waiting, started = map(int, counts)
