@@ -8,6 +8,7 @@ const {currentRun} = require('./index.cjs');
 const {generated, streamed} = require('./lib/integrations/agent_answers.js');
 const {AgentSteps, limitsOf, nameWithin} = require('./lib/integrations/agent_steps.js');
 const {markFinal} = require('./lib/runs/outcome.js');
+const {guardsNote} = require('./lib/workflows/branches/outside_awaits.js');
 const {inside} = require('./lib/workflows/steps/current.js');
 const {warn} = require('./lib/workflows/warn.js');
 
@@ -101,9 +102,11 @@ function toolWrap(name, tool, isStep, stepsGet) {
 function hooksOf(stepsGet) {
     return {
         experimental_onStart({timeout, maxRetries, callId}) { // Only the SDK 7 has a callId.
-            const steps = stepsGet(), {chunkMs, firstChunkMs} = timeout ?? {};
-            if (steps)
-                steps.sdkOptions = {chunkMs, firstChunkMs, maxRetries, countsOnlyOutput: callId !== undefined};
+            const steps = stepsGet(), {stepMs, chunkMs, firstChunkMs} = timeout ?? {};
+            if (!steps)
+                return;
+            steps.sdkOptions = {chunkMs, firstChunkMs, maxRetries, countsOnlyOutput: callId !== undefined};
+            guardsNote(runForSteps(), [stepMs, chunkMs]);
         },
         _internal: {generateId: () => `aitxt-${stepsGet()?.nextId() ?? randomBytes(12).toString('hex')}`}};
 }

@@ -396,6 +396,13 @@ for (const [company, own] of Object.entries(MODELS)) {
         test(`so does firstChunkMs (${company})`, () => retried({text: '', end: 'stall'}, atFirst({firstChunkMs: 20})));
 }
 
+each('a pause does not wait for the timeouts of the SDK', (own, ask) => withStint(calling('nap'), (run) => ask({
+    ...durable({model: own, tools: {nap: toolOf(() => run.sleep('nap', 1))}, workflowTools: ['nap'], limits: ['llm']}),
+    prompt: 'go', timeout: {stepMs: 4800, chunkMs: 4900, totalMs: 4950}}), async (job, t) => {
+    await t.client.setLimit('llm', {rate: 1, per: 60, burst: 1});
+    assert.deepEqual([await job.result(), provider.requests.length, await outputOf(job)], ['About go', 2, '']);
+}));
+
 each('an agent with limits fails within a step', (own, ask) => withStint(calling('inner'), () => ask({
     ...durable({model: own, tools: {inner: toolOf(() => ask({...durable({model: own, limits: () => ['llm']}), prompt: 'inner'}))}}),
     prompt: 'outer'}), async (job) => {

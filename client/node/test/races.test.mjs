@@ -370,6 +370,29 @@ scenario('a step that has lost against a timer loses in each replay', async () =
     assert.deepEqual(done, process.env.WARM ? done.map(() => 'timer') : ['timer', 'timer']); // It may not replay.
 });
 
+scenario('a timer does not win against a step that waits for its limit or its retry', async () => {
+    await t.client.setLimit('api', {rate: 1, per: 60, burst: 1});
+    for (const options of [{limits: ['api']}, {retry_failed: 1}]) {
+        for (const onLate of [() => 'late', assert.fail]) {
+            let nTries = 0;
+            done.length = 0;
+            await resultOf(async (run) => {
+                await run.step('first', () => 1, options);
+                const step = run.step('second', () => assert.ok(options.limits || nTries++ > 0), options);
+                // Only the first run has the timer, so a busy machine does not let it win later.
+                const timer = run.task.workflow?.steps > 0 ? new Promise(() => {}) : sleep(150).then(onLate);
+                note(await Promise.race([step.then(() => 'step'), timer]));
+            });
+            assert.deepEqual(done, ['step']);
+        }
+    }
+});
+
+scenario('AbortSignal.timeout does not end a wait', async () => {
+    assert.equal(await resultOf((run) => Promise.race([
+        run.sleep('s', 60).then(() => 'slept'), once(AbortSignal.timeout(4900), 'abort')])), 'slept');
+});
+
 scenario('Stint does not fire a timer beside a wait', async () => {
     const timers = [];
     const late = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6, 'late')));

@@ -87,6 +87,19 @@ const saving = task('saving', async (run) => {
     await Promise.all([run.step('slow', () => promise), run.save(1).then(() => resolve(run.emit('saved')))]);
     await run.sleep('rest', 0.01);
 });
+// One branch awaits something else than a step, and emits while the step of the other runs.
+const dawdling = task('dawdling', {retry_failed: 1, retry_delay: 0}, async (run, join) => {
+    const {promise, resolve} = Promise.withResolvers(), begun = Promise.withResolvers();
+    const slow = run.step('slow', async () => {
+        begun.resolve(setImmediate());
+        await promise;
+        assert.ok(run.attempt > 1);
+    });
+    const late = Promise.any([begun.promise, slow]).then(() => resolve(run.emit('late')));
+    await Promise[join]([slow, late]);
+    await run.sleep('rest', 0.01);
+    run.emit('over');
+});
 const large = task('large', (run) => run.emit('x'.repeat(65536)));
 
 async function all(entries) {
@@ -105,6 +118,8 @@ async function rulesCheck(client) {
                          ['0.0', '0.1', '1.0', '1.1', '2.0', '2.1'], pausing);
     }
     assert.deepEqual(await all((await saving.delay()).follow()), [{id: 1, value: 'saved'}]);
+    for (const join of ['all', 'allSettled'])
+        assert.deepEqual(await all((await dawdling.delay(join)).follow()), [{id: 1, value: 'late'}, {id: 2, value: 'over'}], join);
     const job = await count.delay(600);
     assert.deepEqual(await values(job.follow()), [...Array(600).keys(), null]);
     assert.deepEqual(await all(job.follow({after: '600'})), [{id: 601, value: null}]);

@@ -147,6 +147,24 @@ async def branched():
     run.emit("over")
 
 
+@task(retry_failed=1, retry_delay=0)
+async def dawdling():
+    run, has_emitted = current_run(), asyncio.Event()
+
+    async def slow():
+        await has_emitted.wait()
+        assert run.attempt > 1
+
+    async def late():
+        await asyncio.sleep(0.02)
+        run.emit("late")
+        has_emitted.set()
+
+    await asyncio.gather(run.step("slow", slow), late())
+    await run.sleep("rest", 0.01)
+    run.emit("over")
+
+
 @task
 def flood(n, size):
     for i in range(n):
@@ -203,6 +221,10 @@ class Rules:
         self.assertEqual(values(branched.delay().follow()), [
             "before slow", "before quick", "thread", "after quick",
             "after slow", "over"])
+
+    def test_a_branch_that_has_awaited_something_else_keeps_its_value(self):
+        self.assertEqual(list(dawdling.delay().follow()), [
+            {"id": 1, "value": "late"}, {"id": 2, "value": "over"}])
 
     def test_a_workflow_that_goes_on_from_its_state_loses_nothing(self):
         self.assertEqual(values(resume.delay().follow()), [0, 1, 2])

@@ -3,7 +3,7 @@
 // becomes of a step. This file replays what is stored, and pause.js ends the run when a step has
 // to wait. A run gets its Workflow at its first step.
 'use strict';
-const {AsyncResource} = require('node:async_hooks');
+const {AsyncResource, executionAsyncResource} = require('node:async_hooks');
 
 const {checkMode} = require('../base/check_mode.js');
 const {StepFailed, StintError} = require('../base/errors.js');
@@ -17,7 +17,7 @@ const {failureFrame, givesUp, isFinal, markFinal, whyNoTry} = require('../runs/o
 const {traceStep} = require('../runs/tracing.js');
 const {causeResume} = require('./branches/causes.js');
 const {followed} = require('./branches/cut_off_steps.js');
-const {restEnd} = require('./branches/failed_alls.js');
+const {nMembers, restEnd} = require('./branches/failed_alls.js');
 const {LOOK_MS, isOneDue, isOutside, isWatched, longestFired, outcomeNote,
        timersOf} = require('./branches/outside_awaits.js');
 const {Overlaps} = require('./branches/racing_waits.js');
@@ -178,7 +178,7 @@ class Workflow {
         journal.place = () => this.#turns.place();
         this.#end = end;
         this.names = new StepNames(run);
-        this.#overlaps = new Overlaps(run);
+        this.#overlaps = new Overlaps(run, (steps) => this.#isWinVoid(steps));
         this.#pause = new Pause(this, {
             isIdle: () => this.#nBusy === 0 && !this.#isOver,
             hasOutcome: () => (this.#stop ?? this.#outcome) !== undefined || journal.isRetryDue(),
@@ -253,12 +253,25 @@ class Workflow {
 
     /** Returns the steps that a value of the calling code may belong to. While steps run, only the
      * handler's own branches emit outside of them. A callback works for a step, wherever it was made.
+     * Code behind an await is a branch, unless each member of a Promise.all is at a running step.
      * @returns {string[]} */
     emittingSteps() {
         const within = inside.getStore();
         if (within?.flow === this && (this.#working.has(within.name) || this.#working.size === 0))
             return [within.name];
-        return this.#nActing > 0 && within?.flow !== this ? [] : [...this.#working.keys()];
+        const isBranch = within?.flow !== this && (this.#nActing > 0 ||
+            (nMembers.get(this.run) > this.#working.size && executionAsyncResource() instanceof Promise));
+        return isBranch ? [] : [...this.#working.keys()];
+    }
+
+    /** Tells whether a race must not end, because something other than a step has won it while one of its
+     * steps waits for its limits or its retry. That step would win in the replay in which it runs.
+     * @param {StepPromise[]} steps */
+    #isWinVoid(steps) {
+        const isVoid = this.#nActing === 0 && steps.some((one) => one.isDeferred);
+        if (isVoid && this.copy !== undefined)
+            this.copy.maySuspend = false;
+        return isVoid;
     }
 
     /** Does a step.
@@ -347,6 +360,7 @@ class Workflow {
                     this.#pause.wait ??= key;
                     return leave(undefined, WAITS);
                 }
+                promise.isDeferred = err === WAITS && kind === 'step' && !this.journal.steps.get(name)?.outlasted;
                 if (err === WAITS && kind === 'call')
                     this.#openCall = name;
                 if (err === WAITS && kind !== 'step')
@@ -381,7 +395,10 @@ class Workflow {
                 this.#nBusy++;
                 start();
             };
-            this.copy?.beginNote(key, AsyncResource.bind(enter), note);
+            this.copy?.beginNote(key, AsyncResource.bind(() => {
+                promise.isDeferred = false;
+                enter();
+            }), note);
             if (this.#pause.wait === undefined) // Otherwise a replay may find that wait over before the timer.
                 this.copy?.timerAwaitedNote();
             enter();

@@ -38,6 +38,8 @@ const fileRequests = new Map();
 const onFires = new WeakMap();
 /** @type {WeakSet<Function>} the callbacks of timers that tell it already, or that are this package's own */
 const exempt = new WeakSet();
+/** @type {WeakMap<Run, Set<unknown>>} the ms of the timers that only guard the run's steps, and wake no branch */
+const guards = new WeakMap();
 let isWrapped = false;
 
 /** @param {any} timer */
@@ -67,13 +69,29 @@ function firingTell(timer, onFire) {
     });
 }
 
+/** Is told the timeouts that a library puts around the steps of a run. Only their lengths tell their timers
+ * from those that a branch awaits.
+ * @param {Run} run @param {unknown[]} lengths in ms */
+function guardsNote(run, lengths) {
+    guards.set(run, new Set([...guards.get(run) ?? [], ...lengths]));
+}
+
+/** No pause waits for a guard, and after the pause it aborts nothing. The timer of an idle connection may
+ * have the same length, but it is not `isSet`.
+ * @param {Run} run @param {any} timer @returns {Probe} */
+function guardProbe(run, timer) {
+    const plain = timer._onTimeout;
+    timer._onTimeout = (...args) => (isWatched(run) || !isSet(timer)) && Reflect.apply(plain, timer, args);
+    return () => false;
+}
+
 /** Notes a thing, if the calling code belongs to a watched run and to none of its steps.
  * @param {any} thing @param {Probe} probe */
 function note(thing, probe) {
     const run = current.storage.getStore(), probes = watched.get(run)?.probes;
     if (probes === undefined || inside.getStore()?.flow.run === run)
         return;
-    probes.set(thing, probe);
+    probes.set(thing, thing._idleTimeout > 0 && guards.get(run)?.has(thing._idleTimeout) ? guardProbe(run, thing) : probe);
     if (thing._onTimeout && onFires.has(run) && !exempt.has(thing._onTimeout))
         firingTell(thing, onFires.get(run));
     if (thing._idleTimeout > 0 && timersOf(run).length < PROBES_MAX)
@@ -248,6 +266,6 @@ function isFileBusy(run) {
     return fileRequests.values().some((owner) => owner === run);
 }
 
-module.exports = {LOOK_MS, PATIENCE_MS, endNote, exempted, handlerNote, hasTime, isFileBusy, isOneDue,
-                  isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, timersWatch,
+module.exports = {LOOK_MS, PATIENCE_MS, endNote, exempted, guardsNote, handlerNote, hasTime, isFileBusy,
+                  isOneDue, isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, timersWatch,
                   watchSave, workflowNote};

@@ -44,6 +44,7 @@ const givenOf = (name) => name.split('#')[0];
 class Overlaps {
     branches = new OpenBranches();
     #run;
+    #isWinVoid;
     /** @type {Map<string, Open>} */
     #open = new Map();
     /** @type {Map<string, Open>} those that nothing has outrun */
@@ -65,9 +66,11 @@ class Overlaps {
     #latest = new Map();
     #hasNotedSharing = false;
 
-    /** @param {import('../../worker/run.js').Run} run */
-    constructor(run) {
+    /** @param {import('../../worker/run.js').Run} run
+     * @param {(steps: StepPromise[]) => boolean} isWinVoid is asked when a race with these steps ends */
+    constructor(run, isWinVoid) {
         this.#run = run;
+        this.#isWinVoid = isWinVoid;
     }
 
     get isRacing() {
@@ -123,8 +126,14 @@ class Overlaps {
             this.#open.forEach((wait) => { wait.isBehind = true; });
             this.#nBehind = this.#open.size;
         };
+        const ending = (give) => (outcome) => {
+            if (this.#isWinVoid(steps))
+                return new Promise(() => {});
+            end();
+            return give(outcome);
+        };
         // The handler gets another promise, so Node.js still reports a rejection that nobody handles.
-        return race.then((value) => { end(); return value; }, (err) => { end(); throw err; });
+        return race.then(ending((value) => value), ending((err) => { throw err; }));
     }
 
     /** @param {string} name @param {string} winner */

@@ -8,6 +8,7 @@ const ONLY_RETURNS = /^\(?\w*\)?\s*=>\s*(\(\{[\w\s.,:'"]*\}\)|\[[\w\s.,'"]*\]|'[
 class StepPromise extends Promise {
     isAwaited = false;
     hasChildren = false; // that startOver would stop
+    isDeferred = false; // It waits for its limits or its retry, and no timer has beaten its last try.
     hasWaited = false; // It is a sleep or a wait that has ended.
     isGivenUp = false; // Such a one has won its last race.
     /** How often it was asked, without the races that are over. */
