@@ -11,7 +11,7 @@ from redis_server import PATIENCE_S, until
 from test_gather import Case, caller, echo
 
 import stint
-from stint._connection import turns
+from stint._connection import shared_reads, turns
 from stint._queueing import send_shared
 
 
@@ -167,6 +167,7 @@ class Threads(Case):
         echo.delay(1)
         self.assertEqual(self.queued(), [0, 1, 2])
 
+    @mock.patch.object(shared_reads, "VERBS", ())  # Each stands in line.
     def test_callers_that_miss_the_functions_together_load_them_once(self):
         redis = self.link.redis
         self.release()
@@ -208,6 +209,25 @@ class Threads(Case):
                          [stint.NotFound] * 2)
         self.assertEqual([one.result()[2] for one in futures[1::2]],
                          ["QUEUED", "STOPPED"])
+
+    def test_looks_for_a_task_s_group_share_a_turn(self):
+        ids = self.queue_two()
+        everywhere = [{"main": [id], "other": [id]} for id in ids]
+        looks = [self.link.group_names, *(
+            lambda wanted=wanted: self.link.look_in(wanted)
+            for wanted in everywhere)]
+        futures = []
+        for look in looks:
+            futures.append(self.pool.submit(look))
+            until(lambda: self.link.caller._trip
+                  and len(self.link.caller._trip._reads) == len(futures))
+        self.assertLessEqual(len(self.line), turns.CALLS_MAX + 1)
+        self.release(1)
+        self.assertEqual(futures[0].result(), ["main"])
+        for id, one in zip(ids, futures[1:]):
+            self.assertEqual({group: list(found) for group, found
+                              in one.result().items()},
+                             {"main": [id], "other": []})
 
     def test_reads_outlast_their_sender(self):
         first, second = self.reading(*self.queue_two())

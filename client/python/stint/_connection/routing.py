@@ -104,7 +104,7 @@ class Link:
         if len(plain) > 1 and hasattr(self.redis, "pipeline") and not (
                 self.is_cluster or testing_switch.active):
             with self.deadline.call(), contextlib.suppress(Failed):
-                return self.caller.together(plain)
+                return self.caller.together(verb, plain)
         return [self.call(verb, part, *args) for part, args in calls]
 
     def now_ms(self) -> int:

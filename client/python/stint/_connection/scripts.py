@@ -183,19 +183,24 @@ class Caller:
             return self._exchange(testing_switch.active._command, args)
         return self._exchange(self.redis.execute_command, args)
 
+    def _shared(self, verb: str,
+                commands: list[tuple[Any, ...]]) -> list[Any] | None:
+        """Reads that have to wait share their turn. Returns their replies, or
+        None if the caller has to send them."""
+        turns, last = self.turns, self._trip
+        if (turns is None or len(turns.last_line) < CALLS_MAX
+                or verb not in shared_reads.VERBS or testing_switch.active):
+            return None
+        line = turns.line()
+        if last is not None and last.takes(line):
+            return last.join(commands, self.deadline.left())
+        trip = self._trip = shared_reads.Trip(line, commands)
+        return trip.lead(lambda: self._exchange(
+            lambda: self._pipeline(*trip.close(), raises=False), ()))
+
     def _command_of(self, verb: str, command: tuple[Any, ...]) -> Any:
-        """Sends a script's command. A read that has to wait shares its turn."""
-        turns, reply = self.turns, None
-        if (turns is not None and len(turns.last_line) >= CALLS_MAX
-                and verb in shared_reads.VERBS and not testing_switch.active):
-            line, last = turns.line(), self._trip
-            if last is not None and last.takes(line):
-                reply = last.join(command, self.deadline.left())
-            else:
-                trip = self._trip = shared_reads.Trip(line, command)
-                reply = trip.lead(lambda: self._exchange(
-                    lambda: self._pipeline(*trip.close(), raises=False), ()))
-        return self.command(*command) if reply is None else reply
+        replies = self._shared(verb, [command])
+        return replies[0] if replies else self.command(*command)
 
     def _pipeline(self, *commands: tuple[Any, ...], raises: bool = True) -> Any:
         pipeline = self.redis.pipeline(transaction=False)
@@ -203,9 +208,11 @@ class Caller:
             pipeline.execute_command(*one)
         return pipeline.execute() if raises else pipeline.execute(False)
 
-    def together(self, commands: list[tuple[Any, ...]]) -> list[Any]:
+    def together(self, verb: str, commands: list[tuple[Any, ...]]) -> list[Any]:
         """Tries commands for one server in one round trip. Raises Failed."""
-        replies: list[Any] = text_of(self._exchange(self._pipeline, commands))
+        replies: list[Any] = text_of(
+            self._shared(verb, commands)
+            or self._exchange(self._pipeline, commands))
         return replies
 
     def _exchange(self, send: Callable[..., Any], args: Sequence[Any]) -> Any:

@@ -8,60 +8,65 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
+from itertools import islice
 from typing import Any
 
 from .turns import Bell, Turn
 
-#: Threads that follow or wait for tasks call these.
-VERBS = frozenset(("read_stream", "watch_stream", "watch", "task_status"))
-COMMANDS_MAX = 64
+#: Threads that look for tasks, follow them or wait for them call these.
+VERBS = frozenset(("fleet_list", "parts", "task_status", "read_stream",
+                   "watch_stream", "watch"))
+COMMANDS_MAX = 128  # A trip with so many takes no further reads.
 
 Command = tuple[Any, ...]
 
 
 class _Read(Bell):
-    """Its bell rings when `reply` is final."""
+    """The commands of one thread. Its bell rings when `replies` is final."""
 
-    reply: list[Any] | None = None
+    replies: list[Any] | None = None
 
-    def __init__(self, command: Command) -> None:
+    def __init__(self, commands: list[Command]) -> None:
         super().__init__()
-        self.command = command
+        self.commands = commands
 
 
 class Trip:
     """One round trip, for which its sender stands in that line."""
 
-    def __init__(self, line: list[Turn], command: Command) -> None:
+    def __init__(self, line: list[Turn], commands: list[Command]) -> None:
         self._line, self._sender = line, threading.get_ident()
-        self._reads = [_Read(command)]
+        self._reads = [_Read(commands)]
         self._is_open = True
 
     def takes(self, line: list[Turn]) -> bool:
         # The handler of a signal must not wait for the thread that it runs in.
         return (self._is_open and self._line is line
-                and len(self._reads) < COMMANDS_MAX
+                and sum(len(one.commands) for one in self._reads) < COMMANDS_MAX
                 and self._sender != threading.get_ident())
 
-    def join(self, command: Command, seconds: float) -> list[Any] | None:
-        """Returns the reply, or None."""
-        self._reads.append(read := _Read(command))
+    def join(self, commands: list[Command], seconds: float) -> list[Any] | None:
+        """Returns all their replies, or None."""
+        self._reads.append(read := _Read(commands))
         if self._is_open:
             read.wait(seconds)
-        return read.reply
+        return read.replies
 
     def close(self) -> list[Command]:
         """Call it when the turn has come."""
         self._is_open = False
-        return [one.command for one in self._reads]
+        return [command for one in self._reads for command in one.commands]
 
     def lead(self, send: Callable[[], list[Any]]) -> list[Any] | None:
         """Returns what `join` does. `send` returns a reply or an error for each
         command that it gets from `close`."""
         try:
-            for one, reply in zip(self._reads, send()):
-                one.reply = reply if isinstance(reply, list) else None
-            return self._reads[0].reply
+            replies = iter(send())
+            for one in self._reads:
+                own = [reply for reply in islice(replies, len(one.commands))
+                       if isinstance(reply, list)]
+                one.replies = own if len(own) == len(one.commands) else None
+            return self._reads[0].replies
         finally:
             self._is_open = False
             reads, self._reads = self._reads, []
