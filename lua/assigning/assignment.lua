@@ -125,9 +125,10 @@ end
 
 -- Call it for each kind of task if a.n_ready is set. `taken` tasks come before this one. If the
 -- task must not be RUNNING while it waits in the worker, only tasks that can begin at once become
--- RUNNING from now on.
-local function keep_from_waiting(a, taken, fn, stop_time, line)
-    if a.known['!wait:*'] or a.known['!wait:' .. fn] or stop_time and stop_time - a.now < STOP_SOON_MS
+-- RUNNING from now on. `runs_once` means max_crashes=1: such a task fails if it is lost as RUNNING.
+local function keep_from_waiting(a, taken, fn, stop_time, line, runs_once)
+    if runs_once or a.known['!wait:*'] or a.known['!wait:' .. fn]
+        or stop_time and stop_time - a.now < STOP_SOON_MS
         or line and limits.has_rate(a.w, {limits = line}) then
         a.n_run, a.n_ready = math.min(a.n_run, math.max(a.n_ready, taken)), nil
     end
@@ -158,7 +159,7 @@ end
 -- queue.
 function assignment.take(a, id, task, r, tally, is_copy)
     if a.n_ready and not is_copy then
-        keep_from_waiting(a, a.taken, tally.fn, records.deadline(r), r.limits)
+        keep_from_waiting(a, a.taken, tally.fn, records.deadline(r), r.limits, r.max_crashes == '1')
     end
     if a.confirms and #task > SLOW_BYTES and not is_copy then
         a.n_run = math.min(a.n_run, a.taken)
@@ -192,7 +193,7 @@ function assignment.take_simple(a, due, from)
     end
     local last = math.min(#ids, from - 1 - a.taken + (starts and a.n_run or a.n_wanted))
     local i, n_held, n_states, n_reply = from, #held, #states, #reply
-    local text, score, batch, rules, due_at, due_ms, tail, stop_time, line, costs, record
+    local text, score, batch, rules, due_at, due_ms, tail, stop_time, line, costs, own, record
     local tally, prefix, tally_rules, event, expiry
     -- Neighbours often have the same record or the same function, and then share the work on it.
     -- From the index `first` on, the tasks have the same tally and due time.
@@ -230,7 +231,7 @@ function assignment.take_simple(a, due, from)
             prefix, tally_rules = tally.prefix, rules
         end
         if is_new or has_new_tally and rules.inherits then
-            local own = not rules.inherits and tail or functions.follow_pairs(w, tail, tally.fn)
+            own = not rules.inherits and tail or functions.follow_pairs(w, tail, tally.fn)
             if not own then
                 break
             end
@@ -238,7 +239,8 @@ function assignment.take_simple(a, due, from)
                 .. (line and ' slot=' or '') .. (line and start or '')
         end
         if (is_new or has_new_tally) and starts and a.n_ready then
-            keep_from_waiting(a, a.taken + i - from, tally.fn, stop_time, line)
+            keep_from_waiting(a, a.taken + i - from, tally.fn, stop_time, line,
+                              rules.max_crashes == '1' or own ~= tail and find(own, ' crashes=1%f[%D]'))
             last = math.min(last, from - 1 - a.taken + a.n_run)
             if i > last then
                 break

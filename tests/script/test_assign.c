@@ -38,6 +38,9 @@ TEST(test_what_must_not_wait_as_running_is_assigned)
     } rows[] = {{"", "", "!wait:g", "RUNNING"},
                 {"", "", "!wait:f", "ASSIGNED"},
                 {"", "level=5", "!wait:f", "ASSIGNED"},
+                {"", "crashes=1", "!wait:g", "ASSIGNED"},
+                {"", "crashes=1 level=5", "!wait:g", "ASSIGNED"},
+                {"", "crashes=10", "!wait:g", "RUNNING"},
                 {"+60000", "", "!wait:g", "RUNNING"},
                 {"+1000", "", "!wait:g", "ASSIGNED"},
                 {"+1000", "level=5", "!wait:g", "ASSIGNED"}};

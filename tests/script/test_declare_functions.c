@@ -54,6 +54,16 @@ TEST(test_what_a_task_names_as_nothing_wins)
     }
 }
 
+TEST(test_a_task_that_inherits_max_crashes_does_not_wait_as_running)
+{
+    assert_string_equal(queue("0i", "a", ""), "");
+    assert_string_equal(queue("0i", "b", ""), "");
+    declare("crashes=1");
+    ASK("assign", "w1", "token", "3", "0", "f", "!ready:1");
+    assert_string_equal(rules_status("a"), "RUNNING");
+    assert_string_equal(rules_status("b"), "ASSIGNED");
+}
+
 TEST(test_a_caller_that_drops_defaults_inherits_nothing)
 {
     assert_string_equal(queue("0", "a", ""), "");
