@@ -320,8 +320,9 @@ function action.step(p, state)
                by_kind = f.action == 'delete' and f.kind, parts = scope.read(f), told = p.told, counts = {},
                answers = {[s.asked or ''] = p.answers[1] and p.answers}, asks = {}, answerers = ANSWERERS,
                entries = {}, writes = {}, spent = 0}
+    local most = tonumber(f.most or math.huge)
     c.is_spent = function()
-        return c.spent >= CALL_US or (c.counts.matched or 0) >= tonumber(f.most or math.huge)
+        return c.spent >= CALL_US or (c.counts.matched or 0) >= most
     end
     local repeated = resume(c, digest)
     if repeated then

@@ -129,7 +129,7 @@ local function choose(c, row)
         or c.f.dry_run and c.name == 'requeue' and not (r.caller or c.f.dependents or c.f.effects and r.life) then
         -- Such a task needs no entry, and so a flood is deleted without taking memory.
         local change = may_share(c, r) and applying.delete or applying.change
-        change(c, {id = row.id, status = r.status, role = 'match', index = '0'}, row, r)
+        change(c, {id = row.id, stage = 'todo', status = r.status, role = 'match', index = '0'}, row, r)
     else
         choosing.add(c, row.id, r, 'match')
     end
@@ -202,10 +202,6 @@ local function read_page(c)
     end
     c.spent = c.spent + SCAN_US * (scanned + 10) + bytes / BYTES_PER_US
     applying.count(c, 'scanned', scanned)
-    local ids = {}
-    for i, row in ipairs(rows) do
-        ids[i] = row.id
-    end
     if f.is_doubtful and rows[1] then
         s.doubts = {after = after}
         for i, row in ipairs(rows) do
@@ -213,7 +209,13 @@ local function read_page(c)
         end
         return
     end
-    selection.read(c, ids)
+    if s.parts[c.part] and s.parts[c.part].lists.apply then -- Most actions make no entries.
+        local ids = {}
+        for i, row in ipairs(rows) do
+            ids[i] = row.id
+        end
+        selection.read(c, ids)
+    end
     for i, row in ipairs(rows) do
         if i > 1 and c.is_spent() then
             return
