@@ -147,6 +147,25 @@ class Delay(unittest.TestCase):
                 self.assertEqual(outcome.failed(e)["traceback"],
                                  traceback.format_exc())
 
+    def test_the_last_lines_are_as_python_writes_them(self):
+        class Mute(Exception):
+            def __str__(self):
+                raise ValueError
+
+        noted = KeyError("key")
+        noted.add_note("a note")
+        for error in (
+                ValueError(), OSError(2, "two\nlines", "file"), Mute(), noted,
+                pickle.PickleError("of a module"), NameError("x", name="os"),
+                SyntaxError("bad", ("file", 1, 2, "a b")),
+                type("Own", (Exception,), {"__module__": "__main__"})("x"),
+                type("Own", (Exception,), {"__module__": None})("x")):
+            try:
+                raise error
+            except Exception as e:
+                self.assertEqual(outcome.failed(e)["traceback"],
+                                 traceback.format_exc())
+
     def test_options_and_a_task_that_never_runs(self):
         job = add.options(group_name="a", priority=5).options(
             group="b", retry_failed=None).delay(1, 2)

@@ -35,6 +35,8 @@ _FINAL = "_stint_is_final"  # an attribute of exceptions
 _UNRUN = "_stint_is_unrun"  # another one
 
 _HEADING = "Traceback (most recent call last):\n"
+# Python may add a hint or a piece of source to the text of these.
+_HINTED = AttributeError, ImportError, NameError, SyntaxError
 _LOCATIONS_KEPT = 100
 _CAUSES_MAX = 20  # Causes may form a cycle.
 _frames: dict[tuple[object, ...], list[str]] = {}  # by the location of an error
@@ -76,6 +78,19 @@ def _own_traceback(tb: TracebackType | None) -> TracebackType | None:
     return tb
 
 
+def _last_lines(e: BaseException, tb: TracebackType | None) -> str:
+    """Returns what follows the frames. Python is slow at the usual line."""
+    kind = type(e)
+    with contextlib.suppress(Exception):  # Python knows what to write then.
+        if not isinstance(e, _HINTED) and not hasattr(e, "__notes__"):
+            name, text = kind.__qualname__, str(e)
+            if kind.__module__ not in ("builtins", "__main__"):
+                name = kind.__module__ + "." + name
+            return name + (": " + text if text else "") + "\n"
+    return "".join(traceback.TracebackException(
+        kind, e, tb, limit=0, compact=True).format_exception_only())
+
+
 def _traceback_lines(e: BaseException, tb: TracebackType | None) -> list[str]:
     """Formats an error without a cause. Python parses the source of each frame
     for that, and tasks often fail at the same location, so this keeps the
@@ -92,8 +107,7 @@ def _traceback_lines(e: BaseException, tb: TracebackType | None) -> list[str]:
         if len(_frames) >= _LOCATIONS_KEPT:
             _frames.clear()
         frames = _frames[key] = traceback.format_tb(tb)
-    last = traceback.TracebackException(type(e), e, tb, limit=0, compact=True)
-    return [_HEADING, *frames, *last.format_exception_only()]
+    return [_HEADING, *frames, _last_lines(e, tb)]
 
 
 def _error_of(e: BaseException) -> str:
