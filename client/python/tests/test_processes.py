@@ -48,6 +48,14 @@ def deaf():
 def program():
     subprocess.run(["flock", "-n", "lock", "sleep", "999"], check=True)
 
+@task
+def fails(leaves):
+    if leaves:
+        subprocess.Popen(["sleep", "999"])
+    else:
+        subprocess.run(["true"])
+    raise ValueError
+
 helper = []
 
 @task
@@ -283,6 +291,14 @@ class Flags(Case):
                 ["TIMEOUT"] * 3)
             worker.terminate()
             worker.wait()
+
+    def test_a_program_is_found_after_a_search_that_found_none(self):
+        self.start("--python", "tasks", "--threads", "4")
+        for id, leaves in ("a", "[false]"), ("b", "[true]"):
+            self.stint("queue-task", "fails", "--id", id, "--args", leaves)
+            self.ends(id, "FAILED")
+        self.assertNotIn("event=linger id=a", self.log())
+        self.until(lambda: "event=linger id=b" in self.log())
 
     def test_a_run_whose_helper_ends_with_a_neighbour_loses_no_attempt(self):
         self.start("--python", "tasks", "--threads", "4")

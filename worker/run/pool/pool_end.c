@@ -58,6 +58,7 @@ static struct offspring programs_signal(struct pool_run *e, int signal_number)
     else if (resident_has_ended(r))
         return found; /* children.c kills them all */
     offspring_signal(&found, signal_number);
+    r->is_childless = found.has_none;
     if (found.n_own > 0 && signal_number != 0) {
         e->has_programs = 1;
         entry_disturb(e->entry, PROGRAMS_ENDED, e);
@@ -166,8 +167,8 @@ static enum leftover leftover_find(struct pool_run *e, const json_t *frame)
         return LEFT_ALIVE;
     if ((is_cancelled || has_failed) && resident_has_ended(&e->entry->resident))
         return LEFT_ALIVE;
-    if (has_failed && !is_cancelled && offspring_may_exist(e->came_ms) &&
-        programs_signal(e, 0).n_own > 0)
+    if (has_failed && !is_cancelled && !e->entry->resident.is_childless &&
+        offspring_may_exist(e->came_ms) && programs_signal(e, 0).n_own > 0)
         return LEFT_ALIVE;
     return left;
 }

@@ -159,6 +159,7 @@ static int socket_read(struct resident *r)
         socket_end(r);
         return 0;
     }
+    r->is_childless = 0;
     check(frames_add(&r->frames, r->home->scratch, (size_t)n) == 0);
     frames_take(r);
     return 1;

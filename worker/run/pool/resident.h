@@ -82,6 +82,9 @@ struct resident {
     /* Such a run has ended, and nothing is echoed until another run begins. */
     int is_hushed;
     struct echo_line lines[PIPE_ERR + 1];
+    /* A search has found no process of it since its socket was last read. So no
+     * run whose answer has been read has left one. */
+    int is_childless;
     pid_t peer; /* The pid of an attached process if it is known, or 0. */
     /* The rest is private. */
     int fd; /* its socket, or -1 */

@@ -93,6 +93,7 @@ static void children_visit(const struct search *s, pid_t pid, enum owner owner,
 static void process_visit(const struct search *s, pid_t pid, enum owner owner,
                           int depth)
 {
+    s->o->has_none = 0;
     int64_t began = pid != getpid() ? began_read(pid) : -1;
     if (began < 0)
         return;
@@ -173,12 +174,13 @@ void offspring_signal(struct offspring *o, int signal_number)
         now.tv_sec * 1000 + now.tv_nsec / 1000000 - o->age_ms - 1;
     const struct search s = {o, signal_number,
                              began_ms * sysconf(_SC_CLK_TCK) / 1000};
-    o->n_own = o->n_unclear = o->n_ending = 0;
+    o->n_own = o->n_unclear = o->n_ending = o->has_none = 0;
     if (o->root == 0 || (o->brand != 0 && !o->is_adopted) ||
         access("/proc/thread-self/children", R_OK) < 0) {
         all_visit(&s);
         return;
     }
+    o->has_none = 1;
     if (o->brand != 0) /* the worker has adopted these */
         children_visit(&s, getpid(), OWNER_UNKNOWN, 0, o->brand);
     children_visit(&s, o->root, OWNER_UNKNOWN, 0, 0);

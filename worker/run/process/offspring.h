@@ -21,6 +21,7 @@ struct offspring {
     int n_own;     /* these got the signal */
     int n_unclear; /* new programs that may be any run's */
     int n_ending;  /* the same, but they are exiting and run no more code */
+    int has_none;  /* root has no descendant at all, of whatever run */
 };
 
 /* Counts, and sends the signal; 0 sends none. Never signals root or the
