@@ -8,7 +8,9 @@ import python_turn as turn
 
 queue = Queue("bench", f"redis://{turn.address}",
               store_results=turn.has_results, result_ttl=turn.kept_s,
-              default_retries=turn.RETRIES)
+              default_retries=turn.RETRIES,
+              redis_options={"protocol": 2, "health_check_interval": 0,
+                             "socket_timeout": None})
 tasks = {name: queue.task(name=name)(turn.ahandle)
          for name in ("noop", *turn.FUNCTIONS)}
 

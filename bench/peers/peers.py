@@ -319,7 +319,7 @@ def peer_table():
             settings="20 calls at once; RedisStreamBroker, 100 a read, 40 "
             "tasks at once, no validation, uvloop; the client polls every ms"),
         # Also tried, with concurrency 200: 50 and 100 a read, JSON, asyncio's
-        # own loop, eager tasks, RESP2 without health checks and timeouts.
+        # own loop, eager tasks.
         on_python(
             "blitzq", title="BlitzQ", remark="(Redis 8, TCP)",
             server="redis-new", left=("blitzq:s:bench",),
@@ -327,7 +327,7 @@ def peer_table():
                           **ASYNC_COUNTS),
             pip={"blitzq": "1.1.0", **REDIS_PY, **UVLOOP},
             settings="reliable mode; enqueue_many of 500; concurrency 1,000, "
-            "500 a read, uvloop"),
+            "500 a read, uvloop; RESP2 without health checks and timeouts"),
         # Also tried, with concurrency 200: 64 and 1,000 a read, asyncio's own
         # loop, one thread for Tokio. It has no option for its acknowledgements.
         on_python(
