@@ -27,7 +27,7 @@ const valueBytesMax = 65536
 var declaredOptions = []string{"timeout", "period", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "result_ttl", "discard_results", "max_crashes", "limits", "unique", "unique_for", "on_duplicate", "failed_ttl", "costs"}
 
 // WithID sets the option id. The id of the task. A second task with the same id in the same group
-// is refused. Default: a new id.
+// is not queued. Default: a new id.
 func WithID(value string) Option {
 	return Option{"id", value}
 }

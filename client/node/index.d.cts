@@ -566,6 +566,7 @@ export function logFields(): {stint_task_id?: string, stint_attempt?: number};
  * Retry-After in either form. */
 export class Retry extends Error {
     constructor(options?: {after?: Span | Instant | null; limit?: string; reason?: string; cause?: unknown});
+    constructor(reason: string, options?: {after?: Span | Instant | null; limit?: string; cause?: unknown});
     readonly after: number;
     /** No task of this limit starts for `after` seconds, and the run costs no attempt. */
     readonly limit: string | undefined;
@@ -612,8 +613,8 @@ export interface TaskOptions extends OfGroup {
     // begin generated: options
     /** The named arguments of the function, as a JSON object. */
     vars?: Record<string, unknown>;
-    /** The id of the task. A second task with the same id in the same group is refused.
-     * Default: a new id. */
+    /** The id of the task. A second task with the same id in the same group is not
+     * queued. Default: a new id. */
     id?: Id;
     /** A label for the task, which lists show and searches find. Default: the name of the
      * function. */

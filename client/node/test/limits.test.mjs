@@ -122,3 +122,10 @@ scenario('wrong values are refused', async () => {
     assert.throws(() => limit('llm', {rate: 5}), /period/);
     assert.throws(() => new Retry({limit: 'no name'}), RangeError);
 });
+
+test('Retry drops no delay in silence', () => {
+    const {message, after, limit: held} = new Retry('busy', {after: 500, limit: 'llm'});
+    assert.deepEqual([message, after, held], ['busy', 500, 'llm']);
+    for (const wrong of [[500], [new Date()], [{delay: 500}], ['busy', 500], [new Error('busy'), {after: 500}]])
+        assert.throws(() => new Retry(...wrong), /^TypeError: Retry: pass the options/);
+});

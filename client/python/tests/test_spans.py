@@ -92,3 +92,5 @@ class Spans(Case):
         for wrong in datetime(2090, 1, 1), "soon", timedelta(hours=-1):
             self.assertRaises(ValueError, stint.Retry, after=wrong)
             self.assertRaises(ValueError, stint.Again, after=wrong)
+        for delay in 30, 0.5, past, timedelta(hours=1):
+            self.assertRaisesRegex(TypeError, "after=", stint.Retry, delay)

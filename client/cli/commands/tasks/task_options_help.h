@@ -16,7 +16,7 @@
     "\n" \
     "Names:\n" \
     "  --id ID               The id of the task. A second task with the same id in\n" \
-    "                        the same group is refused. Default: a new id.\n" \
+    "                        the same group is not queued. Default: a new id.\n" \
     "  --task-name NAME      A label for the task, which lists show and searches\n" \
     "                        find. Default: the name of the function.\n" \
     "  --tag T               Up to 16 words by which you can find the task. Repeat\n" \

@@ -32,8 +32,12 @@ function afterRead(given) {
 class Retry extends Error {
     name = 'Retry';
 
-    constructor(options = {}) {
-        const {after: given, limit, reason, cause} = options;
+    constructor(first = {}, second = {}) {
+        const options = typeof first === 'string' ? second : first;
+        const {after: given, limit, reason = typeof first === 'string' ? first : undefined, cause, ...rest} = options;
+        if (typeof options !== 'object' || options instanceof Date || Object.keys(rest).length > 0
+            || options === first && Object.keys(second).length > 0)
+            throw new TypeError('Retry: pass the options after, limit, reason and cause as an object');
         const after = afterRead(given ?? 0);
         super(reason ?? (after > 0 ? `to be tried again in ${after} s`
                                    : 'to be tried again'), {cause});

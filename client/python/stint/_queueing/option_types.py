@@ -19,7 +19,7 @@ class Options(TypedDict, total=False):
     """The same as `group_name`."""
     id: str | int | UUID | None
     """The id of the task. A second task with the same id in the same group is
-    refused. Default: a new id."""
+    not queued. Default: a new id."""
     task_name: str | None
     """A label for the task, which lists show and searches find. Default: the
     name of the function."""
