@@ -136,8 +136,9 @@ def write(results: dict, is_part: bool) -> None:
         for key, why in results["left_out"].items())])
     if is_part:
         conditions = split(PAGE, "conditions")[1].strip() + (
-            f"\n\nLater, {', '.join(results['peers'])} with the rows "
-            f"{', '.join(results['rows'])}: {conditions}" if renewed else "")
+            f"\n\nThe figures of `--only {','.join(results['peers'])} --rows "
+            f"{','.join(results['rows'])}` are newer: {conditions}"
+            if renewed else "")
         results = with_shown(results)
     for name in renewed:
         lines("performance", name, report.by_language(results, TABLES[name]))
