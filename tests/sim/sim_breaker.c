@@ -163,6 +163,9 @@ void sim_breaker_record(struct sim *s, const struct sim_task *t,
         return;
     struct sim_breaker *b = &s->breakers[t->group][i];
     snprintf(mark, sizeof(mark), " trial=%" PRId64, b->since_ms);
+    /* A trial that has run its last undo ends as after a final error. */
+    b->has_spare |= t->before.undos > 0 && t->rec.undos == 0 &&
+                    strstr(t->text, mark) != NULL;
     if (strstr(text, mark) == NULL) {
         if (sim_is_held(&t->rec) && !sim_is_held(&t->before))
             sim_fail(s, "%s was taken, but its breaker is open", t->id);

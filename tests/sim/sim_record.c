@@ -379,6 +379,8 @@ void sim_check_fate(struct sim *s, const struct sim_call_view *c,
                          (r->start_ms == 0 && is_excused(s, life));
         if (is_waiting && s->now_ms >= r->given_ms + WAIT_MS)
             return; /* It has waited too long in the worker. */
+        if (is_waiting && sim_stands_back(life, t->function, t->group))
+            return; /* It would wait there until that is over. */
         if (life->worker.stop.n_asked == 0 && life->n_commands == 0)
             sim_fail(s, "%s released %s, but stays", life->worker.name, t->id);
     } else if (strcmp(c->verb, "heartbeat") == 0) {
