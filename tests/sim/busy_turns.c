@@ -54,9 +54,12 @@ static int goes_before(const struct busy_task *started, struct busy_task *t)
         memset(t->n_before, 0, sizeof(t->n_before));
         return 1;
     }
+    if (busy_is_in_line(t) && started->limit == t->limit) {
+        memset(t->n_before, 0, sizeof(t->n_before)); /* Another round begins. */
+        return 1;
+    }
     if (busy_is_in_line(t))
-        return started->limit == t->limit ||
-               (started->limit != UNLIMITED && started->was_parked) ||
+        return (started->limit != UNLIMITED && started->was_parked) ||
                t->n_before[started->limit]++ < round_of(started->limit);
     if (started->limit != UNLIMITED && !started->was_parked)
         return t->n_before[started->limit]++ <
