@@ -275,7 +275,8 @@ int sim_declare_call(struct sim *s, const struct sim_call_view *c)
             t->declared = 0;
         }
     }
-    if (strcmp(c->verb, "resume_task") == 0 && n > 0)
+    if (strcmp(c->verb, "resume_task") == 0 && n > 1 &&
+        strcmp(reply_str(c->reply, 1, &len), "OK") == 0)
         model_resume(s, sim_task_find(s, c->argv[0]));
     if (strcmp(c->verb, "queue_task") != 0 || !strstr(c->argv[5], "declare="))
         return 0;
