@@ -151,6 +151,18 @@ TEST(test_workers_that_ask_in_turn_each_serve_lines_and_queues)
     REDIS("0", "SISMEMBER {stint:main}:queues_next w7");
 }
 
+TEST(test_a_prefetched_task_that_is_replaced_gives_back_its_turn)
+{
+    queue_many("a", 3, "limit=api");
+    rules_queue("p", "unique=k dup=2");
+    assert_string_equal(take(1), "a000");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "p");
+    EXPECT("0 REPLACED id p", "queue_task", "0", "q", "f", "+0", "",
+           "unique=k dup=2", "{}");
+    assert_string_equal(take(1), "p");
+    assert_string_equal(take(1), "a001");
+}
+
 TEST(test_tasks_without_limits_get_half)
 {
     queue_many("a", 60, "limit=tenant/#");

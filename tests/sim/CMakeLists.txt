@@ -80,6 +80,8 @@ sim_test(busy_broken_long --busy --faults broken --from 9 --seeds 300)
 sim_test(busy_part --busy --seed 193)
 # A function has little room, and an empty group stands beside a backlog.
 sim_test(busy_narrow --busy --seed 530)
+# A prefetched task is replaced again and again, at the head of a queue beside lines.
+sim_test(busy_replaced --busy --seed 456)
 # doctor looks while the only worker of a function lists its tasks.
 sim_test(busy_listing --busy --seed 726)
 

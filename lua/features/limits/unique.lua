@@ -444,6 +444,11 @@ function unique.take_key(w, q, i, r, now)
         end
         local task = was.parked and redis.call('HGET', w.base .. keys.TASK, id)
         moves.leave(w, id, was, task)
+        if was.status == 'ASSIGNED' then
+            -- It has not started, so it gives back the turn of the lines or the queues
+            -- (assigning/serve.lua). Otherwise it could use up each such turn.
+            put(w, was.limits and 'SREM' or 'SADD', w.base .. keys.QUEUES_NEXT, was.worker)
+        end
         keep_place(w, q, i, r, was, (placement.set_of(w.base, was, task)))
         return
     end
