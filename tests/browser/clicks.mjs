@@ -154,7 +154,10 @@ export const floodByClicks = incident(async (f) => {
     await press(problem, 'Delete the flood… customer/acme');
     equal('the dialog names the customer', ['Group: main', 'Limit: customer/acme', 'Kind: due'],
         await answer('customer'));
-    equal('only its tasks are gone', [0, 10, 10], [of('acme', '--status', 'QUEUED'), of('b'), of('c')]);
+    equal('its tasks are gone', 0, of('acme', '--status', 'QUEUED'));
+    // A list may miss a task that moves meanwhile, or have it twice.
+    const areOthersWhole = () => of('b') === 10 && of('c') === 10;
+    await until('and only those', areOthersWhole);
 
     mails('d', 572);
     await visit(page, 'Backlog');
@@ -176,7 +179,7 @@ export const floodByClicks = incident(async (f) => {
     await until('the task behind it has run', () => f.stint('task-status', 'behind').includes('COMPLETED'));
     await problem.waitFor({state: 'detached'});
     await page.locator('[data-code=failed_kept]', {hasText: '24 failed tasks'}).waitFor();
-    equal('the other customers have lost nothing', [10, 10], [of('b'), of('c')]);
+    await until('the other customers have lost nothing', areOthersWhole);
     areUnharmed();
 });
 
