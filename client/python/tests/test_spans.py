@@ -94,3 +94,4 @@ class Spans(Case):
             self.assertRaises(ValueError, stint.Again, after=wrong)
         for delay in 30, 0.5, past, timedelta(hours=1):
             self.assertRaisesRegex(TypeError, "after=", stint.Retry, delay)
+        self.assertEqual(stint.Retry(429, after=30).after, 30)

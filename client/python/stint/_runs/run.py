@@ -85,7 +85,7 @@ class Retry(Exception):
 
     def __init__(self, text: str = "", *, after: Span | datetime | None = 0,
                  limit: str | None = None) -> None:
-        if isinstance(text, (int, float, timedelta, datetime)):
+        if after == 0 and isinstance(text, (int, float, timedelta, datetime)):
             raise TypeError("Retry takes a text first: write Retry(after=30)")
         after = 0 if after is None else _retry_after(after) or 0
         if limit is not None and not is_limit(limit):
