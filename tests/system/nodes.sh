@@ -30,6 +30,17 @@ node() { # INDEX COMMAND...
 node_pid() {
     cat "$nodes/$(port_of "$1")/pid"
 }
+# only_failover_to [PORT]: no other replica replaces a silent primary. On a busy machine any
+# node may stall for seconds, and its failover may lose what no replica has confirmed.
+only_failover_to() {
+    local port forbids
+    for port in $(ports); do
+        forbids=yes
+        [ "$port" != "${1:-}" ] || forbids=no
+        [ "$(redis-cli -p "$port" CONFIG SET cluster-replica-no-failover $forbids)" = OK ] ||
+            fail "node $port does not take its setting"
+    done
+}
 slot_of() { # KEY
     node 0 CLUSTER KEYSLOT "$1"
 }

@@ -7,7 +7,8 @@
 . "$(dirname "$0")/../lib.sh"
 . "$here/nodes.sh"
 
-cluster_start --replicas 1 --node-timeout 1000 --appendonly
+cluster_start --replicas 1 --node-timeout 2000 --appendonly
+only_failover_to
 export STINT_URL
 load_library
 groups=("$(group_at 0)" "$(group_at 1)" "$(group_at 2)")
@@ -83,6 +84,7 @@ fsck_clean
 
 # ---- When the primary is killed ----------------------------------------------
 
+only_failover_to "$(port_of 4)"
 confirmed=',"durability":"replicas=1"'
 feed b 180 "$confirmed" &
 feeder=$!
@@ -91,6 +93,7 @@ victim=$(node_pid 1)
 kill -KILL "$victim" || fail "no such node"
 until_true 15 "a replica takes over from one that was killed" is_primary 4
 cluster_start # it comes back as a replica of the new one
+only_failover_to
 wait "$feeder" || ok "a file was not confirmed: $(tail -n 1 "$tmp/queue.log")"
 sort -u "$tmp/b.ids" -o "$tmp/b.ids"
 # The kill may hit no file. So one task always counts as not confirmed.

@@ -55,7 +55,7 @@ sentinel sentinel-user asker
 sentinel sentinel-pass guess
 sentinel monitor orders 127.0.0.1 ${ports[0]} 2
 sentinel auth-pass orders rosebud
-sentinel down-after-milliseconds orders 1000
+sentinel down-after-milliseconds orders 600000
 sentinel failover-timeout orders 3000
 CONF
     start_redis "$tmp/sentinel$i.sock" "$tmp/sentinel$i.conf" --sentinel
@@ -115,6 +115,14 @@ needs_replicas() { # NUMBER
             "$(cli "${ports[i]}" CONFIG SET min-replicas-to-write "$1")"
     done
 }
+# A busy machine must not cause a failover, so a server counts as down only after the kill.
+down_after() { # MS
+    local i
+    for i in 3 4 5; do
+        equal "sentinel$i waits $1 ms for a server" OK \
+            "$(sentinel "${ports[i]}" SENTINEL SET orders down-after-milliseconds "$1")"
+    done
+}
 is_at() {
     local at
     at=$(sentinel "${ports[4]}" SENTINEL GET-MASTER-ADDR-BY-NAME orders |
@@ -146,7 +154,9 @@ for round in $(seq "$rounds"); do
     kill_hard "${redis_pids[primary]}"
     dead=$primary
     killed_ms=$(date +%s%3N)
+    down_after 1000
     until_true 30 "another is the primary after kill -9" is_at
+    down_after 600000
     primary=$next
     until_true 30 "clients go on" has_more $((before + 10))
     until_true 20 "the worker goes on" completes

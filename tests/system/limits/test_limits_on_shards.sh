@@ -58,6 +58,7 @@ all_have_ended() {
 
 cluster_options=(--replicas 1)
 cluster_start
+only_failover_to
 export STINT_URL
 exits "a group with parts" 0 stint group main --parts 12
 mapfile -t slots < <(stint group main --json | grep -oP '"slot": *\K\d+')
@@ -86,12 +87,14 @@ for ((round = 1; round <= ${ROUNDS:-1}; round++)); do
     done
 
     replica=$(info "$to" slave0 | grep -oP 'port=\K\d+')
+    only_failover_to "$replica"
     redis-cli -p "$to" CLIENT PAUSE 60000 WRITE >/dev/null
     until_true 30 "the replica has all writes" has_caught_up "$replica" "$to"
     kill_hard "$(cat "$nodes/$to/pid")"
     until_true 60 "round $round: the replica takes over" has_role "$replica" master
     goes_on
     cluster_start
+    only_failover_to
     until_true 60 "the old primary follows it" has_role "$to" slave
 done
 
