@@ -112,7 +112,10 @@ export const colleagues = withWorker(async (dir) => {
 
     await add({function: 'stages', id: 'stages'});
     await waitsAt('stages', 'approval');
+    await go(page, '#/tasks?group_name=acts&function=stages', 'Tasks');
+    await rows(page).getByText('when its wait ends').waitFor();
     await go(page, '#/tasks/acts/stages', 'stages');
+    await page.locator('.facts').getByText('when its wait ends').waitFor();
     for (const [label, next] of [['Send signal (approval)', 'approval#2'], ['Signal…', 'approval#3']]) {
         await press(page, label);
         await dialog(page).waitFor();

@@ -5,7 +5,7 @@ import {ageNote, get, madeAt, now} from '../base/api.js';
 import {act} from '../widgets/actions.js';
 import {confirm} from '../widgets/dialog.js';
 import {duration, short, time} from '../base/format.js';
-import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
+import {ENDED, badge, button, field, fieldErrors, groupLink, nextRun, taskLink, text, waits, when}
     from '../widgets/parts.js';
 import {Table} from '../widgets/table.js';
 import {lastLine} from '../widgets/traceback.js';
@@ -196,7 +196,7 @@ export function page(ctx) {
         {label: 'Last 20 runs', cell: strip},
         {label: 'Last run', cell: lastRun},
         {label: 'Next run', cell: (t) => (ENDED.includes(t.status) ? '–'
-            : [waits(t) && when(t.next_run_time), nextTen(t, ctx.signal)])},
+            : [waits(t) && nextRun(t, when), nextTen(t, ctx.signal)])},
         {say: 'Actions', class: 'two-buttons', cell: (t) => buttons(t, look)},
     ], {key: keyOf});
     ctx.head('Schedules');

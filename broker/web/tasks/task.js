@@ -8,8 +8,8 @@ import {copy, edit} from './edit.js';
 import {happened} from './events.js';
 import {count, duration, pretty, short, tasks as some, time, visible} from '../base/format.js';
 import {graph} from './graph.js';
-import {ENDED, badge, button, facts, groupLink, isSchedule, limitLinks, moment, text, waits,
-    when} from '../widgets/parts.js';
+import {ENDED, badge, button, facts, groupLink, isSchedule, limitLinks, moment, nextRun, text,
+    waits, when} from '../widgets/parts.js';
 import {largeResult} from './large_result.js';
 import {sessionCard, sessionsOf} from './sessions.js';
 import {signalOne} from './signal.js';
@@ -109,7 +109,7 @@ function allFacts(task) {
         ['Queued', moment(task.queued_time)],
         ['Not before', moment(task.start_time)],
         ['Not after', task.stop_time && moment(task.stop_time)],
-        ['Next run', waits(task) && moment(task.next_run_time)],
+        ['Next run', waits(task) && nextRun(task, moment)],
         ['Last run', task.last_run_time && moment(task.last_run_time)],
         ['Runs', [task.times_run > 0 && `${count(task.times_run)} succeeded`,
             task.times_failed > 0 && `${count(task.times_failed)} failed`]

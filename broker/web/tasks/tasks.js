@@ -7,7 +7,7 @@ import {ACTIONS, actOnAll, actOnSome, fits} from '../widgets/actions.js';
 import {countKept, forgetCounts} from '../widgets/counts.js';
 import {brief, count, short, tasks as some} from '../base/format.js';
 import {KINDS, address, filterForm, read} from '../widgets/filter.js';
-import {ENDED, STATES, badge, button, groupLink, limitLinks, select, taskLink, text, waits, when}
+import {ENDED, STATES, badge, button, groupLink, limitLinks, nextRun, select, taskLink, text, waits, when}
     from '../widgets/parts.js';
 import {visit} from '../base/visit.js';
 import {noteHolds} from '../widgets/holds.js';
@@ -48,7 +48,7 @@ function named(task) {
 /* The moment that matters in the task's state. */
 function moment(task) {
     if (waits(task))
-        return [when(task.next_run_time), h('span', {class: 'sub'}, 'next run')];
+        return [nextRun(task, when), h('span', {class: 'sub'}, 'next run')];
     return [when(task.last_run_time), h('span', {class: 'sub'},
         task.status === 'RUNNING' ? 'started' : 'last run')];
 }

@@ -12,6 +12,14 @@ export const ENDED = STATES.slice(3);
 /* Is a run of it to come? Only then its next_run_time says when. */
 export const waits = (task) => task.status === 'QUEUED' || task.status === 'ASSIGNED';
 
+/* Redis stores a wait without a deadline as one of ten years. */
+const NO_DEADLINE_MS = 315576000000;
+
+/* Takes a task that waits, and `when` or `moment`. */
+export const nextRun = (task, show) => (
+    Date.parse(task.next_run_time) - Date.parse(task.last_run_time) >= NO_DEADLINE_MS
+        ? 'when its wait ends' : show(task.next_run_time));
+
 export const isSchedule = (task) => Boolean(task.cronline) || task.repeats !== 1;
 
 /* A state: colour, shape and word. */
