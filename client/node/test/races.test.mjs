@@ -388,6 +388,61 @@ scenario('a timer does not win against a step that waits for its limit or its re
     }
 });
 
+scenario('a wait that has lost against a timer loses in each replay', async () => {
+    const waits = {signal: (run) => run.waitFor('go'), sleep: (run) => run.sleep('nap', 1),
+                   call: (run) => run.call('c', double, 2), map: (run) => run.map('m', double, [1, 2])};
+    for (const [kind, begin] of Object.entries(waits)) {
+        done.length = 0;
+        const job = await queue(async (run) => {
+            const wait = begin(run), race = Promise.race([wait.then(() => 'wait'), sleep(30, 'timer')]);
+            note((await Promise.all([race, run.step('beside', () => 1)]))[0]);
+            await run.sleep('first', 60);
+            await wait;
+            await run.sleep('second', 60);
+        });
+        await t.run();
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        await job.result();
+        assert.deepEqual(new Set(done), new Set(['timer']), kind);
+    }
+});
+
+scenario('such a wait leaves its signal to a later one', async () => {
+    const job = await queue(async (run) => {
+        note(await Promise.race([run.waitFor('go'), sleep(30, 'timer')]));
+        return run.waitFor('go', {timeout: 60});
+    });
+    await t.run();
+    await t.client.signalTask(job.id, 7, {name: 'go'});
+    assert.deepEqual([await job.result(), new Set(done)], [7, new Set(['timer'])]);
+});
+
+scenario('a replay waits for no timer that has lost', async () => {
+    const timers = [];
+    const late = () => new Promise((go) => timers.push(setTimeout(() => go(note('late')), 4900)));
+    for (const rivals of [(run) => [run.waitFor('early')], (run) => [run.waitFor('never'), run.step('quick', () => 1)]]) {
+        const job = await queue(async (run) => {
+            await run.sleep('first', 60);
+            await Promise.race([...rivals(run), late()]).finally(() => timers.forEach(clearTimeout));
+            await run.sleep('more', 60);
+        });
+        await t.client.signalTask(job.id, true, {name: 'early'});
+        await job.result();
+    }
+    assert.deepEqual(done, []);
+});
+
+scenario('a wait that races a branch holds no step of it until its timer fires', async () => {
+    let nTries = 0;
+    const work = (run) => {
+        const step = run.step('flaky', () => assert.ok(nTries++ > 0), {retry_failed: 1});
+        const {promise: late, resolve} = Promise.withResolvers();
+        const timer = setTimeout(resolve, run.task.workflow?.steps > 0 ? 4900 : 150, 'late');
+        return Promise.race([step.then(() => 'step'), late]).finally(() => clearTimeout(timer));
+    };
+    assert.equal(await resultOf((run) => Promise.race([run.waitFor('cancel'), work(run)])), 'step');
+});
+
 scenario('AbortSignal.timeout does not end a wait', async () => {
     assert.equal(await resultOf((run) => Promise.race([
         run.sleep('s', 60).then(() => 'slept'), once(AbortSignal.timeout(4900), 'abort')])), 'slept');

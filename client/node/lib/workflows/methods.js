@@ -168,9 +168,9 @@ class Steps {
     }
 
     /** @param {string} name @param {import('./children/children.js').Callee} callee
-     * @param {unknown[][]} calls @param {boolean} isMap @param {string} end */
-    childrenDo(name, callee, calls, isMap, end) {
-        return new Children(this.flow, name, callee, withTags(calls), isMap, end).do(this.clientGet);
+     * @param {unknown[][]} calls @param {boolean} isMap @param {string} end @param {any[]} timers */
+    childrenDo(name, callee, calls, isMap, end, timers) {
+        return new Children(this.flow, name, callee, withTags(calls), isMap, end).do(this.clientGet, timers);
     }
 
     /** @param {string} name @param {unknown} task @param {unknown[][]} calls
@@ -183,7 +183,8 @@ class Steps {
             throw new RangeError(
                 `a map has at most ${MAP_CHILDREN_MAX} items, not ${calls.length}`);
         return Object.assign(
-            this.flow.begin('call', name, (counted) => this.childrenDo(counted, callee, calls, isMap, end)),
+            this.flow.begin('call', name,
+                            (counted, timers) => this.childrenDo(counted, callee, calls, isMap, end, timers)),
             {hasChildren: !callee.options.detached});
     }
 

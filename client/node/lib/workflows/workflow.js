@@ -18,7 +18,7 @@ const {traceStep} = require('../runs/tracing.js');
 const {causeResume} = require('./branches/causes.js');
 const {followed} = require('./branches/cut_off_steps.js');
 const {nMembers, restEnd} = require('./branches/failed_alls.js');
-const {LOOK_MS, isOneDue, isOutside, isWatched, longestFired, outcomeNote,
+const {LOOK_MS, isOneAwaited, isOneDue, isOutside, isWatched, longestFired, outcomeNote,
        timersOf} = require('./branches/outside_awaits.js');
 const {Overlaps} = require('./branches/racing_waits.js');
 const {LEAVES, NoRoom, Trouble, WAITS} = require('./journal/journal.js');
@@ -348,11 +348,17 @@ class Workflow {
                 if (this.#nBusy === 1 && this.replay === undefined && !this.isSaving()) // no rival
                     go();
                 else
-                    this.#turns.take(this.journal.steps.get(name), go,
-                                     () => this.#timersAwait(name, timers),
-                                     this.journal.heard.get(name));
+                    this.#turns.take(this.journal.steps.get(name), go, delay, this.journal.heard.get(name));
             };
             const timers = timersOf(this.run);
+            const isOvertaking = () => kind === 'step' ? this.#stepOvertakes(name, timers)
+                : promise.nMixedRaces > 0 && this.#working.size === 0 && this.#waitOvertakes(name, timers);
+            const delay = () => isOvertaking() && !this.run.isCancelled
+                ? new Promise((go) => inside.run({flow: this, name}, setTimeout, go, LOOK_MS)) : undefined;
+            /** @type {Work} An open wait asks only after the timers, so that a loser takes no signal. */
+            const workLate = (...given) => this.journal.steps.get(name)?.status === 'WAITING' &&
+                promise.nMixedRaces > 0 && this.#waitOvertakes(name, timers)
+                ? this.#turns.beforeOpen(delay).then(() => work(...given)) : work(...given);
             this.#hadBranches ||= this.#hasBranches;
             const seen = this.#seen;
             const fail = (err) => {
@@ -388,7 +394,8 @@ class Workflow {
                 if (wait !== undefined)
                     wait.key = key;
                 const rename = wait && (async () => name = await this.waits.nameOf(wait));
-                return this.#do(kind, name, work, timers, rename).then((value) => leave(resolve, value), fail);
+                return this.#do(kind, name, kind === 'step' ? work : workLate, timers, rename)
+                    .then((value) => leave(resolve, value), fail);
             };
             const enter = () => {
                 this.journal.seen.set(name, seen);
@@ -411,17 +418,24 @@ class Workflow {
         return promise;
     }
 
-    /** A stored step returns at once, and would win a race that it has lost against a timer. Returns
-     * a promise while its outcome has to wait for such a timer. It must not hold up a step that has
+    /** A stored step returns at once, and would win a race that it has lost against a timer. Tells
+     * whether its outcome has to wait for such a timer. It must not hold up a step that has
      * begun with the same timers, and has beaten them in a later try.
-     * @param {string} name @param {any[]} timers @returns {Promise<void> | undefined} */
-    #timersAwait(name, timers) {
+     * @param {string} name @param {any[]} timers */
+    #stepOvertakes(name, timers) {
         const outlasted = (one) => this.journal.steps.get(one)?.outlasted;
         const ms = outlasted(name);
-        return ms && !this.run.isCancelled && isOneDue(timers, ms) &&
-            [...this.#working].every(([other, own]) => own !== timers || outlasted(other))
-            ? new Promise((go) => inside.run({flow: this, name}, setTimeout, go, LOOK_MS))
-            : undefined;
+        return ms && isOneDue(timers, ms) &&
+            [...this.#working].every(([other, own]) => own !== timers || outlasted(other));
+    }
+
+    /** Tells the same of a stored wait. Its pause has let the short timers fire that began with it. It must
+     * not hold up a run.step, which one of those timers may guard.
+     * @param {string} name @param {any[]} timers */
+    #waitOvertakes(name, timers) {
+        const step = this.journal.steps.get(name);
+        return step !== undefined &&
+            isOneAwaited(this.run, timers, step.stop ? step.outlasted ?? step.stop - step.start : Infinity);
     }
 
     /** Lets no other branch get an outcome while the caller waits for what takes no time in a replay.

@@ -233,6 +233,12 @@ function isOneDue(timers, ms) {
     return timers.some((one) => !one._destroyed && !one._repeat && one._idleTimeout <= ms);
 }
 
+/** Tells whether a pause would wait for one of these timers that has at most so many ms.
+ * @param {Run} run @param {any[]} timers @param {number} ms */
+function isOneAwaited(run, timers, ms) {
+    return timers.some((one) => one._idleTimeout <= ms && watched.get(run)?.probes.get(one)?.());
+}
+
 /** Is told that the handler gets the outcome of a step.
  * @param {Run} run */
 function outcomeNote(run) {
@@ -267,5 +273,5 @@ function isFileBusy(run) {
 }
 
 module.exports = {LOOK_MS, PATIENCE_MS, endNote, exempted, guardsNote, handlerNote, hasTime, isFileBusy,
-                  isOneDue, isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, timersWatch,
-                  watchSave, workflowNote};
+                  isOneAwaited, isOneDue, isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf,
+                  timersWatch, watchSave, workflowNote};

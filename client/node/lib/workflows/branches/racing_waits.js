@@ -114,8 +114,11 @@ class Overlaps {
             .flatMap((first) => first ?? []).map(([, wait]) => wait));
         branches.forEach((one) => raced.has(one) || raced.set(one, rivals));
         again.forEach((wait) => { wait.isRacedAgain = true; });
+        const mixed = branches.size > 0 ? steps : [];
+        mixed.forEach((one) => one.nMixedRaces++);
         this.#nRaces++;
         const end = () => {
+            mixed.forEach((one) => one.nMixedRaces--);
             again.forEach((wait) => { wait.isRacedAgain = false; });
             this.#nRaces--;
             asksEnd();

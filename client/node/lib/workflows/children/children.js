@@ -31,6 +31,7 @@ const {taskMake} = require('../../queueing/record.js');
 const {current} = require('../../runs/current.js');
 const {masksGuarded} = require('../../runs/held_objects.js');
 const {markFinal} = require('../../runs/outcome.js');
+const {longestFired} = require('../branches/outside_awaits.js');
 const {NoRoom, Trouble, WAITS} = require('../journal/journal.js');
 const {stepKey} = require('../steps/keys.js');
 const {decoded} = require('../values/step_values.js');
@@ -140,6 +141,8 @@ class Children {
     #stored;
     #key;
     #count;
+    /** @type {any[]} */
+    #timers = [];
     /** @type {Refused | undefined} then no more children are queued */
     #refusal;
     /** @type {import('./child_tasks.js').Rows | undefined} of all children, with their outcomes */
@@ -165,8 +168,9 @@ class Children {
         this.#count = this.#stored?.count ?? calls.length;
     }
 
-    /** @param {() => Client} clientGet */
-    async do(clientGet) {
+    /** @param {() => Client} clientGet @param {any[]} timers that the handler has started with the step */
+    async do(clientGet, timers) {
+        this.#timers = timers;
         if (this.#stored !== undefined && (this.#stored.map ?? false) !== this.#isMap)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${this.#name} was stored ` +
                 `by run.${this.#isMap ? 'call' : 'map'}, and is used by run.${
@@ -238,12 +242,13 @@ class Children {
         return this.#store('call', this.#end, JSON.stringify({key: this.#key, count: this.#count}));
     }
 
-    /** Each value of the step says whether it is a map.
+    /** Each value of the step says whether it is a map, and which timer may have beaten it.
      * @param {string} op @param {string} detail @param {string} value the JSON of an object */
     #store(op, detail, value) {
         const items = this.#items ? `,"items":"${this.#items}"` : '';
-        const all = this.#isMap ? `${value.slice(0, -1)},"map":true${items}}` : value;
-        return this.#journal.ask(op, this.#name, detail, all);
+        const outlasted = longestFired(this.#timers);
+        const more = (this.#isMap ? `,"map":true${items}` : '') + (outlasted ? `,"outlasted":${outlasted}` : '');
+        return this.#journal.ask(op, this.#name, detail, more ? `${value.slice(0, -1)}${more}}` : value);
     }
 
     /** @param {string} what @param {number} k */

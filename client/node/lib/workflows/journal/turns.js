@@ -80,9 +80,9 @@ class Turns {
     }
 
     /** Waits only until the stored outcomes have had their turns.
-     * @returns {Promise<void>} */
-    beforeOpen() {
-        return new Promise((give) => this.#add(OPEN, this.place(), give));
+     * @param {Delay} [delay] @returns {Promise<void>} */
+    beforeOpen(delay) {
+        return new Promise((give) => this.#add(OPEN, this.place(), give, delay));
     }
 
     /** The WAITING step with an `until` whose turn comes first. */

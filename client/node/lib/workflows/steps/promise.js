@@ -11,6 +11,7 @@ class StepPromise extends Promise {
     isDeferred = false; // It waits for its limits or its retry, and no timer has beaten its last try.
     hasWaited = false; // It is a sleep or a wait that has ended.
     isGivenUp = false; // Such a one has won its last race.
+    nMixedRaces = 0; // the races that go on between it and something other than a step
     /** How often it was asked, without the races that are over. */
     nAsks = 0;
     /** @type {(() => void) | undefined} */
